@@ -48,7 +48,7 @@ impl Ledger {
         let bad = |reason: String| CliError::Failed(format!("{}: {reason}", path.display()));
         let ledger: Self = serde_json::from_str(&text).map_err(|error| bad(error.to_string()))?;
         if ledger.format != FORMAT {
-            return Err(bad(format!("has format {}, this program reads {FORMAT}", ledger.format)));
+            return Err(bad(format!("has format {}, but this version reads {FORMAT}", ledger.format)));
         }
         Ok(ledger)
     }

@@ -206,7 +206,7 @@ impl Layout {
         let layout: Self =
             serde_json::from_str(&text).map_err(|error| CliError::Failed(format!("{}: {error}", path.display())))?;
         if layout.format != FORMAT {
-            let text = format!("{}: has format {}, this program reads {FORMAT}", path.display(), layout.format);
+            let text = format!("{}: has format {}, but this version reads {FORMAT}", path.display(), layout.format);
             return Err(CliError::Failed(text));
         }
         Ok(Some(layout))

@@ -232,7 +232,7 @@ impl Supervisor {
                 let _ = restarts.send(id);
             });
         } else {
-            note(format!("the others go on; `portcullis playground restart-node {id}` starts it again"));
+            note(format!("the other nodes keep running; `portcullis playground restart-node {id}` starts it again"));
         }
         Ok(())
     }

@@ -129,8 +129,8 @@ impl Life {
             ("Removal", &self.removal_requested_by, &self.removal_requested_at),
         ] {
             if let Some((by, at)) = by.as_ref().zip(at.as_ref()) {
-                let asked = if label == "Removal" { "asked for " } else { "" };
-                let _ = writeln!(text, "  {label:<14} {asked}{at} by {by}");
+                let prefix = if label == "Removal" { "requested " } else { "" };
+                let _ = writeln!(text, "  {label:<14} {prefix}{at} by {by}");
             }
         }
         if !self.holds.is_empty() {

@@ -94,7 +94,7 @@ impl Slots {
         let mut text = super::columns(&["group", "slots", "writes", ""], rows);
         let hot: Vec<String> = self.hot.iter().map(|it| format!("{} ({}, {})", it.slot, it.group, it.writes)).collect();
         if !hot.is_empty() {
-            let _ = writeln!(text, "\nWritten most since this node started: slots {}.", hot.join(", "));
+            let _ = writeln!(text, "\nMost written since this node started: slots {}.", hot.join(", "));
         }
         text.push_str(&match &self.last {
             None => "No slot was ever moved.".to_string(),

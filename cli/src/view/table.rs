@@ -39,7 +39,7 @@ impl From<v1::ListTablesResponse> for Tables {
 fn put(version: u64, at: &Option<String>, by: &Option<String>) -> String {
     match (version, at, by) {
         (0, ..) => "built in".to_string(),
-        (version, Some(at), Some(by)) => format!("version {version}, put by {by} at {at}"),
+        (version, Some(at), Some(by)) => format!("version {version}, saved by {by} at {at}"),
         (version, ..) => format!("version {version}"),
     }
 }

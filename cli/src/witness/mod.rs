@@ -116,7 +116,7 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
         key.verify(&note).map_err(|error| damaged(error.to_string()))?;
         let seen = Checkpoint::parse(&note.text).map_err(|error| damaged(error.to_string()))?;
         if file_of(&seen.origin) != name {
-            return Err(damaged(format!("it is of {}", seen.origin)));
+            return Err(damaged(format!("it belongs to {}", seen.origin)));
         }
         latest.insert(seen.origin.clone(), seen);
     }

@@ -1,4 +1,4 @@
-//! A reader that keeps hostile CSV small: a row beyond the bound is cut and marked, and is a row of its own still.
+//! A reader that bounds the rows of untrusted CSV. A longer row is truncated and marked, but stays one row.
 //!
 //! For callers that parse the text themselves. `table::Records` bounds and parses rows in one step.
 
@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 use table::Quotes;
 
-/// Ends a row that was cut. It is a control character, so that no row that holds one by itself is a valid question.
+/// Marks a truncated row. It is a control character, so a row that already contains one is not a valid query either.
 pub const CUT: u8 = 0;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
@@ -21,7 +21,7 @@ pub struct Bounded<R> {
     at: usize,
     filled: usize,
     max: usize,
-    /// What may still come of a byte order mark, which is skipped and so comes before the first cell.
+    /// The unread rest of a byte order mark, which is not part of the first cell.
     mark: &'static [u8],
     quotes: Quotes,
     /// Bytes of the row so far.
@@ -32,7 +32,6 @@ pub struct Bounded<R> {
 }
 
 impl<R: Read> Bounded<R> {
-    /// Bounds the rows of an input.
     pub fn new(input: R) -> Self {
         Self::with_max(input, IMPORT_ENTRY_BYTES_MAX)
     }
@@ -53,7 +52,7 @@ impl<R: Read> Bounded<R> {
         }
     }
 
-    /// Tells, once the input is at its end, whether it ended inside quotes.
+    /// A flag that is set at the end of the input if a quote was left open.
     pub fn open_quote(&self) -> Arc<AtomicBool> {
         self.open_quote.clone()
     }
@@ -64,7 +63,7 @@ impl<R: Read> Bounded<R> {
         byte == *expected && rest.is_empty()
     }
 
-    /// What the next byte of the input becomes; what does not fit waits in `pending`.
+    /// Translates one byte of input. A second output byte waits in `pending`.
     fn pass(&mut self, byte: u8) -> Option<u8> {
         if self.ends_mark(byte) {
             self.quotes = Quotes::default();
@@ -84,7 +83,7 @@ impl<R: Read> Bounded<R> {
             return None;
         }
         self.cut = true;
-        // Quotes that were passed on open are closed at the cut.
+        // Close an open quote at the truncation.
         self.pending = was_quoted.then_some(b'"');
         Some(CUT)
     }
@@ -100,13 +99,13 @@ impl<R: Read> Read for Bounded<R> {
                 continue;
             }
             if self.at == self.filled {
-                // Nothing of the block is left, also when the read fails.
+                // Mark the block empty first, in case the read fails.
                 (self.at, self.filled) = (0, 0);
                 self.filled = match self.input.read(&mut self.block) {
                     Ok(n) => n,
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                     Err(error) if written == 0 => return Err(error),
-                    // What was read before the error goes out first; the input is asked again after it.
+                    // Return the bytes read so far; the next call retries the input.
                     Err(_) => return Ok(written),
                 };
                 if self.filled == 0 {

@@ -1,4 +1,4 @@
-//! A question as it comes from flags or a row: checked here, so that a wrong field costs no call and is named.
+//! Validates a query from flags or a row, so that a bad field is reported by name before any call.
 
 use client::v1;
 use model::base::date::BirthDate;
@@ -6,7 +6,7 @@ use model::base::error::Invalid;
 use model::base::limits::MRZ_CHARS_MAX;
 use model::screening::screen::{Query, Score, THRESHOLD_DEFAULT};
 
-/// The parts of a question, as written; an empty one counts as not given.
+/// The fields of a query as typed. An empty field counts as absent.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct QueryInput {
     pub name: Option<String>,
@@ -15,11 +15,11 @@ pub struct QueryInput {
     pub document: Option<String>,
     pub plate: Option<String>,
     pub registration: Option<String>,
-    /// The machine readable zone of a travel document, which fills what is not given.
+    /// The machine readable zone of a travel document, which supplies the fields that are absent.
     pub mrz: Option<String>,
 }
 
-/// How it is asked.
+/// Options that apply to every query of a run.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct QueryOptions {
     pub linearizable: bool,
@@ -28,8 +28,8 @@ pub struct QueryOptions {
 }
 
 impl QueryInput {
-    /// The question without what sharpens it and cannot be used, and what was wrong with that: nobody goes unasked for it.
-    /// A date of the right form that no calendar has stays: it is a mistake, not a way to write that the date is unknown.
+    /// Drops an unreadable birth date or nationality, so that the traveller is still screened, and returns the errors.
+    /// A well-formed but impossible date is kept: it is a mistake, not a way to write "unknown".
     pub fn usable(mut self) -> (Self, Vec<Invalid>) {
         let mut left_out = Vec::new();
         if let Some(text) = given(&self.dob)
@@ -50,12 +50,12 @@ impl QueryInput {
 
     /// The message for screening, with bad optional fields as written. The node screens the rest, and rejects the query
     /// unless that finds something.
-    pub fn to_lenient_message(&self, manner: QueryOptions) -> Result<v1::ScreenRequest, Invalid> {
+    pub fn to_lenient_message(&self, options: QueryOptions) -> Result<v1::ScreenRequest, Invalid> {
         let mut rest = self.clone();
         let dob = rest.dob.take_if(|text| birth_date(text.trim()).is_err());
         let nationality = rest.nationality.take_if(|text| country("nationality", text.trim()).is_err());
         let document = rest.document.take_if(|text| model::records::lookout::number("document", text.trim()).is_err());
-        let message = rest.to_message(manner).or_else(|_| self.to_message(manner))?;
+        let message = rest.to_message(options).or_else(|_| self.to_message(options))?;
         Ok(v1::ScreenRequest {
             birth_date: given(&dob).unwrap_or(message.birth_date),
             nationality: given(&nationality).unwrap_or(message.nationality),
@@ -76,11 +76,11 @@ impl QueryInput {
         Ok(())
     }
 
-    /// The message; names of fields in errors are those of the flags and columns.
-    pub fn to_message(&self, manner: QueryOptions) -> Result<v1::ScreenRequest, Invalid> {
+    /// The request. Errors use the names of the flags and columns.
+    pub fn to_message(&self, options: QueryOptions) -> Result<v1::ScreenRequest, Invalid> {
         let birth_date = given(&self.dob).map(|text| birth_date(&text)).transpose()?;
         let nationality = given(&self.nationality).map(|text| country("nationality", &text)).transpose()?;
-        let threshold = manner.threshold.map(checked_threshold).transpose()?;
+        let threshold = options.threshold.map(checked_threshold).transpose()?;
         let query = Query {
             name: given(&self.name),
             birth_date,
@@ -89,14 +89,14 @@ impl QueryInput {
             plate: given(&self.plate),
             registration: given(&self.registration),
             threshold: threshold.map_or(THRESHOLD_DEFAULT, Score::from_fraction),
-            limit: manner.limit as usize,
+            limit: options.limit as usize,
             ..Query::default()
         };
         let mrz = given(&self.mrz);
         if let Some(count) = mrz.as_ref().map(|text| text.chars().count()).filter(|count| *count > MRZ_CHARS_MAX) {
             return Err(Invalid::new("mrz", format!("has {count} characters, at most {MRZ_CHARS_MAX} are allowed")));
         }
-        // A zone names somebody as well as a name does; the node reads it.
+        // A zone is enough to identify a traveller; the node parses it.
         match mrz {
             Some(_) if query.name.is_none() && query.numbers().is_empty() => {
                 Query { name: Some("zone".to_string()), ..query.clone() }.validate()?;
@@ -110,8 +110,8 @@ impl QueryInput {
             document: query.document.unwrap_or_default(),
             plate: query.plate.unwrap_or_default(),
             registration: query.registration.unwrap_or_default(),
-            freshness: if manner.linearizable { "linearizable" } else { "local" }.to_string(),
-            limit: manner.limit,
+            freshness: if options.linearizable { "linearizable" } else { "local" }.to_string(),
+            limit: options.limit,
             threshold,
             mrz: mrz.unwrap_or_default(),
             redress_number: String::new(),
@@ -127,7 +127,7 @@ fn birth_date(text: &str) -> Result<BirthDate, Invalid> {
     text.parse().map_err(|error: Invalid| Invalid::new("dob", error.reason))
 }
 
-/// Whether a text has the form of a date and none of its parts is zero, by which sources say that a part is not known.
+/// Whether a text is shaped like a date with no zero part. Sources write zero for an unknown part.
 fn is_mistaken(text: &str) -> bool {
     let parts: Vec<&str> = text.split('-').collect();
     let lengths: Vec<usize> = parts.iter().map(|part| part.len()).collect();
@@ -155,7 +155,7 @@ pub fn country(field: &str, text: &str) -> Result<String, Invalid> {
 mod tests {
     use super::*;
 
-    const MANNER: QueryOptions = QueryOptions { linearizable: false, limit: 10, threshold: None };
+    const OPTIONS: QueryOptions = QueryOptions { linearizable: false, limit: 10, threshold: None };
 
     fn named(name: &str) -> QueryInput {
         QueryInput { name: Some(name.into()), ..QueryInput::default() }
@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn a_year_alone_and_a_country_by_name_will_do() {
         let question = QueryInput { dob: Some("1970".into()), nationality: Some("ru".into()), ..named(" Ivan ") };
-        let message = question.to_message(MANNER).expect("valid");
+        let message = question.to_message(OPTIONS).expect("valid");
         assert_eq!((message.name.as_str(), message.birth_date.as_str()), ("Ivan", "1970"));
         assert_eq!((message.nationality.as_str(), message.freshness.as_str()), ("RUS", "local"));
         assert_eq!(message.threshold, None);
@@ -173,10 +173,10 @@ mod tests {
     #[test]
     fn a_machine_readable_zone_is_a_question_by_itself_and_bounded() {
         let zone = |text: &str| QueryInput { mrz: Some(text.into()), ..QueryInput::default() };
-        assert_eq!(zone("P<UTO\nL898").to_message(MANNER).expect("valid").mrz, "P<UTO\nL898");
-        let error = zone(&"<".repeat(10_000)).to_message(MANNER).expect_err("too long");
+        assert_eq!(zone("P<UTO\nL898").to_message(OPTIONS).expect("valid").mrz, "P<UTO\nL898");
+        let error = zone(&"<".repeat(10_000)).to_message(OPTIONS).expect_err("too long");
         assert_eq!(error.to_string(), "mrz: has 10000 characters, at most 256 are allowed");
-        assert!(QueryInput { name: Some("???".into()), ..zone("P<UTO") }.to_message(MANNER).is_err());
+        assert!(QueryInput { name: Some("???".into()), ..zone("P<UTO") }.to_message(OPTIONS).is_err());
     }
 
     #[test]
@@ -193,21 +193,21 @@ mod tests {
         ] {
             let (question, invalid) = QueryInput { dob: Some(dob.into()), ..named("Li") }.usable();
             assert_eq!(invalid.iter().map(|one| one.field.as_str()).eq(["dob"]), left_out, "{dob}");
-            assert_eq!(question.to_message(MANNER).is_err(), refused, "{dob}");
+            assert_eq!(question.to_message(OPTIONS).is_err(), refused, "{dob}");
         }
         let (question, invalid) = QueryInput { nationality: Some("Atlantis".into()), ..named("Li") }.usable();
-        assert!(question.to_message(MANNER).is_ok() && invalid[0].field == "nationality");
+        assert!(question.to_message(OPTIONS).is_ok() && invalid[0].field == "nationality");
     }
 
     #[test]
     fn a_number_written_as_for_create_is_sent_whole() {
-        let manner = QueryOptions { linearizable: false, limit: 10, threshold: None };
+        let options = QueryOptions { linearizable: false, limit: 10, threshold: None };
         for (field, question) in [
             ("document", QueryInput { document: Some("passport:P1234567:RUS".into()), ..QueryInput::default() }),
             ("plate", QueryInput { plate: Some("AB 1234:TX".into()), ..QueryInput::default() }),
             ("registration", QueryInput { registration: Some("imo:9074729".into()), ..QueryInput::default() }),
         ] {
-            let message = question.to_message(manner).expect(field);
+            let message = question.to_message(options).expect(field);
             assert_eq!(
                 Some([message.document, message.plate, message.registration].concat()),
                 question.document.or(question.plate).or(question.registration)
@@ -225,12 +225,12 @@ mod tests {
             (named("a\u{7}b"), "control character U+0007"),
         ];
         for (question, text) in cases {
-            let error = question.to_message(MANNER).expect_err(text).to_string();
+            let error = question.to_message(OPTIONS).expect_err(text).to_string();
             assert!(error.contains(text), "{error}");
         }
         for threshold in [-0.1, 1.1, f64::NAN] {
-            let manner = QueryOptions { threshold: Some(threshold), ..MANNER };
-            assert_eq!(named("Li").to_message(manner).expect_err("out of range").field, "threshold");
+            let options = QueryOptions { threshold: Some(threshold), ..OPTIONS };
+            assert_eq!(named("Li").to_message(options).expect_err("out of range").field, "threshold");
         }
     }
 }

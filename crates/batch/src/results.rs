@@ -84,7 +84,7 @@ impl Results {
         travellers.warnings().into_iter().for_each(|warning| results.warn(warning));
         if let Some(sink) = sink.as_ref().filter(|_| resumed > 0) {
             results.progress.note(&format!(
-                "{resumed} rows are answered already; going on after them (delete the --out file to screen them again)"
+                "{resumed} rows are answered already; resuming after them (delete the --out file to screen them again)"
             ));
             sink.replay(|line| {
                 let too_many =
@@ -148,7 +148,7 @@ impl Results {
         }
         if let Some(sink) = &self.sink {
             sink.sync()?;
-            self.progress.note(&format!("{} rows are answered; the same command goes on after them", sink.done()));
+            self.progress.note(&format!("{} rows are answered; run the same command to resume", sink.done()));
         }
         Ok(())
     }

@@ -14,19 +14,18 @@ use crate::travellers::{Traveller, Travellers, refusal};
 /// Row numbers are those of the data, from 1; the header is not counted.
 pub struct Row {
     pub number: u64,
-    /// The question, or what is wrong with the row.
+    /// The query, or what is wrong with the row.
     pub question: Result<RowQuery, String>,
 }
 
-/// The question of a row.
+/// The query for a row.
 #[derive(Debug)]
 pub struct RowQuery {
     pub message: v1::ScreenRequest,
-    /// What could not be used and is not in the question.
+    /// Values that were unusable and left out of the query.
     pub note: Option<String>,
 }
 
-/// Reads rows.
 pub struct Rows<R> {
     travellers: Travellers,
     input: PhantomData<R>,
@@ -34,8 +33,8 @@ pub struct Rows<R> {
 
 impl<R: Read> Rows<R> {
     /// Copies the input and finds its header.
-    pub fn new(input: R, manner: QueryOptions) -> Result<Self, CliError> {
-        let opened = Input::from_reader(input).and_then(|it| Travellers::open(&it, &TableOptions::default(), manner));
+    pub fn new(input: R, options: QueryOptions) -> Result<Self, CliError> {
+        let opened = Input::from_reader(input).and_then(|it| Travellers::open(&it, &TableOptions::default(), options));
         Ok(Self { travellers: opened.map_err(|error| refusal("--in", error))?, input: PhantomData })
     }
 
@@ -61,10 +60,10 @@ impl<R: Read> Rows<R> {
 mod tests {
     use super::*;
 
-    const MANNER: QueryOptions = QueryOptions { linearizable: false, limit: 10, threshold: None };
+    const OPTIONS: QueryOptions = QueryOptions { linearizable: false, limit: 10, threshold: None };
 
     fn all(bytes: &[u8]) -> Vec<(u64, Result<String, String>)> {
-        let mut rows = Rows::new(bytes, MANNER).expect("header");
+        let mut rows = Rows::new(bytes, OPTIONS).expect("header");
         let mut all = Vec::new();
         while let Ok(Some(row)) = rows.next_row() {
             let text = row.question.map(|RowQuery { message: q, note }| {
@@ -83,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_zone_is_a_cell_with_or_without_a_line_break() {
-        let mut rows = Rows::new(&b"mrz\n\"P<UTO\nL898\"\nP<UTOL898\n"[..], MANNER).expect("header");
+        let mut rows = Rows::new(&b"mrz\n\"P<UTO\nL898\"\nP<UTOL898\n"[..], OPTIONS).expect("header");
         for zone in ["P<UTO\nL898", "P<UTOL898"] {
             let row = rows.next_row().expect("reads").expect("a row");
             assert_eq!(row.question.expect("a question").message.mrz, zone);
@@ -110,14 +109,15 @@ mod tests {
         let all =
             all(b"name,dob,nationality\nAl,spring 1970,Atlantis\nBo,1970-00-00,RU\nCy,\xff,\xff\nDi,1970-13-01,RU\n");
         let notes: Vec<String> = all.iter().map(|(_, row)| row.clone().unwrap_or_else(|error| error)).collect();
-        let (form, country) = ("asked without dob: expected YYYY", "asked without nationality: is not a known country");
+        let (form, country) =
+            ("screened without dob: expected YYYY", "screened without nationality: is not a known country");
         assert!(
-            notes[0].starts_with("Al||||asked") && notes[0].contains(form) && notes[0].contains(country),
+            notes[0].starts_with("Al||||screened") && notes[0].contains(form) && notes[0].contains(country),
             "{notes:?}"
         );
         assert_eq!(notes[1], "Bo|1970|RUS||");
         assert!(
-            notes[2].starts_with("Cy||||asked") && notes[2].contains(form) && notes[2].contains(country),
+            notes[2].starts_with("Cy||||screened") && notes[2].contains(form) && notes[2].contains(country),
             "{notes:?}"
         );
         assert!(notes[3].starts_with("Di|1970-13"), "the node reports it: {notes:?}");
@@ -125,7 +125,7 @@ mod tests {
 
     #[test]
     fn an_input_that_ends_inside_quotes_says_so_after_its_last_row() {
-        let mut rows = Rows::new(&b"name\nAl\n\"Bo\nCy\nDi\n"[..], MANNER).expect("header");
+        let mut rows = Rows::new(&b"name\nAl\n\"Bo\nCy\nDi\n"[..], OPTIONS).expect("header");
         assert!(rows.next_row().expect("reads").expect("a row").question.is_ok());
         assert!(rows.next_row().expect("reads").expect("a row").question.is_err());
         let error = rows.next_row().map(|_| ()).expect_err("cut short").to_string();
@@ -135,7 +135,7 @@ mod tests {
     #[test]
     fn a_header_without_anything_to_ask_is_refused() {
         for header in ["", "dob,nationality\n", "name,name\n"] {
-            assert!(Rows::new(header.as_bytes(), MANNER).is_err(), "{header}");
+            assert!(Rows::new(header.as_bytes(), OPTIONS).is_err(), "{header}");
         }
     }
 }

@@ -1,5 +1,4 @@
-//! The answers of a batch: one line a row. What is complete in the file is done, whatever happened since; nothing else is
-//! remembered anywhere.
+//! The output file of a batch, one line per row. It is the only state: a run resumes after its last complete line.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
@@ -15,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::answer::verdict::Verdict;
 use crate::answer::{DocumentCheck, Hit, Warning};
 
-/// Bytes of a line: an answer is one message, and its JSON is not eight times as long.
+/// The limit of a line: an answer is one message, and its JSON is less than eight times as long.
 #[doc(hidden)]
 pub const LINE_BYTES_MAX: u64 = 8 * MESSAGE_BYTES_MAX as u64;
 
@@ -27,7 +26,7 @@ const OTHER_INPUT: &str = "holds the answers of another input, of other flags or
 pub struct Line {
     pub row: u64,
     pub error: Option<String>,
-    /// What of the row could not be used and was not asked; only there when it is so.
+    /// Values of the row that were unusable and left out of the query.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     pub hits: Vec<Hit>,
@@ -45,10 +44,10 @@ pub struct Line {
     /// What the issuer's feed reports of the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub document_state: Option<String>,
-    /// Not every group answered; only there when it is so.
+    /// Some groups did not answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
-    /// Of the row's machine readable zone; only there when it has one.
+    /// Check results for the row's machine readable zone, if it has one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub document_checks: Vec<DocumentCheck>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -61,7 +60,7 @@ pub struct Line {
     pub verdict: Option<Verdict>,
 }
 
-/// The part of a line that going on needs.
+/// The fields of a line that resuming needs.
 #[derive(Deserialize)]
 struct Done {
     row: u64,
@@ -78,7 +77,8 @@ pub struct Sink {
 }
 
 impl Sink {
-    /// Opens the file, counts the complete lines and cuts off a torn last one. Whatever cannot come of a batch stays.
+    /// Opens the file, counts its complete lines and truncates a torn last line. A file with other content is refused
+    /// and left unchanged.
     pub fn open(path: &Path) -> Result<Self, CliError> {
         Self::resume(path, None)
     }
@@ -161,8 +161,8 @@ impl Sink {
     }
 }
 
-/// Sees to it that no other batch on this machine writes the file. The kernel frees the name however the process ends,
-/// which nobody does with a lock file.
+/// Keeps other batches on this machine from writing the file. Unlike a lock file, an abstract socket is released by the
+/// kernel however the process ends.
 fn lock(file: &File) -> io::Result<UnixListener> {
     let metadata = file.metadata()?;
     let name = format!("portcullis-batch-{}-{}", metadata.dev(), metadata.ino());
@@ -186,9 +186,9 @@ mod tests {
     #[test]
     fn lines_are_the_contract() {
         assert_eq!(cli_base::output::json(&line(1)).expect("encodes"), r#"{"row":1,"error":null,"hits":[]}"#);
-        let noted = Line { note: Some("asked without dob".into()), ..line(1) };
+        let noted = Line { note: Some("screened without dob".into()), ..line(1) };
         let json = cli_base::output::json(&noted).expect("encodes");
-        assert_eq!(json, r#"{"row":1,"error":null,"note":"asked without dob","hits":[]}"#);
+        assert_eq!(json, r#"{"row":1,"error":null,"note":"screened without dob","hits":[]}"#);
         let wrong = Line { error: Some("dob: month 13 does not exist".into()), ..line(2) };
         let json = cli_base::output::json(&wrong).expect("encodes");
         assert_eq!(json, r#"{"row":2,"error":"dob: month 13 does not exist","hits":[]}"#);

@@ -54,15 +54,15 @@ pub struct Traveller {
 /// Reads travellers.
 pub struct Travellers {
     pub table: Table,
-    manner: QueryOptions,
+    options: QueryOptions,
     number: u64,
     ends_in_quotes: bool,
 }
 
 impl Travellers {
-    pub fn open(input: &Input, options: &TableOptions, manner: QueryOptions) -> Result<Self, table::Error> {
-        let table = Table::open(input, SCHEMA, &options.for_reader())?;
-        Ok(Self { table, manner, number: 0, ends_in_quotes: false })
+    pub fn open(input: &Input, table_options: &TableOptions, options: QueryOptions) -> Result<Self, table::Error> {
+        let table = Table::open(input, SCHEMA, &table_options.for_reader())?;
+        Ok(Self { table, options, number: 0, ends_in_quotes: false })
     }
 
     /// Warnings about the whole file.
@@ -88,7 +88,7 @@ impl Travellers {
         traveller.warning = holds_rows.map(|problem| format!("row {} of the file: {problem}", row.number));
         match row.fault {
             None => {
-                traveller.prepare(&row, self.manner);
+                traveller.prepare(&row, self.options);
                 traveller.check_name(self.table.has("name"));
             }
             Some(RowFault::OpenQuote) => traveller.gaps.push(OPEN_QUOTE.into()),
@@ -121,29 +121,29 @@ impl Traveller {
         }
     }
 
-    fn prepare(&mut self, row: &Row, manner: QueryOptions) {
+    fn prepare(&mut self, row: &Row, options: QueryOptions) {
         for problem in &row.problems {
             let list = if problem.kind == ProblemKind::Repaired { &mut self.notes } else { &mut self.gaps };
             add(list, problem.to_string());
         }
-        let questions = questions(row);
-        if questions.len() > QUERIES_MAX {
+        let inputs = combinations_of(row);
+        if inputs.len() > QUERIES_MAX {
             self.gaps.push(format!("row: needs more than {QUERIES_MAX} queries; spread its values over several rows"));
         }
-        for question in questions.into_iter().take(QUERIES_MAX) {
-            let (question, left_out) = question.usable();
+        for input in inputs.into_iter().take(QUERIES_MAX) {
+            let (input, left_out) = input.usable();
             for invalid in left_out {
-                add(&mut self.notes, format!("asked without {invalid}"));
+                add(&mut self.notes, format!("screened without {invalid}"));
                 // A birth date can turn a weak match of names into a hit.
                 if invalid.field == "dob" {
                     add(&mut self.gaps, invalid.to_string());
                 }
             }
-            let message = question.to_lenient_message(manner).or_else(|error| {
+            let message = input.to_lenient_message(options).or_else(|error| {
                 add(&mut self.gaps, error.to_string());
-                let without_vehicle = QueryInput { plate: None, registration: None, ..question.clone() };
-                let without_name = QueryInput { name: None, ..question };
-                without_vehicle.to_lenient_message(manner).or_else(|_| without_name.to_lenient_message(manner))
+                let without_vehicle = QueryInput { plate: None, registration: None, ..input.clone() };
+                let without_name = QueryInput { name: None, ..input };
+                without_vehicle.to_lenient_message(options).or_else(|_| without_name.to_lenient_message(options))
             });
             message.into_iter().for_each(|message| add(&mut self.queries, message));
         }
@@ -154,7 +154,7 @@ impl Traveller {
 }
 
 /// Every combination of name, birth date and nationality, with the numbers spread over them; at most one too many.
-fn questions(row: &Row) -> Vec<QueryInput> {
+fn combinations_of(row: &Row) -> Vec<QueryInput> {
     let all = |fields: &[&str]| fields.iter().flat_map(|field| row.values(field)).collect::<Vec<_>>();
     let (names, documents) = (all(&["name", "aliases"]), all(&["document", "national_id", "visa_number"]));
     let [dates, countries, plates, registrations, zones] =
@@ -163,7 +163,7 @@ fn questions(row: &Row) -> Vec<QueryInput> {
     let combinations = per_name.saturating_mul(per_date).saturating_mul(per_country);
     let count = combinations.max(documents.len()).max(plates.len()).max(registrations.len());
     let pick = |values: &[&String], at: usize| at.checked_rem(values.len()).map(|at| values[at].clone());
-    let question = |at| QueryInput {
+    let input = |at| QueryInput {
         name: pick(&names, at),
         dob: pick(&dates, at / per_name),
         nationality: pick(&countries, at / per_name / per_date),
@@ -172,7 +172,7 @@ fn questions(row: &Row) -> Vec<QueryInput> {
         registration: pick(&registrations, at),
         mrz: pick(&zones, at),
     };
-    (0..count.min(QUERIES_MAX + 1)).map(question).collect()
+    (0..count.min(QUERIES_MAX + 1)).map(input).collect()
 }
 
 /// Adds an item unless the list has it.

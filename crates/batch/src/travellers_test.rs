@@ -8,8 +8,8 @@ use super::travellers::{Traveller, Travellers};
 use crate::query::QueryOptions;
 
 fn read(input: &Input) -> Vec<Traveller> {
-    let manner = QueryOptions { linearizable: false, limit: 10, threshold: None };
-    let mut travellers = Travellers::open(input, &Default::default(), manner).expect("opens");
+    let options = QueryOptions { linearizable: false, limit: 10, threshold: None };
+    let mut travellers = Travellers::open(input, &Default::default(), options).expect("opens");
     std::iter::from_fn(|| travellers.read().expect("reads")).collect()
 }
 

@@ -1,52 +1,52 @@
-//! How many rows are on their way. A node keeps few places for batches and sends away for seconds whoever waited in vain, so
-//! more rows at a time than it takes make a batch slower and not faster.
+//! Adaptive limit on the rows in flight. A node has few permits for batches, and makes a request that waited too long
+//! back off for seconds, so exceeding its capacity slows a batch down.
 
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// A row that took so long was near to being sent away, which it is after 250 ms.
+/// Close to the 250 ms after which a node sheds a request.
 const SLOW: Duration = Duration::from_millis(150);
-/// A row that took less was far from that.
+/// Fast enough to raise the limit.
 const QUICK: Duration = Duration::from_millis(75);
-/// So many are on their way however long they take, unless fewer were asked for.
-const LEAST: usize = 8;
+/// The minimum limit, unless the caller sets a lower maximum.
+const MIN: usize = 8;
 
-/// Lets rows go, as many at a time as the cluster takes.
+/// Admits as many rows at a time as the cluster can take.
 pub struct Window {
-    places: Semaphore,
-    /// All places, free or held.
+    permits: Semaphore,
+    /// The number of permits, free or held.
     size: AtomicUsize,
-    most: usize,
+    max: usize,
 }
 
 impl Window {
-    /// Begins with few.
-    pub fn up_to(most: usize) -> Self {
-        let size = LEAST.min(most);
-        Self { places: Semaphore::new(size), size: size.into(), most }
+    /// Starts at the minimum limit.
+    pub fn up_to(max: usize) -> Self {
+        let size = MIN.min(max);
+        Self { permits: Semaphore::new(size), size: size.into(), max }
     }
 
-    /// Asks for a row when it is its turn.
+    /// Runs `row` once a permit is free.
     pub async fn pass<T>(&self, row: impl Future<Output = T>) -> T {
-        let (place, begun) = (self.places.acquire().await, Instant::now());
+        let (permit, started) = (self.permits.acquire().await, Instant::now());
         let answer = row.await;
-        // Nobody closes them.
-        if let Ok(place) = place {
-            self.leave(place, begun.elapsed());
+        // The semaphore is never closed.
+        if let Ok(permit) = permit {
+            self.release(permit, started.elapsed());
         }
         answer
     }
 
-    fn leave(&self, place: SemaphorePermit<'_>, took: Duration) {
+    fn release(&self, permit: SemaphorePermit<'_>, took: Duration) {
         let size = self.size.load(Relaxed);
-        if took >= SLOW && size > LEAST {
+        if took >= SLOW && size > MIN {
             self.size.fetch_sub(1, Relaxed);
-            place.forget();
-        } else if took < QUICK && size < self.most {
+            permit.forget();
+        } else if took < QUICK && size < self.max {
             self.size.fetch_add(1, Relaxed);
-            self.places.add_permits(1);
+            self.permits.add_permits(1);
         }
     }
 }
@@ -57,11 +57,11 @@ mod tests {
 
     #[test]
     fn it_opens_while_rows_are_quick_and_closes_when_they_are_slow_within_its_bounds() {
-        for (most, expected) in [(64, [8, 64, 64, 8]), (2, [2; 4])] {
-            let window = Window::up_to(most);
+        for (max, expected) in [(64, [8, 64, 64, 8]), (2, [2; 4])] {
+            let window = Window::up_to(max);
             let after = [QUICK, Duration::ZERO, QUICK, SLOW].map(|took| {
-                (0..100).for_each(|_| window.leave(window.places.try_acquire().expect("a place"), took));
-                window.places.available_permits()
+                (0..100).for_each(|_| window.release(window.permits.try_acquire().expect("a place"), took));
+                window.permits.available_permits()
             });
             assert_eq!(after, expected);
         }

@@ -1,4 +1,4 @@
-//! How a command ends badly, and the exit code that says so.
+//! Command errors and their exit codes.
 
 use std::path::Path;
 
@@ -49,12 +49,12 @@ pub enum CliError {
     Import(#[from] ImportError),
     #[error("verification failed: {0}")]
     Verification(String),
-    /// Whoever read our output is gone, and so is the reason to go on.
+    /// The reader of stdout has exited, so the command stops too.
     #[error("the output pipe was closed")]
     BrokenPipe,
 }
 
-/// Why a list cannot be read, or not to its end.
+/// Why a list cannot be read completely.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     #[error("{file}: {source}")]
@@ -74,22 +74,20 @@ pub enum ImportError {
 }
 
 impl CliError {
-    /// An error about a file or another thing of the operating system.
+    /// An I/O error, labelled with what was being accessed.
     pub fn io(what: impl std::fmt::Display, source: std::io::Error) -> Self {
         Self::Io { what: what.to_string(), source }
     }
 
-    /// An error about a path.
     pub fn path(path: &Path, source: std::io::Error) -> Self {
         Self::io(path.display(), source)
     }
 
-    /// A flag whose value is wrong.
+    /// An invalid flag value.
     pub fn flag(flag: &str, reason: impl std::fmt::Display) -> Self {
         Self::Usage(format!("{flag}: {reason}"))
     }
 
-    /// The exit code of this error.
     pub fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) | Self::Config(_) => Exit::Usage,
@@ -144,7 +142,7 @@ fn flag_of(field: &str, arguments: &[String]) -> Option<&'static str> {
 
 impl From<Invalid> for CliError {
     fn from(invalid: Invalid) -> Self {
-        Self::Usage(invalid.to_string())
+        Self::Usage(model::base::wording::plain_error(&invalid.to_string()).into_owned())
     }
 }
 

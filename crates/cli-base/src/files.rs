@@ -1,4 +1,4 @@
-//! Small files: replaced whole, so that readers see the old content or the new and never a part; and read within a limit.
+//! Small files: reads are bounded, and writes are atomic so that readers never see a partial file.
 
 use std::fs::File;
 use std::io::{self, BufRead, Read, Write};
@@ -9,9 +9,9 @@ use serde::de::DeserializeOwned;
 
 use crate::error::CliError;
 
-/// Bytes of a file that is read whole, and of a line of one that is not.
+/// The size limit of a file that is read whole, and of each line of one that is streamed.
 pub const SMALL_FILE_BYTES_MAX: u64 = model::base::limits::MESSAGE_BYTES_MAX as u64;
-/// Bytes of a file that grows with use, such as a ledger or a list of receipts.
+/// The size limit of a file that grows with use, such as a ledger or a list of receipts.
 pub const LEDGER_BYTES_MAX: u64 = 128 << 20;
 
 fn too_large(what: &str, limit: u64) -> io::Error {
@@ -94,7 +94,7 @@ pub fn write_atomically(path: &Path, content: &[u8]) -> Result<(), CliError> {
     replace(path, content, 0o644)
 }
 
-/// The same of a file that only its owner may read.
+/// Like [`write_atomically`], for a file that only its owner may read.
 pub fn replace_secret(path: &Path, content: &[u8]) -> Result<(), CliError> {
     replace(path, content, 0o600)
 }
@@ -116,7 +116,7 @@ fn replace(path: &Path, content: &[u8], mode: u32) -> Result<(), CliError> {
     write().map_err(|error| CliError::path(path, error))
 }
 
-/// A file that only its owner may read; one that is there already is an error, since it may open what was sealed with it.
+/// Creates a file that only its owner may read. Never overwrites: an existing key may still be needed to decrypt data.
 pub fn write_secret(path: &Path, content: impl AsRef<[u8]>) -> Result<(), CliError> {
     let mut options = std::fs::OpenOptions::new();
     options.write(true).create_new(true);

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::error::CliError;
 
-/// The form of answers on stdout.
+/// The output format.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Form {
     /// Human-readable text.
@@ -16,7 +16,7 @@ pub enum Form {
     Json,
 }
 
-/// Of a terminal, by its code.
+/// A terminal colour, by its ANSI code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Colour {
     Red = 31,
@@ -24,36 +24,34 @@ pub enum Colour {
     Yellow = 33,
 }
 
-/// Where answers go.
+/// Writes command results.
 #[derive(Debug, Clone, Copy)]
 pub struct Output {
     form: Form,
-    /// Whether answers are remarks on the way to another one.
+    /// Results go to stderr, because the command is a step of another one.
     aside: bool,
 }
 
 impl Output {
-    /// Answers in a form.
     pub fn new(form: Form) -> Self {
         Self { form, aside: false }
     }
 
-    /// Answers as text on stderr: those of a command that is a step of another one.
+    /// Text on stderr, for a command that is a step of another one.
     pub fn aside() -> Self {
         Self { form: Form::Text, aside: true }
     }
 
-    /// The form of answers.
     pub fn form(self) -> Form {
         self.form
     }
 
-    /// Whether text may be in colour: a person reads it, and has not said that he wants none (https://no-color.org).
+    /// Colour is used only on a terminal, and not if `NO_COLOR` is set (https://no-color.org).
     fn in_colour(self) -> bool {
         io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
     }
 
-    /// Writes an answer in the form that was asked for.
+    /// Writes a result as JSON or as text.
     pub fn show<T: Serialize>(self, value: &T, text: impl FnOnce(&T) -> String) -> Result<(), CliError> {
         match self.form {
             Form::Json => self.line(&json(value)?),
@@ -61,7 +59,7 @@ impl Output {
         }
     }
 
-    /// The same, with the first line of its text in a colour where a person reads it.
+    /// Like [`Self::show`], with the first line in colour on a terminal.
     pub fn show_headed<T: Serialize>(
         self,
         value: &T,
@@ -74,7 +72,7 @@ impl Output {
         self.write(&headed(text(value).trim_end_matches('\n'), colour))
     }
 
-    /// Writes one line, or text of several, to stdout and flushes, so that whoever follows a stream sees it at once.
+    /// Writes text and a line break to stdout, and flushes so that streamed results appear at once.
     pub fn line(self, text: &str) -> Result<(), CliError> {
         match self.form {
             Form::Json => self.write(text),
@@ -98,8 +96,8 @@ impl Output {
     }
 }
 
-/// A text in which nothing moves a terminal's cursor or turns its writing round: events hold what was sent, also what was refused, and
-/// who sent it must not erase or forge lines before whoever reads them (T31).
+/// Escapes control and bidirectional characters. Audit events hold untrusted input, even from refused requests, which
+/// must not erase or forge lines on the reader's terminal (T31).
 fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     text.chars().for_each(|c| {
@@ -126,7 +124,7 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
     serde_json::to_string(value).map_err(|error| CliError::Failed(format!("cannot encode the response: {error}")))
 }
 
-/// Asks before a risky change, if somebody is at a terminal. An error if the answer is not yes.
+/// Asks for confirmation if run at a terminal. Any answer but yes is an error.
 #[doc(hidden)]
 pub fn confirm(question: &str) -> Result<(), CliError> {
     if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
@@ -141,7 +139,7 @@ pub fn confirm(question: &str) -> Result<(), CliError> {
     }
 }
 
-/// A remark for whoever watches, on stderr. That nobody may be there to read it is no error.
+/// Writes a line to stderr, ignoring write errors.
 pub fn note(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr().lock(), "{}", printable(&text.to_string()));
 }

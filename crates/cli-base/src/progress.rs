@@ -18,7 +18,7 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Progress towards a total, in whatever unit; zero where the total is not known.
+    /// `total` is in any unit, or zero if unknown.
     pub fn new(what: &'static str, total: u64) -> Self {
         let bar = std::io::stderr().is_terminal().then(|| {
             let bar = if total == 0 { ProgressBar::new_spinner() } else { ProgressBar::new(total) };
@@ -32,7 +32,7 @@ impl Progress {
         Self { bar, what, total, last: Instant::now() }
     }
 
-    /// Where it stands.
+    /// Updates the position.
     pub fn set(&mut self, at: u64, message: impl FnOnce() -> String) {
         if let Some(bar) = &self.bar {
             bar.set_position(at);
@@ -46,7 +46,7 @@ impl Progress {
         }
     }
 
-    /// A line that stays, above the bar.
+    /// Prints a permanent line above the bar.
     pub fn note(&self, text: &str) {
         match &self.bar {
             Some(bar) => bar.suspend(|| note(text)),

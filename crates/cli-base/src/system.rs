@@ -1,4 +1,4 @@
-//! The operating system's clock and randomness, as the client library takes them. Nothing else here reads either.
+//! The operating system's clock and randomness, which nothing else here reads, and the path of the node binary.
 
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -13,13 +13,13 @@ pub struct SystemClock;
 
 impl Clock for SystemClock {
     fn now(&self) -> UnixMillis {
-        // A clock before 1970 is a broken one; request ids made by it are refused as too old, which says so.
+        // With a clock before 1970, nodes refuse our request ids as too old, which reveals the problem.
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         UnixMillis(u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
     }
 }
 
-/// Randomness of the operating system, proven to be there when it is opened.
+/// The operating system's randomness, checked when it is opened.
 #[derive(Debug, Clone, Copy)]
 pub struct SystemEntropy(());
 
@@ -34,17 +34,17 @@ impl SystemEntropy {
 impl Entropy for SystemEntropy {
     fn fill(&self, bytes: &mut [u8]) {
         if let Err(error) = getrandom::fill(bytes) {
-            panic!("the operating system gave randomness at start and gives none now: {error}");
+            panic!("the operating system's random source failed: {error}");
         }
     }
 }
 
-/// The node's program: `PORTCULLIS_NODE`, or beside this one.
+/// The node binary: `PORTCULLIS_NODE`, or else the one beside this binary.
 pub fn node_program() -> Result<PathBuf, CliError> {
     let path = match std::env::var_os("PORTCULLIS_NODE") {
         Some(path) => PathBuf::from(path),
         None => {
-            let own = std::env::current_exe().map_err(|error| CliError::io("own program", error))?;
+            let own = std::env::current_exe().map_err(|error| CliError::io("the path of this executable", error))?;
             own.with_file_name("portcullis-node")
         }
     };

@@ -1,14 +1,14 @@
 //! Formats values for a terminal.
 
-/// A text that may be absent, empty in messages and null in JSON.
+/// Maps protobuf's empty string to JSON's null.
 pub fn optional(text: String) -> Option<String> {
     if text.is_empty() { None } else { Some(text) }
 }
 
-/// Columns that everything about the lane fits.
+/// The width of a lane terminal.
 const COLUMNS: usize = 80;
 
-/// A text behind an indent, in lines that fit, each with its end; a word that is longer has a line of its own.
+/// Wraps and indents text, ending each line. Long words are not broken.
 pub fn wrapped(indent: usize, text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     if text.is_empty() {
@@ -25,7 +25,7 @@ pub fn wrapped(indent: usize, text: &str) -> String {
     textwrap::fill(&text, options) + "\n"
 }
 
-/// A share in percent: whole, but for what is all but the whole, which is told from it.
+/// A whole percentage. From 99.5 it has a decimal, so that only a full match shows as 100.
 pub fn percent(share: f64) -> String {
     match (share * 1_000.0).floor() {
         tenths if (995.0..1_000.0).contains(&tenths) => format!("{:.1}", tenths / 10.0),
@@ -33,7 +33,7 @@ pub fn percent(share: f64) -> String {
     }
 }
 
-/// What a part adds or takes: two decimals, and for what is less as many as show it.
+/// A signed weight with two decimals, or more if it would otherwise show as zero.
 pub fn weight(weight: f64) -> String {
     let decimals = (2..MILLIONTHS).find(|decimals| weight.abs() >= 0.995 / 10f64.powi(*decimals)).unwrap_or(MILLIONTHS);
     match weight.abs() < 1e-9 {
@@ -42,10 +42,10 @@ pub fn weight(weight: f64) -> String {
     }
 }
 
-/// Decimals of the steps of a score.
+/// Scores have six decimals.
 const MILLIONTHS: i32 = 6;
 
-/// Seconds as a person says them.
+/// A duration in readable units.
 pub fn span(seconds: u64) -> String {
     match seconds {
         ..120 => format!("{seconds} s"),

@@ -1,4 +1,4 @@
-//! A list as batches of the protocol, for whoever sends them.
+//! Splits a list into the batches of the import protocol.
 
 use client::{Entry, IMPORT_BATCH_BYTES_MAX, entry_bytes, v1};
 use model::base::limits::{COMMAND_BYTES_MAX, IMPORT_BATCH_MAX};
@@ -6,14 +6,14 @@ use tokio::sync::mpsc;
 
 use super::{Content, ImportError, Item, Reader, Rejection};
 
-/// What is handed over.
+/// What the reader passes to the sender.
 pub enum Piece<E = v1::ImportEntry> {
     Batch {
         entries: Vec<E>,
         bytes_read: u64,
     },
     Rejected(Rejection),
-    /// An entry that goes in all the same: where it stands, and what looks wrong in it.
+    /// The position and warnings of an entry that is still imported.
     Warned {
         file: String,
         row: u64,
@@ -22,8 +22,8 @@ pub enum Piece<E = v1::ImportEntry> {
     },
 }
 
-/// Reads the list to its end and hands it over in batches; returns how many entries it had. The row of an entry is the one
-/// that a rejection by the cluster is to name.
+/// Sends the whole list in batches and returns its number of entries. Each entry carries its row, so that a rejection
+/// by the cluster can name it.
 pub fn read<C: Content>(mut reader: Reader<C>, pieces: &mpsc::Sender<Piece<C::Sent>>) -> Result<u64, ImportError> {
     read_from(&mut reader, pieces)
 }
@@ -34,7 +34,7 @@ pub fn read_from<C: Content>(
     pieces: &mpsc::Sender<Piece<C::Sent>>,
 ) -> Result<u64, ImportError> {
     let (mut entries, mut bytes) = (Vec::with_capacity(IMPORT_BATCH_MAX), 0);
-    // When nobody receives any more, the import has failed already and says why.
+    // If the receiver is gone, the import has already failed and reports why.
     let send = |piece: Piece<C::Sent>| pieces.blocking_send(piece).is_ok();
     while let Some(item) = reader.next() {
         let entry = match item {

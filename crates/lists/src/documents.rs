@@ -1,4 +1,4 @@
-//! The documented fields of what issuers report of travel documents, in csv and ndjson, and how they become one.
+//! The columns of travel document feeds in CSV and NDJSON, and how a row becomes a document.
 
 use cli_base::system::SystemClock;
 use client::convert::documents::{travel_document_from, travel_document_to};

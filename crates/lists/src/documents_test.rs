@@ -1,4 +1,4 @@
-//! Tests of what issuers report of travel documents.
+//! Tests of travel document feeds.
 
 use model::records::travel_document::{DocumentStatus, TravelDocument, TravelDocumentKind, VisaEntries};
 

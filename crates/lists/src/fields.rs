@@ -25,7 +25,7 @@ pub(super) const fn many(name: &'static str, about: &'static str) -> Column {
     Column { name, many: true, about }
 }
 
-/// Every column. Only `ref` must stand in a header; an entry needs a name, document, plate or registration.
+/// Every column. Only `ref` is required in a header; an entry needs a name, document, plate or registration.
 pub const COLUMNS: [Column; 16] = [
     one("ref", "the list's own reference: 1 to 64 printable ASCII characters without blanks, unique in the list"),
     one("type", "person (default), business, vehicle, vessel, aircraft or cargo"),
@@ -66,12 +66,12 @@ pub(super) fn position(columns: &[Column], name: &str) -> Option<usize> {
     columns.iter().position(|column| column.name == name)
 }
 
-/// The names of columns, for who named another one.
+/// The column names, for the error about an unknown column.
 pub(super) fn names(columns: &[Column]) -> String {
     columns.iter().map(|column| column.name).collect::<Vec<_>>().join(", ")
 }
 
-/// What the rows of a list become that has columns.
+/// A record type that is read from the rows of a table.
 pub(super) trait Listed: Sized {
     /// Its columns; the first is the reference.
     const COLUMNS: &'static [Column];
@@ -87,7 +87,7 @@ pub(super) trait Listed: Sized {
         Ok(())
     }
 
-    /// The entry of a reference, with what the values of its row say.
+    /// Builds the entry for a row.
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault>;
 }
 
@@ -131,7 +131,7 @@ pub(super) struct Fields {
 }
 
 impl Fields {
-    /// None of these columns yet.
+    /// An empty row with these columns.
     pub(super) fn new(columns: &'static [Column]) -> Self {
         Self { columns, values: vec![Vec::new(); columns.len()] }
     }
@@ -262,7 +262,7 @@ fn codes<T: Copy>(all: &[T], code: fn(T) -> &'static str) -> String {
     all.iter().map(|value| code(*value)).collect::<Vec<_>>().join(", ")
 }
 
-/// Takes a leading `kind:` off a value; a text before `:` that is no kind is an error, since it may be a slip.
+/// Strips a leading `kind:`. An unknown kind is an error, since it may be a typo.
 fn split<'a, T: Copy>(
     column: &str,
     text: &'a str,

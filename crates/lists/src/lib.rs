@@ -1,10 +1,11 @@
-//! Source lists, and what issuers report of travel documents, read as a stream: each entry becomes a lookout or a
-//! document, or is rejected with file, row, column and reason.
+//! Streaming readers for watchlists and travel document feeds. Each entry becomes a lookout or a document, or is
+//! rejected with its file, row, column and reason.
 //!
-//! A bad row never stops the rest. What makes the rest doubtful (a file that is cut short, changes while it is read or
-//! names no entry, XML that does not close, entity declarations) is an `ImportError` and ends the stream: whoever imports
-//! must then remove nothing, since entries that were not read are not entries that are gone.
-//! An entry is bounded by `limits::IMPORT_ENTRY_BYTES_MAX`. References and related entities move to temporary files.
+//! A bad row never stops the rest. A problem that puts the whole file in doubt (it is truncated, empty or changes while
+//! it is read, or its XML is unclosed or declares entities) is an [`ImportError`] and ends the stream. The caller must
+//! then remove nothing, since unread entries have not been delisted.
+//!
+//! An entry is bounded by `limits::IMPORT_ENTRY_BYTES_MAX`. References and related entities spill to temporary files.
 
 pub mod batches;
 pub mod csv;
@@ -74,16 +75,16 @@ pub use table::ColumnReport;
 pub struct Entry<C = Lookout> {
     /// The list's own reference.
     pub reference: String,
-    /// What the list says, checked.
+    /// The validated content.
     pub content: C,
 }
 
 /// What the entries of a list become, and how they are sent.
 pub trait Content: Sized + Send + 'static {
-    /// An entry as the protocol has it.
+    /// The protocol message for an entry.
     type Sent: client::Entry;
 
-    /// What looks wrong in it, and is taken all the same.
+    /// Warnings that do not reject the entry.
     fn looks_wrong(&self) -> Vec<Warning>;
     /// The message of an entry in a row.
     fn sent(row: u64, entry: Entry<Self>) -> Self::Sent;
@@ -103,7 +104,7 @@ impl Content for Lookout {
     }
 }
 
-/// An entry that cannot go in.
+/// An entry that cannot be imported.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
 pub struct Rejection {
     /// Name of the file.
@@ -114,7 +115,7 @@ pub struct Rejection {
     pub column: Option<String>,
     /// What is wrong. Never holds a name or a document number.
     pub reason: String,
-    /// The reference of the entry where it is one: what the list holds is not gone, although it was rejected.
+    /// The entry's reference, if valid. A rejected entry is still listed, so its stored record must not be removed.
     pub reference: Option<String>,
 }
 
@@ -142,7 +143,7 @@ impl Fault {
         Self { column: None, reason: reason.into(), reference: None }
     }
 
-    /// Says which entry it is. What is no reference is not taken: it may be of any size and steer a terminal.
+    /// Attaches the entry's reference. An invalid one is dropped: it may be huge or contain terminal controls.
     fn of(self, reference: &str) -> Self {
         let checked = check_code("reference", reference).is_ok().then(|| reference.to_string());
         Self { reference: checked.or(self.reference), ..self }
@@ -170,7 +171,7 @@ fn checked(reference: &str, mut lookout: Lookout, column: &'static str) -> Resul
     }
 }
 
-/// Lists call other numbers ones of social security, too, and write these into their remarks.
+/// Masks Social Security numbers in remarks, and reclassifies other numbers that a list labels as such.
 fn guard(lookout: &mut Lookout) {
     for document in &mut lookout.documents {
         let number = &document.number;
@@ -181,7 +182,7 @@ fn guard(lookout: &mut Lookout) {
     lookout.remarks = lookout.remarks.take().map(|remarks| ssn::guarded_text(&remarks));
 }
 
-/// A text of a list as messages may show it: short, and without what steers a terminal.
+/// Shortens a list's text and removes control characters, for use in a message.
 fn shown(text: &str, most: usize) -> String {
     text.chars().filter(|c| !c.is_control()).take(most).collect()
 }

@@ -4,7 +4,7 @@ use std::io::{self, BufRead};
 
 use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 
-/// What came of reading a line.
+/// The result of reading a line.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Line {
     /// The line is in the buffer, without its line break; `ended` says whether it had one.

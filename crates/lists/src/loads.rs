@@ -38,7 +38,7 @@ fn entry<C>(reference: &str, content: C) -> Result<Entry<C>, Fault> {
     Ok(Entry { reference: reference.to_string(), content })
 }
 
-/// The columns of a list of lookouts, without what says to look for anybody.
+/// The columns of a lookout list, without those that make a record a lookout.
 impl Listed for v1::Subject {
     const COLUMNS: &'static [Column] = &COLUMNS;
     const FIELDS: &'static [table::Field] = Lookout::FIELDS;

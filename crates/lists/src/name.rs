@@ -21,7 +21,7 @@ pub(super) fn family_first(kind: NameKind, text: &str) -> Name {
     Name { kind, full, family: Some(family.to_string()), given: Some(given.to_string()), original: None }
 }
 
-/// Adds a name unless the same text stands already; the first kind wins, since lists give the stronger one first.
+/// Adds a name unless it is already there. The first kind wins, since lists give the stronger one first.
 pub(super) fn add(names: &mut Vec<Name>, name: Name) {
     if !name.full.is_empty() && names.iter().all(|known| known.full != name.full) {
         names.push(name);

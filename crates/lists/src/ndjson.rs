@@ -1,7 +1,7 @@
 //! Lists in NDJSON: one JSON object a line, with the columns of CSV as fields.
 //!
-//! A field of several values is an array of texts, or one text; a whole number is taken as its digits; null is no value. An
-//! unknown field rejects its line, since a field silently left out is an identifier silently lost.
+//! A field of several values is an array of texts, or one text; a whole number is taken as its digits; null is no
+//! value. An unknown field rejects its line, since a field silently left out is an identifier silently lost.
 
 use std::io::BufReader;
 

@@ -65,7 +65,7 @@ pub(super) struct Ofac {
     comments_file: String,
     non_sdn: bool,
     rows: Rows,
-    /// What is not yet taken by its entry; rejected rows are yielded after the entries.
+    /// Details not yet claimed by an entry. Rejected rows are yielded after the entries.
     sides: Sides,
     /// A row of the main file could not be read at all, so that what belongs to it is left over.
     unread: bool,
@@ -247,7 +247,7 @@ fn side<const N: usize>(
         match row {
             Ok(cells) => take(sides, cells),
             Err(fault) => {
-                // Any entry may be the one that loses a name by it.
+                // The unreadable row could belong to any entry.
                 let Some(reference) = &fault.reference else {
                     return Err(ImportError::Stray { file, row: rows.number(), reason: fault.reason });
                 };

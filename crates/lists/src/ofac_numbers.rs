@@ -8,7 +8,7 @@ use super::ofac_remarks::{Taken, country};
 use super::ofac_terms::{DOCUMENTS, REGISTRATIONS};
 use super::{ofac, prose};
 
-/// Words that stand between the name of a document and its number.
+/// Words between a document's name and its number.
 const LEAD: [&str; 3] = ["Booklet", "Laissez-Passer", "No."];
 
 /// Bounds the recursion over documents that are joined by `and`.
@@ -21,7 +21,7 @@ pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
     if let Some((rest, kind)) = REGISTRATIONS.iter().find_map(|(before, kind)| Some((after(before)?, *kind))) {
         return registration(kind, rest, lookout);
     }
-    // Without the word IMO it may be any number of a registry; with it, real ships carry numbers that are none.
+    // Without the label IMO it may be any registry's number. With it, real ships are listed with invalid numbers.
     if let Some(number) = after("Vessel Registration Identification")
         && number.len() == 7
         && number.bytes().all(|byte| byte.is_ascii_digit())
@@ -36,8 +36,8 @@ pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
     }
 }
 
-/// A document that no table names, `<words> No. <number> (Country)`, such as `Kenyan ID No. 12773667`: the number must
-/// stand alone, so that no sentence with a number in it is taken for one.
+/// A document of an unlisted kind, `<words> No. <number> (Country)`, such as `Kenyan ID No. 12773667`. The number must
+/// be the only value, so that a sentence containing a number is not taken for a document.
 fn unlisted(text: &str) -> Option<(&str, DocumentKind)> {
     const BEFORE: [&str; 7] = ["no.", "no", "number", "#", "id", "card", "identification"];
     const NEVER: [&str; 6] = ["phone", "fax", "telex", "swift", "aircraft", "vessel"];
@@ -84,7 +84,7 @@ fn documents(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
 }
 
 fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
-    // When it was issued and expires is not what it is found by.
+    // Issue and expiry dates are not used for matching.
     let cuts = [" issued ", ",issued ", " expires "];
     let rest = cuts.iter().fold(rest, |rest, cut| rest.split(cut).next().unwrap_or(rest)).trim().trim_end_matches('.');
     let (rest, mut issuer) = issuers(rest);
@@ -108,7 +108,7 @@ fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
         number = left;
         issuer = issuer.or_else(|| code_of(right.split(',').next().unwrap_or(right)).map(str::to_string));
     }
-    // Where it was issued stands behind it at times: `AF465508 Colombia`, `405885 Bogota`, `N348171/IRAQ`.
+    // The place of issue sometimes follows: `AF465508 Colombia`, `405885 Bogota`, `N348171/IRAQ`.
     while let Some((left, word)) = number.rsplit_once(' ')
         && prose::has_digit(left)
         && !prose::has_digit(word)

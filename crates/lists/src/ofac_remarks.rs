@@ -7,14 +7,14 @@ use model::records::lookout::*;
 
 use super::{fields, ofac, ofac_numbers, prose};
 
-/// Remarks of this length were cut by whoever published them, inside a word if need be: the last piece is no identifier.
-/// One blank at the end may have been trimmed.
+/// The publisher truncates remarks at this length, even inside a word, so the last piece is not used as an identifier.
+/// One trailing blank may have been trimmed.
 pub(super) const CUT_CHARS: usize = 999;
 
-/// What came of a piece.
+/// How much of a piece was parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Taken {
-    /// All of it stands in fields.
+    /// All of it is stored in fields.
     Whole,
     /// Fields hold what identifies the subject; officers should read the rest.
     Part,

@@ -1,4 +1,4 @@
-//! Tests of the OFAC parser: on synthetic rows in the real form, and on the real list where it is at hand.
+//! Tests of the OFAC parser, on synthetic rows and on the real list if it is available.
 
 use std::path::Path;
 use std::time::Instant;

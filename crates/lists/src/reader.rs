@@ -32,7 +32,7 @@ pub(super) trait Entries<C> {
     fn describe(&self, _findings: &mut Findings) {}
 }
 
-/// A list that is being read. An error ends it; what was yielded before stands.
+/// A list that is being read. An error ends it, but earlier items stay valid.
 pub struct Reader<C = Lookout> {
     format: Format,
     entries: Box<dyn Entries<C> + Send>,

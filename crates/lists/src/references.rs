@@ -11,7 +11,8 @@ use super::fields::Fields;
 pub(super) struct Derived(HashMap<u128, u32>);
 
 impl Derived {
-    /// The reference for the values of these columns. Rows that agree in all of them are numbered, so that none is lost.
+    /// The reference for the values of these columns. Rows that agree in all of them are numbered, so that none is
+    /// lost.
     pub(super) fn next(&mut self, fields: &Fields, columns: &[&str]) -> String {
         let identity: Vec<&[String]> = columns.iter().map(|column| fields.all(column)).collect();
         let digest = Sha256::digest(serde_json::json!(identity).to_string().to_lowercase());

@@ -1,7 +1,8 @@
 //! Files as sources: opened once, digested, and counted while they are read, so that progress can be shown.
 //!
-//! The byte 0x1A at the end of a file, with or without line breaks after it, is the end mark of old systems and belongs to
-//! no format; it is taken off here. A file that changes while it is read is an error, since half of a list is no list.
+//! The byte 0x1A at the end of a file, with or without line breaks after it, is the end mark of old systems and belongs
+//! to no format; it is taken off here. A file that changes while it is read is an error, since half of a list is no
+//! list.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
@@ -15,7 +16,7 @@ use table::limits::FILE_BYTES_MAX;
 
 use super::{ImportError, packed};
 
-/// Bytes read so far, shared between a reader and whoever shows progress.
+/// Bytes read so far, shared between a reader and the progress display.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Progress(Arc<AtomicU64>);
 
@@ -94,8 +95,8 @@ pub(super) struct Opening {
 }
 
 impl Opening {
-    /// Opens a file for reading. Pipes are refused, since a list is read twice, once for its digest; and opening a pipe
-    /// would wait for whoever writes it.
+    /// Opens a file for reading. Pipes are refused: a list is read twice, once for its digest, and opening a pipe would
+    /// block until it has a writer.
     pub(super) fn open(&mut self, path: &Path) -> Result<Source, ImportError> {
         let fail = |source| ImportError::Io { file: path.display().to_string(), source };
         let metadata = std::fs::metadata(path).map_err(fail)?;

@@ -1,6 +1,7 @@
 //! A map from ids to values that moves to a temporary file, so that memory does not grow with a list.
 //!
-//! Values are appended to a log. Each points to the previous one of its bucket, and only the buckets' ends are in memory.
+//! Values are appended to a log. Each points to the previous one of its bucket, and only the buckets' ends are in
+//! memory.
 
 use std::fs::File;
 use std::io::{self, Write};

@@ -1,4 +1,5 @@
-//! The consolidated list of the United Nations Security Council, XML: `CONSOLIDATED_LIST` with `INDIVIDUAL` and `ENTITY`.
+//! The consolidated list of the United Nations Security Council, XML: `CONSOLIDATED_LIST` with `INDIVIDUAL` and
+//! `ENTITY`.
 //!
 //! The reference of an entry is its REFERENCE_NUMBER, such as `QDi.017`. A row in messages is the number of the entry.
 

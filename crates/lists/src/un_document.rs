@@ -12,7 +12,7 @@ use super::{fields, prose};
 pub(super) fn read(node: &Node) -> (Option<Document>, Option<String>) {
     let [kind, kind2, number, note] =
         ["TYPE_OF_DOCUMENT", "TYPE_OF_DOCUMENT2", "NUMBER", "NOTE"].map(|name| node.value(name));
-    // Where there is no number, the list has it at times beside the kind, or in the note among dates of issue.
+    // If the number field is empty, the number may be beside the kind, or among the issue dates in the note.
     let written = number.or_else(|| kind2.clone().filter(|text| prose::has_digit(text)));
     let from_note = written.is_none();
     let written = written.or_else(|| note.clone().filter(|_| kind.is_some()));
@@ -50,7 +50,7 @@ pub(super) fn read(node: &Node) -> (Option<Document>, Option<String>) {
 }
 
 struct Found {
-    /// What stands before the number.
+    /// The words before the number.
     words: String,
     number: String,
     country: Option<String>,
@@ -66,7 +66,7 @@ impl Found {
     }
 }
 
-/// The first number of a text. It goes on over words with digits and series in capitals: `SE 012820`, `96 03 464086`.
+/// The first number in a text. It continues over words with digits and series in capitals: `SE 012820`, `96 03 464086`.
 fn find(text: &str) -> Option<Found> {
     let tokens: Vec<&str> = text.split(' ').collect();
     let bare = |token: &str| token.trim_end_matches([',', ';', ':', '.', ')']).to_string();
@@ -104,8 +104,8 @@ fn find(text: &str) -> Option<Found> {
     (!normalise_number(&number).is_empty()).then(|| Found { words, number, country: country.map(str::to_string) })
 }
 
-/// What the note of a document reports of it: `(reported lost in 2014)`, `cancelled by the issuer`. That it expired is no
-/// report: a document that is past its day says so itself.
+/// The status that a document's note reports: `(reported lost in 2014)`, `cancelled by the issuer`. Expiry is not a
+/// report, since the expiry date shows it.
 fn reported(note: &str) -> Option<DocumentState> {
     let note = note.to_lowercase();
     let mut words = note.split(|c: char| !c.is_alphabetic());

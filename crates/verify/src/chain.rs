@@ -1,4 +1,4 @@
-//! Leaves of a year one after the other: each is checked by itself and appended to the tree, whose root then stands for them all.
+//! Checks the leaves of one year in order and builds their Merkle tree.
 
 use std::collections::BTreeMap;
 
@@ -16,11 +16,11 @@ use sha2::{Digest, Sha256};
 /// A leaf as it is stored and exported.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RawLeaf {
-    /// Its number in the log, which goes on across years.
+    /// The index in the log, which continues across years.
     pub index: u64,
-    /// Canonical CBOR, what the tree hashes.
+    /// The canonical CBOR that the tree hashes.
     pub leaf: Vec<u8>,
-    /// Stored form of the sealed payload; empty where it is missing, as it is once it was destroyed.
+    /// The encrypted payload as stored; empty if it is missing or was destroyed.
     pub payload: Vec<u8>,
 }
 
@@ -29,7 +29,7 @@ pub struct RawLeaf {
 pub enum ChainError {
     #[error("leaf {expected} is missing: leaf {found} follows leaf {expected} - 1")]
     Gap { expected: u64, found: u64 },
-    /// Its term is not over, so it was taken away.
+    /// The payload is gone before the end of its retention period.
     #[error("the payload of leaf {index} is missing")]
     Missing { index: u64 },
     #[error("the payload of leaf {index} is damaged: {reason}")]
@@ -46,8 +46,7 @@ pub enum ChainError {
     Leaf(#[from] LeafError),
 }
 
-/// Checks a leaf by itself: that it stands where it says, and that its payload is the one that it commits to, or was destroyed by
-/// now at the end of its term.
+/// Checks a leaf's index, and that its payload matches its digest or was due for destruction by `now`.
 pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
     let RawLeaf { index, leaf, payload } = raw;
     let index = *index;
@@ -56,7 +55,7 @@ pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
         let destroyed = may_be_destroyed(UnixMillis(opened.recorded_ms), now);
         return if destroyed { Ok(opened) } else { Err(ChainError::Missing { index }) };
     }
-    // The digest is taken of the bytes themselves, so that no second form of the same payload passes.
+    // Hash the stored bytes, so that another encoding of the same payload is rejected.
     let damaged = |reason: String| ChainError::Payload { index, reason };
     codec::decode::<Sealed>(payload).map_err(|error| damaged(error.to_string()))?;
     if <[u8; 32]>::from(Sha256::digest(payload)) != opened.payload {
@@ -65,21 +64,21 @@ pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
     Ok(opened)
 }
 
-/// What the leaves of a year say beside their root.
+/// Facts about a year's leaves other than their root.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Summary {
     /// How the year before ended, as the first leaf says.
     pub follows: Option<YearEnd>,
-    /// Answers that stand there a second time, since their append was repeated.
+    /// Answers recorded twice because an append was retried.
     pub repeated: u64,
-    /// Payloads that were destroyed at the end of their term.
+    /// Payloads destroyed at the end of their retention period.
     pub destroyed: u64,
 }
 
-/// The leaves so far.
+/// The leaves checked so far.
 #[derive(Debug, Default)]
 pub struct Chain {
-    /// Their year, as the first of them says.
+    /// The year, taken from the first leaf.
     shard: Option<Shard>,
     frontier: Frontier,
     begun_ms: u64,
@@ -87,9 +86,9 @@ pub struct Chain {
     sequences: Sequences,
     answers: Repeats,
     summary: Summary,
-    /// When they are read: what was to be kept until then must be there.
+    /// The time of verification, which decides which payloads must still exist.
     now: UnixMillis,
-    /// Sizes of interest and, once they are reached, the roots there.
+    /// The roots at the watched sizes, once those are reached.
     watched: BTreeMap<u64, Option<Hash>>,
 }
 
@@ -100,7 +99,7 @@ impl Chain {
         Self { watched: watched.collect(), ..Self::default() }
     }
 
-    /// The same chain, read at this time. Without one no payload may be missing.
+    /// Sets the time of verification. Without it, no payload may be missing.
     pub fn read_at(self, now: UnixMillis) -> Self {
         Self { now, ..self }
     }
@@ -115,7 +114,7 @@ impl Chain {
         let recorded = UnixMillis(opened.recorded_ms);
         let shard = match self.shard {
             Some(shard) => shard,
-            // What does not follow another year begins the log.
+            // A year that follows no other must start the log.
             None if index > 0 && opened.follows.is_none() => return Err(ChainError::Gap { expected: 0, found: index }),
             None => {
                 if index > 0 {
@@ -148,18 +147,17 @@ impl Chain {
         Ok(())
     }
 
-    /// What they say.
     pub fn summary(&self) -> Summary {
         self.summary
     }
 
-    /// When the first of them was recorded, and the last.
+    /// The times of the first and the last leaf.
     pub fn span(&self) -> (UnixMillis, UnixMillis) {
         (UnixMillis(self.begun_ms), UnixMillis(self.recorded_ms))
     }
 
-    /// Whether the leaves may be those of a year that begins with an index. The first year holds whatever was recorded before there were
-    /// years, however late that was.
+    /// Whether the leaves can belong to `year`, starting at index `first`. The first year also holds everything
+    /// recorded before the log was split by year, however late.
     pub fn is_of(&self, year: u16, first: u64) -> bool {
         let is_of = |shard: Shard| shard.first == first && (shard.follows.is_none() || shard.year == year);
         self.shard.is_none_or(is_of)
@@ -170,12 +168,11 @@ impl Chain {
         self.shard.map_or(0, |shard| shard.first)
     }
 
-    /// Leaves so far.
+    /// The number of leaves.
     pub fn size(&self) -> u64 {
         self.frontier.size()
     }
 
-    /// The root over them.
     pub fn root(&self) -> Hash {
         self.frontier.root()
     }

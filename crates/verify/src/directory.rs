@@ -1,13 +1,13 @@
-//! An export directory: a year of a log as static files (C2SP tlog-tiles) that stock tools verify, with the sealed payloads beside it. Written
-//! leaf by leaf, verified offline, without a cluster.
+//! Writes an export directory and verifies it offline. It holds one year of a log as static files (C2SP tlog-tiles),
+//! which standard tools can verify, and the encrypted payloads.
 //!
-//! | path | of |
+//! | path | content |
 //! |---|---|
-//! | `checkpoint` | the signed note over all of it |
-//! | `tile/L/N` | hashes, 256 a file |
-//! | `tile/entries/N` | leaves, each after its length in two bytes |
-//! | `payload/N` | the sealed payloads of the same leaves, each after its length in four bytes |
-//! | `manifest.json`, `manifest.sha256` | every file with its digest; written last, so that an export that broke off has none |
+//! | `checkpoint` | the signed checkpoint of the whole export |
+//! | `tile/L/N` | hashes, 256 per file |
+//! | `tile/entries/N` | leaves, each prefixed with a two-byte length |
+//! | `payload/N` | the encrypted payloads of those leaves, each prefixed with a four-byte length |
+//! | `manifest.json`, `manifest.sha256` | the digest of every file; written last, so a partial export has none |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -31,7 +31,7 @@ use super::manifest::{ExportedFile, Listing, MANIFEST, MANIFEST_DIGEST, Manifest
 
 /// Name of the signed checkpoint.
 pub const CHECKPOINT: &str = "checkpoint";
-/// Bytes of one file at most: 256 leaves with the largest payloads.
+/// The size limit of a file: 256 leaves with the largest payloads.
 const FILE_BYTES_MAX: u64 = 1 << 30;
 
 /// Writes an export.
@@ -46,7 +46,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Begins an export in a directory, which is created; one that holds anything is refused.
+    /// Starts an export. The directory is created, and must be empty if it exists.
     pub fn create(dir: &Path) -> Result<Self, CliError> {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         if std::fs::read_dir(dir).map_err(|error| CliError::path(dir, error))?.next().is_some() {
@@ -126,7 +126,7 @@ fn payload_path(bundle: &Tile) -> String {
     format!("payload/{}", bundle.within())
 }
 
-/// An export that verifies.
+/// A verified export.
 #[derive(Debug)]
 pub struct Verified {
     pub manifest: Manifest,
@@ -154,7 +154,7 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
     }
     let note = files.take(CHECKPOINT)?;
     if let Some(name) = files.left.keys().next() {
-        return Err(CliError::Verification(format!("{name} belongs to no log of {} leaves", manifest.size)));
+        return Err(CliError::Verification(format!("{name} does not belong to a log of {} leaves", manifest.size)));
     }
     let root = hex(&chain.root());
     if root != manifest.root {
@@ -179,7 +179,7 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
     Ok(Verified { manifest, chain, checkpoint })
 }
 
-/// The leaf at a place of an export that was verified before.
+/// The leaf at an offset of a verified export.
 pub fn leaf(dir: &Path, manifest: &Manifest, place: u64) -> Result<Option<RawLeaf>, CliError> {
     let holds = |bundle: &Tile| (bundle.first()..bundle.first() + bundle.width).contains(&place);
     let Some(bundle) = tiles::bundles(manifest.size).find(holds) else { return Ok(None) };
@@ -192,7 +192,7 @@ fn bundled(dir: &Path, manifest: &Manifest, bundle: &Tile) -> Result<Vec<RawLeaf
     leaves_of(bundle, manifest.first, &entries, &payloads)
 }
 
-/// The receipts of the events of an export that was verified before, in their order. An island's is not its leaf's hash.
+/// The receipts of a verified export's events, in order. The receipt of an island's event is not its leaf hash.
 pub fn receipts(dir: &Path, manifest: &Manifest) -> Result<Vec<Hash>, CliError> {
     let mut receipts = Vec::new();
     for bundle in tiles::bundles(manifest.size) {
@@ -201,7 +201,7 @@ pub fn receipts(dir: &Path, manifest: &Manifest) -> Result<Vec<Hash>, CliError> 
     Ok(receipts)
 }
 
-/// The hashes of the leaves, from the tiles of the lowest level of an export that was verified before.
+/// The leaf hashes of a verified export, from its lowest tiles.
 pub fn leaf_hashes(dir: &Path, size: u64) -> Result<Vec<Hash>, CliError> {
     let mut hashes = Vec::new();
     for tile in tiles::tiles(size).take_while(|tile| tile.kind == Kind::Hashes(0)) {
@@ -220,27 +220,27 @@ fn missing(path: &Path, error: std::io::Error) -> CliError {
     }
 }
 
-pub(super) fn read(dir: &Path, name: &str, most: u64) -> Result<Vec<u8>, CliError> {
+pub(super) fn read(dir: &Path, name: &str, limit: u64) -> Result<Vec<u8>, CliError> {
     let path = dir.join(name);
     let mut bytes = Vec::new();
     let file = File::open(&path).map_err(|error| missing(&path, error))?;
-    file.take(most).read_to_end(&mut bytes).map_err(|error| CliError::path(&path, error))?;
+    file.take(limit).read_to_end(&mut bytes).map_err(|error| CliError::path(&path, error))?;
     Ok(bytes)
 }
 
-/// The files of a manifest that nobody has looked at yet.
+/// The files of a manifest that have not been checked yet.
 pub(super) struct Files<'a> {
     dir: &'a Path,
     pub(super) left: BTreeMap<String, ExportedFile>,
 }
 
 impl<'a> Files<'a> {
-    /// The files that a manifest lists, and no others in the directory.
+    /// Fails if the directory holds a file that is not listed.
     pub(super) fn of(dir: &'a Path, files: &[ExportedFile]) -> Result<Self, CliError> {
-        Ok(Self { dir, left: listed_alone(dir, files)? })
+        Ok(Self { dir, left: listed_files(dir, files)? })
     }
 
-    /// The content of a file, which is what the manifest says.
+    /// Reads a file and checks it against the manifest.
     pub(super) fn take(&mut self, name: &str) -> Result<Vec<u8>, CliError> {
         let wrong = |reason: String| CliError::Verification(format!("{name}: {reason}"));
         let stated = self.left.remove(name).ok_or_else(|| wrong("is not in the manifest".to_string()))?;
@@ -255,15 +255,15 @@ impl<'a> Files<'a> {
     }
 }
 
-/// Files by their names; others in the directory are an error.
-fn listed_alone(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, ExportedFile>, CliError> {
+/// The listed files by name. Any other file in the directory is an error.
+fn listed_files(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, ExportedFile>, CliError> {
     let files: BTreeMap<String, ExportedFile> = listed.iter().map(|file| (file.name.clone(), file.clone())).collect();
     if files.len() != listed.len() {
         return Err(CliError::Verification("the manifest names a file twice".to_string()));
     }
     let known: BTreeSet<PathBuf> =
         files.keys().map(String::as_str).chain([MANIFEST, MANIFEST_DIGEST]).map(|name| dir.join(name)).collect();
-    // Paths below one follow it in order.
+    // In sorted order, a directory's files come right after it.
     let holds_some = |path: &Path| {
         let next = known.range::<Path, _>((Bound::Included(path), Bound::Unbounded)).next();
         next.is_some_and(|file| file.starts_with(path))
@@ -272,7 +272,7 @@ fn listed_alone(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, 
     while let Some(place) = directories.pop() {
         for entry in std::fs::read_dir(&place).map_err(|error| CliError::path(&place, error))? {
             let path = entry.map_err(|error| CliError::path(&place, error))?.path();
-            // A link could lead anywhere, and is no file of an export.
+            // Symbolic links are refused: they could lead anywhere.
             let kind = path.symlink_metadata().map_err(|error| CliError::path(&path, error))?.file_type();
             if kind.is_dir() && holds_some(&path) {
                 directories.push(path);
@@ -284,7 +284,7 @@ fn listed_alone(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, 
     Ok(files)
 }
 
-/// The leaves of a bundle with their payloads, where the first leaf of all has an index.
+/// The leaves of a bundle with their payloads. `first` is the index of the export's first leaf.
 fn leaves_of(bundle: &Tile, first: u64, entries: &[u8], payloads: &[u8]) -> Result<Vec<RawLeaf>, CliError> {
     let wrong = |reason: &str| CliError::Verification(format!("{}: {reason}", bundle.path()));
     let entries = tiles::entries(entries).ok_or_else(|| wrong("a leaf is truncated"))?;
@@ -308,7 +308,7 @@ fn verify_bundle(
     chain: &mut Chain,
     builder: &mut TileBuilder,
 ) -> Result<(), CliError> {
-    // What the leaves should be is read first, so that one that was altered is named and not only its root.
+    // Read the expected hashes first, so that the error can name the altered leaf.
     let stated = Tile { kind: Kind::Hashes(0), ..*bundle };
     let stated = read(files.dir, &stated.path(), FILE_BYTES_MAX)?;
     let entries = files.take(&bundle.path());
@@ -341,7 +341,7 @@ fn verify_bundle(
     Ok(())
 }
 
-/// The first leaf of a bundle that is not the one whose hash the tile holds, or whose payload is not its own.
+/// The first leaf of a bundle that does not match its hash in the tile, or its payload.
 fn altered(dir: &Path, (bundle, first): (&Tile, u64), stated: &[u8]) -> Result<Option<u64>, CliError> {
     let read = |path: &str| read(dir, path, FILE_BYTES_MAX);
     let leaves = leaves_of(bundle, first, &read(&bundle.path())?, &read(&payload_path(bundle))?)?;

@@ -1,12 +1,12 @@
-//! The events that a question to the audit finds, as files for whoever must be convinced of each: leaf, sealed payload and proof, under the
-//! signed checkpoint of its year. Written event by event in the order of the log, so that what broke off is gone on with; verified offline.
+//! Exports the results of an audit search and verifies them offline. Each event has its leaf, its encrypted payload
+//! and a proof against the signed checkpoint of its year. Events are written in log order, so an export can resume.
 //!
-//! | path | of |
+//! | path | content |
 //! |---|---|
-//! | `question.json` | what was asked, of which log, up to which event |
-//! | `checkpoint/YEAR` | the signed note that the proofs of a year lead to |
-//! | `event/INDEX/` | `event.cbor`, `payload.sealed`, `event.tlog-proof`, as of `audit prove` |
-//! | `manifest.json`, `manifest.sha256` | every file with its digest; written last, so that what broke off has none |
+//! | `question.json` | the search terms, the log and the range of events |
+//! | `checkpoint/YEAR` | the signed checkpoint that a year's proofs lead to |
+//! | `event/INDEX/` | `event.cbor`, `payload.sealed` and `event.tlog-proof`, as from `audit prove` |
+//! | `manifest.json`, `manifest.sha256` | the digest of every file; written last, so a partial export has none |
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -28,28 +28,28 @@ use super::directory::{Files, read};
 use super::manifest::{ExportedFile, Listing, MANIFEST, MANIFEST_DIGEST, digest_line};
 use super::policy;
 
-/// Events of one directory at most: each is three files.
+/// The limit of events per directory; each takes three files.
 pub const EVENTS_MAX: u64 = 50_000;
-const QUESTION: &str = "question.json";
+const SEARCH_FILE: &str = "question.json";
 const MANIFEST_BYTES_MAX: u64 = 1 << 28;
-/// Files that are made durable at the same time; one after the other takes twenty times as long.
+/// Syncing the files one at a time takes twenty times as long.
 const SYNCED_AT_ONCE: usize = 16;
-const OF_EVENT: [&str; 3] = ["payload.sealed", "event.cbor", "event.tlog-proof"];
+const EVENT_FILES: [&str; 3] = ["payload.sealed", "event.cbor", "event.tlog-proof"];
 
-/// What was asked.
+/// The parameters of the search.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Search {
     pub format: u32,
     pub cluster_id: String,
     pub group: String,
-    /// Field by field.
+    /// The search terms by field.
     pub question: BTreeMap<String, String>,
-    /// Events from this index of the log on.
+    /// The first log index, inclusive.
     pub from: u64,
-    /// Events before this one.
+    /// The last log index, exclusive.
     pub end: u64,
-    /// Events at most.
+    /// The maximum number of events.
     pub limit: u64,
 }
 
@@ -57,8 +57,8 @@ impl Search {
     /// The format of the file.
     pub const FORMAT: u32 = 1;
 
-    fn is_again(&self, other: &Self) -> bool {
-        // The log has grown since.
+    fn is_same_search(&self, other: &Self) -> bool {
+        // `end` may differ, since the log grows between runs.
         *self == Self { end: self.end, ..other.clone() }
     }
 }
@@ -95,7 +95,7 @@ impl Signed {
         Ok(Self { note, stated })
     }
 
-    /// Checks a leaf with its payload, and that it stands where a proof says.
+    /// Checks a leaf, its payload and its inclusion proof.
     fn check(&self, raw: &RawLeaf, (place, path): (u64, &[Hash])) -> Result<(), CliError> {
         let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {}: {error}", raw.index));
         check_leaf(raw, SystemClock.now()).map_err(|error| wrong(&error))?;
@@ -103,7 +103,7 @@ impl Signed {
         check_inclusion(leaf_hash(&raw.leaf), place, *size, path, *root).map_err(|error| wrong(&error))
     }
 
-    /// Checks the files of an event, whose proof has to lead to one of these.
+    /// Checks the files of an event, whose proof must lead to one of the checkpoints.
     fn check_files<'a>(
         among: impl IntoIterator<Item = &'a Self>,
         index: u64,
@@ -137,7 +137,7 @@ pub struct Writer {
 }
 
 impl Writer {
-    /// Begins in a directory, which is created, or goes on in one where the same question broke off.
+    /// Starts an export in a new directory, or resumes an interrupted export of the same search.
     pub fn open(dir: &Path, asked: Search) -> Result<Self, CliError> {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         let next = asked.from;
@@ -145,25 +145,25 @@ impl Writer {
         let mut writer = Self { dir, asked, checkpoints, files, events: 0, next };
         if writer.names("")?.is_empty() {
             let question = cli_base::output::json(&writer.asked)? + "\n";
-            writer.write(QUESTION, question.as_bytes())?;
-            writer.sync([QUESTION])?;
+            writer.write(SEARCH_FILE, question.as_bytes())?;
+            writer.sync([SEARCH_FILE])?;
             return Ok(writer);
         }
-        writer.go_on()?;
+        writer.resume()?;
         Ok(writer)
     }
 
-    /// Takes over what is there.
-    fn go_on(&mut self) -> Result<(), CliError> {
+    /// Loads and checks what an interrupted run wrote.
+    fn resume(&mut self) -> Result<(), CliError> {
         let other = |reason: &str| CliError::flag("--out", format!("{} {reason}", self.dir.display()));
         if self.dir.join(MANIFEST).exists() {
             return Err(other("already holds a complete search export"));
         }
-        let asked = std::fs::read(self.dir.join(QUESTION)).ok();
+        let asked = std::fs::read(self.dir.join(SEARCH_FILE)).ok();
         let asked = asked.and_then(|bytes| serde_json::from_slice::<Search>(&bytes).ok());
-        let asked = asked.filter(|asked| asked.is_again(&self.asked));
+        let asked = asked.filter(|asked| asked.is_same_search(&self.asked));
         self.asked = asked.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
-        self.keep(QUESTION)?;
+        self.keep(SEARCH_FILE)?;
         for year in self.names("checkpoint")? {
             let year =
                 year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
@@ -174,7 +174,7 @@ impl Writer {
         let events = self.names("event")?;
         let indexes: Option<Vec<u64>> = events.iter().map(|name| name.parse().ok()).collect();
         for index in indexes.ok_or_else(|| CliError::Failed("event/ contains a file that is not an event".into()))? {
-            // From the first that is not whole, all are written again.
+            // Everything from the first incomplete event on is written again.
             if self.keep_event(index).is_err() {
                 break;
             }
@@ -184,17 +184,17 @@ impl Writer {
     }
 
     fn keep_event(&mut self, index: u64) -> Result<(), CliError> {
-        let names = OF_EVENT.map(|file| format!("{}/{file}", event_path(index)));
+        let names = EVENT_FILES.map(|file| format!("{}/{file}", event_path(index)));
         let [payload, leaf, proof] = &names;
         let kept = [self.keep(payload)?, self.keep(leaf)?, self.keep(proof)?];
-        // A payload that was destroyed looks like a file that was never written: it is asked for again.
+        // A destroyed payload looks like a file that was never written, so fetch it again.
         if kept[0].is_empty() {
             return Err(CliError::Failed(format!("event {index} may be torn")));
         }
         Signed::check_files(self.checkpoints.values(), index, kept)
     }
 
-    /// What a directory holds, in order.
+    /// The sorted names in a subdirectory.
     fn names(&self, within: &str) -> Result<BTreeSet<String>, CliError> {
         let path = self.dir.join(within);
         let entries = match std::fs::read_dir(&path) {
@@ -245,7 +245,7 @@ impl Writer {
         })
     }
 
-    /// The question as it was begun.
+    /// The search as it was first started.
     pub fn asked(&self) -> &Search {
         &self.asked
     }
@@ -255,7 +255,7 @@ impl Writer {
         self.events
     }
 
-    /// The index of the log from which on events are looked for.
+    /// The log index at which the search continues.
     pub fn next(&self) -> u64 {
         self.next
     }
@@ -265,7 +265,7 @@ impl Writer {
         self.checkpoints.get(&year)
     }
 
-    /// Has the proofs of a year lead to a checkpoint from now on.
+    /// Sets the checkpoint that the proofs of a year lead to.
     pub fn lead_to(&mut self, year: u16, signed: Signed) -> Result<(), CliError> {
         let path = checkpoint_path(year);
         self.write(&path, signed.note.to_string().as_bytes())?;
@@ -280,14 +280,14 @@ impl Writer {
         let signed = self.checkpoints.get(&year).ok_or_else(missing)?;
         signed.check(raw, (place, &path))?;
         let proof = Proof { index: place, path, checkpoint: signed.note.clone() }.to_string();
-        for (file, content) in OF_EVENT.into_iter().zip([&raw.payload[..], &raw.leaf, proof.as_bytes()]) {
+        for (file, content) in EVENT_FILES.into_iter().zip([&raw.payload[..], &raw.leaf, proof.as_bytes()]) {
             self.write(&format!("{}/{file}", event_path(raw.index)), content)?;
         }
         (self.events, self.next) = (self.events + 1, raw.index + 1);
         Ok(())
     }
 
-    /// Ends with the manifest.
+    /// Writes the manifest, which completes the export.
     pub fn finish(mut self) -> Result<(), CliError> {
         self.sync(self.files.keys().map(String::as_str))?;
         let files = std::mem::take(&mut self.files).into_values().collect();
@@ -298,12 +298,12 @@ impl Writer {
     }
 }
 
-/// Whether a directory holds the answer to a question, and no export of a log.
+/// Whether a directory holds search results rather than the export of a whole log.
 pub fn is_one(dir: &Path) -> bool {
-    dir.join(QUESTION).exists()
+    dir.join(SEARCH_FILE).exists()
 }
 
-/// Events that verify.
+/// Verified search results.
 #[derive(Debug)]
 pub struct Verified {
     pub asked: Search,
@@ -319,7 +319,7 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
     let manifest = Manifest::check(&manifest, &digest).map_err(CliError::Verification)?;
     let mut files = Files::of(dir, &manifest.files)?;
     let asked: Search =
-        serde_json::from_slice(&files.take(QUESTION)?).map_err(|error| wrong(QUESTION, error.to_string()))?;
+        serde_json::from_slice(&files.take(SEARCH_FILE)?).map_err(|error| wrong(SEARCH_FILE, error.to_string()))?;
     let named = |files: &Files<'_>, within: &str| -> BTreeSet<String> {
         let names = files.left.keys().filter_map(|name| name.strip_prefix(within)?.split('/').next());
         names.map(str::to_string).collect()
@@ -330,19 +330,19 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
         let one = Signed::read(&files.take(&path)?).map_err(|error| wrong(&path, error))?;
         let year = split(&one.stated.origin).1;
         if year.to_string() != name {
-            return Err(wrong(&path, format!("it is of {year}")));
+            return Err(wrong(&path, format!("it is for the year {year}")));
         }
-        let believed = trust.map(|trust| policy::check(trust, &one.note)).transpose()?;
-        logs.insert(year, (one.stated.clone(), believed));
+        let trusted = trust.map(|trust| policy::check(trust, &one.note)).transpose()?;
+        logs.insert(year, (one.stated.clone(), trusted));
         signed.push(one);
     }
     let mut events = 0;
     for name in named(&files, "event/") {
         let path = format!("event/{name}");
         let mut take = |file: &str| files.take(&format!("{path}/{file}"));
-        let taken = [take(OF_EVENT[0])?, take(OF_EVENT[1])?, take(OF_EVENT[2])?];
+        let taken = [take(EVENT_FILES[0])?, take(EVENT_FILES[1])?, take(EVENT_FILES[2])?];
         let index = name.parse::<u64>().ok().filter(|index| (asked.from..asked.end).contains(index));
-        let index = index.ok_or_else(|| wrong(&path, "was not asked for".into()))?;
+        let index = index.ok_or_else(|| wrong(&path, "is outside the searched range".into()))?;
         Signed::check_files(&signed, index, taken)?;
         events += 1;
     }

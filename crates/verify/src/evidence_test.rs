@@ -1,4 +1,4 @@
-//! Events with their proofs: whatever is changed in them is found, and what broke off is gone on with.
+//! Tests that exported search results reveal any change, and that an interrupted export resumes.
 
 use std::collections::BTreeMap;
 
@@ -143,7 +143,7 @@ fn what_broke_off_is_gone_on_with_and_another_question_is_not_put_beside_it() {
     assert!(Writer::open(temp.path(), other).is_err());
     assert!(verify(temp.path(), None).is_err(), "it is not whole");
 
-    // The power went before all that was written had reached the disk.
+    // A power cut before all writes had reached the disk.
     for (torn, whole, next) in [("000000000006/event.tlog-proof", 2, 5), ("000000000004/payload.sealed", 1, 2)] {
         std::fs::write(temp.path().join("event").join(torn), "c2sp").expect("writes");
         let writer = Writer::open(temp.path(), Search { end: 40, ..asked() }).expect("goes on");

@@ -1,4 +1,4 @@
-//! Proving the audit log without trusting whoever stores it: leaves are hashed here, roots are compared here.
+//! Verifies the audit log without trusting the cluster that stores it: leaves are hashed and roots compared here.
 
 pub mod chain;
 pub mod directory;
@@ -13,12 +13,12 @@ mod tamper_test;
 #[doc(hidden)]
 pub mod testing;
 
-/// Shows a hash.
+/// Formats a hash as hexadecimal.
 pub fn hex(hash: &model::audit::merkle::Hash) -> String {
     model::base::ids::to_hex(hash)
 }
 
-/// Reads a hash.
+/// Parses a hexadecimal hash.
 pub fn hash(text: &str) -> Option<model::audit::merkle::Hash> {
     model::base::ids::from_hex(text)?.try_into().ok()
 }

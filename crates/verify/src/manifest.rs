@@ -16,12 +16,12 @@ pub const MANIFEST: &str = "manifest.json";
 /// Name of the file with the manifest's digest.
 pub const MANIFEST_DIGEST: &str = "manifest.sha256";
 
-/// What lists the files of a directory.
+/// A manifest: the list of a directory's files.
 pub trait Listing: Serialize + DeserializeOwned {
     /// The format that this program writes and reads.
     const FORMAT: u32;
 
-    /// The format that it says it has.
+    /// The format that the file declares.
     fn format(&self) -> u32;
 
     /// The canonical form.
@@ -36,7 +36,11 @@ pub trait Listing: Serialize + DeserializeOwned {
         }
         let manifest: Self = serde_json::from_slice(bytes).map_err(|error| format!("{MANIFEST}: {error}"))?;
         if manifest.format() != Self::FORMAT {
-            return Err(format!("{MANIFEST} has format {}, this program reads {}", manifest.format(), Self::FORMAT));
+            return Err(format!(
+                "{MANIFEST} has format {}, but this version reads {}",
+                manifest.format(),
+                Self::FORMAT
+            ));
         }
         if manifest.to_bytes().map_err(|error| error.to_string())? != bytes {
             return Err(format!("{MANIFEST} is not in its canonical form"));
@@ -56,9 +60,9 @@ pub fn digest_line(bytes: &[u8]) -> String {
 pub struct Manifest {
     pub format: u32,
     pub cluster_id: String,
-    /// The audit group, with the year as the log's origin has it.
+    /// The audit group and year, as in the log's origin.
     pub group: String,
-    /// The index of the first event, where others were recorded in years before.
+    /// The index of the first event; non-zero if earlier years have events.
     #[serde(default, skip_serializing_if = "begins_the_log")]
     pub first: u64,
     pub size: u64,
@@ -81,7 +85,6 @@ pub struct ExportedFile {
 }
 
 impl ExportedFile {
-    /// A file of this content.
     pub fn new(name: &str, content: &[u8]) -> Self {
         let sha256 = model::base::ids::to_hex(&Sha256::digest(content));
         Self { name: name.to_string(), bytes: content.len() as u64, sha256 }

@@ -1,4 +1,4 @@
-//! Whom an auditor believes: a policy file (C2SP tlog-policy), named by a flag or by the context.
+//! Trust policies (C2SP tlog-policy), which say whose signatures a checkpoint needs.
 
 use std::path::Path;
 
@@ -6,13 +6,13 @@ use cli_base::error::CliError;
 use model::audit::note::Note;
 use model::audit::trust::{Believed, Trust};
 
-/// The policy of a file.
+/// Reads a policy file.
 pub fn read(path: &Path) -> Result<Trust, CliError> {
     let text = cli_base::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     Trust::parse(&text).map_err(|error| CliError::flag("--policy", format!("{}: {error}", path.display())))
 }
 
-/// Checks a checkpoint; what does not hold is a failed verification.
+/// Checks a checkpoint's signatures against a policy.
 pub fn check(trust: &Trust, note: &Note) -> Result<Believed, CliError> {
     trust.check(note).map_err(|error| CliError::Verification(error.to_string()))
 }

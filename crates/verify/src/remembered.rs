@@ -1,4 +1,4 @@
-//! Checkpoints that were seen: the log may only ever grow out of them (AppendOnlyAudit).
+//! Checkpoints saved by earlier verifications. The log must extend each of them (AppendOnlyAudit).
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,43 +15,43 @@ use super::chain::Chain;
 use super::{hash, hex};
 
 const FORMAT: u32 = 1;
-/// What the origin of a log has before cluster and group.
-const ORIGINS_BEGIN: &str = "portcullis/";
+/// The prefix of a log's origin, before the cluster and group.
+const ORIGIN_PREFIX: &str = "portcullis/";
 
-/// Size and root of a log at a time.
+/// The size and root of a log at one time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Checkpoint {
     pub size: u64,
     pub root: Hash,
 }
 
-/// How a log that was read stands to a checkpoint that was seen of it.
+/// How a log relates to its saved checkpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
-    /// None was seen.
+    /// No checkpoint was saved.
     Never,
-    /// The log has grown out of it.
+    /// The log extends the checkpoint.
     Before(Checkpoint),
-    /// It has more leaves than the log: this is an older state, and nothing shows whether the one grew out of the other.
+    /// The checkpoint is larger than the log. The log is an older state, and consistency cannot be shown.
     Later(Checkpoint),
 }
 
-/// Compares a log with what was seen of it; an error where its first leaves are others. The chain has to watch the size that was seen.
+/// Fails if the log's first leaves do not match the saved checkpoint. The chain must watch that checkpoint's size.
 pub fn compare(chain: &Chain, seen: Option<Checkpoint>) -> Result<Seen, CliError> {
     match seen {
         None => Ok(Seen::Never),
         Some(seen) if seen.size > chain.size() => Ok(Seen::Later(seen)),
         Some(seen) if chain.root_at(seen.size) == Some(seen.root) => Ok(Seen::Before(seen)),
         Some(Checkpoint { size, .. }) => {
-            Err(CliError::Verification(format!("the first {size} leaves are not those that were there before")))
+            Err(CliError::Verification(format!("the first {size} leaves differ from those seen before")))
         }
     }
 }
 
-/// The file of checkpoints, by cluster and audit group, with the year as the log's origin has it.
+/// Saved checkpoints by cluster, audit group and year.
 #[derive(Debug)]
 pub struct SavedCheckpoints {
-    /// None: it is a signed checkpoint that somebody kept, and stays as it is.
+    /// None if the source is a signed checkpoint, which is never rewritten.
     path: Option<PathBuf>,
     logs: BTreeMap<String, Checkpoint>,
 }
@@ -71,7 +71,7 @@ struct StoredCheckpoint {
 }
 
 impl SavedCheckpoints {
-    /// Reads the file, or a signed checkpoint; a missing one remembers nothing, a damaged one is an error and never "nothing".
+    /// Reads a state file or a signed checkpoint. A missing file is empty; a damaged one is an error.
     pub fn read(path: &Path) -> Result<Self, CliError> {
         let path = path.to_path_buf();
         let bytes = match cli_base::files::read_up_to(&path, cli_base::files::LEDGER_BYTES_MAX) {
@@ -81,7 +81,7 @@ impl SavedCheckpoints {
             }
             Err(error) => return Err(CliError::path(&path, error)),
         };
-        if bytes.starts_with(ORIGINS_BEGIN.as_bytes()) {
+        if bytes.starts_with(ORIGIN_PREFIX.as_bytes()) {
             return Self::kept(&bytes).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())));
         }
         let damaged = |reason: String| {
@@ -89,7 +89,7 @@ impl SavedCheckpoints {
         };
         let Stored { format, logs } = serde_json::from_slice(&bytes).map_err(|error| damaged(error.to_string()))?;
         if format != FORMAT {
-            return Err(damaged(format!("has format {format}, this program reads {FORMAT}")));
+            return Err(damaged(format!("has format {format}, but this version reads {FORMAT}")));
         }
         let logs = logs
             .into_iter()
@@ -101,23 +101,22 @@ impl SavedCheckpoints {
         Ok(Self { path: Some(path), logs })
     }
 
-    /// Whose signatures stand under it is not asked: who kept it says that he was shown it.
+    /// The signatures are not checked: the user vouches for having been shown this checkpoint.
     fn kept(note: &[u8]) -> Result<Self, String> {
         let note = Note::parse(note).map_err(|error| error.to_string())?;
         let Signed { origin, size, root } = Signed::parse(&note.text).map_err(|error| error.to_string())?;
-        // Whatever its epoch: a restored log is held against what was seen of the one before it.
+        // Ignore the epoch, so that a restored log is compared with the log from before the restore.
         let is_epoch = |(at, part): &(usize, &str)| *at == 1 && part.parse::<Epoch>().is_ok();
-        let parts = origin.trim_start_matches(ORIGINS_BEGIN).split('/').enumerate().filter(|part| !is_epoch(part));
+        let parts = origin.trim_start_matches(ORIGIN_PREFIX).split('/').enumerate().filter(|part| !is_epoch(part));
         let log = parts.map(|(_, part)| part).collect::<Vec<_>>().join("/");
         Ok(Self { path: None, logs: [(log, Checkpoint { size, root })].into() })
     }
 
-    /// What is remembered of a log.
     pub fn get(&self, cluster: &str, group: &str) -> Option<Checkpoint> {
         self.logs.get(&key(cluster, group)).copied()
     }
 
-    /// The audit groups of which something is remembered, each with its cluster.
+    /// The clusters and audit groups that have a saved checkpoint.
     pub fn groups(&self) -> impl Iterator<Item = (&str, GroupId)> {
         self.logs.keys().filter_map(|key| {
             let mut parts = key.split('/');
@@ -125,20 +124,22 @@ impl SavedCheckpoints {
         })
     }
 
-    /// What is remembered of the year before, where it ended as the next one says; an error where it had more events, or others.
+    /// The saved checkpoint of the previous year. Fails if it contradicts the end that the next year records.
     pub fn within(&self, cluster: &str, group: &str, end: &YearEnd) -> Result<Option<Checkpoint>, CliError> {
         let log = named(group, end.year);
         match self.get(cluster, &log) {
             Some(seen) if seen.size > end.size || (seen.size == end.size && seen.root != end.root) => {
-                let text =
-                    format!("{log} was seen with {} leaves, and it ended otherwise with {}", seen.size, end.size);
+                let text = format!(
+                    "{log} was seen with {} leaves, which conflicts with its recorded end at {}",
+                    seen.size, end.size
+                );
                 Err(CliError::Verification(text))
             }
             seen => Ok(seen),
         }
     }
 
-    /// Remembers a checkpoint, on disk before it returns.
+    /// Saves a checkpoint durably.
     pub fn put(&mut self, cluster: &str, group: &str, checkpoint: Checkpoint) -> Result<(), CliError> {
         let Some(path) = &self.path else { return Ok(()) };
         self.logs.insert(key(cluster, group), checkpoint);
@@ -156,7 +157,7 @@ fn key(cluster: &str, group: &str) -> String {
     format!("{cluster}/{group}")
 }
 
-/// Where checkpoints of a context are remembered: next to it.
+/// The path of a context's saved checkpoints.
 pub fn beside(context: &Path) -> PathBuf {
     let mut name = context.as_os_str().to_owned();
     name.push(".checkpoints");

@@ -1,5 +1,5 @@
-//! The log in the directory of a node that does not run, or in a copy of one: the node's own program reads the files, and nothing that it
-//! says is believed but what verifies.
+//! Verifies the log in the data directory of a stopped node, or in a copy. The node binary reads the files, and its
+//! output is trusted only as far as it verifies.
 
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
@@ -17,11 +17,11 @@ use serde::Deserialize;
 
 use super::chain::{Chain, RawLeaf};
 
-/// A log that was read.
+/// A verified log.
 #[derive(Debug)]
 pub struct Stopped {
     pub cluster: String,
-    /// The audit group, with the year as the log's origin has it.
+    /// The audit group and year, as in the log's origin.
     pub group: String,
     pub chain: Chain,
     /// The newest checkpoints of that year that the directory holds, the cosigned one first.
@@ -46,7 +46,7 @@ struct Line {
     payload: String,
 }
 
-/// Reads and verifies a year of it, event by event, and hands each on; the newest if none is named.
+/// Verifies one year (the newest by default), and passes each event to `each`.
 pub fn verify(
     dir: &Path,
     (group, year): (&str, Option<u16>),
@@ -64,21 +64,21 @@ pub fn verify(
         .spawn()
         .map_err(|error| CliError::path(&program, error))?;
     let (Some(out), Some(mut err)) = (child.stdout.take(), child.stderr.take()) else {
-        return Err(CliError::Failed("the node's program has no output".to_string()));
+        return Err(CliError::Failed("cannot read the output of portcullis-node".to_string()));
     };
     let read = read_log(BufReader::new(out), watch, each);
-    let mut said = String::new();
-    // What it says is short: it ends with its first error.
-    let _ = err.by_ref().take(64 * 1024).read_to_string(&mut said);
+    let mut stderr = String::new();
+    // The output is short: the node exits at its first error.
+    let _ = err.by_ref().take(64 * 1024).read_to_string(&mut stderr);
     let status = child.wait().map_err(|error| CliError::path(&program, error))?;
     match (status.code(), read) {
         (Some(0), read) => read,
-        (Some(DAMAGED), _) => Err(CliError::Verification(said.trim().to_string())),
-        (_, _) => Err(CliError::Failed(said.trim().to_string())),
+        (Some(DAMAGED), _) => Err(CliError::Verification(stderr.trim().to_string())),
+        (_, _) => Err(CliError::Failed(stderr.trim().to_string())),
     }
 }
 
-/// The node's program has found what it should read damaged.
+/// The node's exit code for damaged data.
 const DAMAGED: i32 = 3;
 
 fn read_log(
@@ -91,7 +91,7 @@ fn read_log(
     let mut next = |line: &mut Vec<u8>| {
         line.clear();
         let taken = out.by_ref().take(4 * MESSAGE_BYTES_MAX as u64).read_until(b'\n', line);
-        taken.map_err(|error| CliError::io("the node's program", error))
+        taken.map_err(|error| CliError::io("portcullis-node", error))
     };
     next(&mut line)?;
     let head: Head = serde_json::from_slice(&line).map_err(|error| wrong(format!("the directory's log: {error}")))?;
@@ -115,7 +115,7 @@ fn read_log(
     }
     if !chain.is_of(head.year, head.first) {
         return Err(wrong(format!(
-            "the events are not those of {}, which begins with event {}",
+            "the events do not belong to {}, which begins with event {}",
             head.year, head.first
         )));
     }

@@ -1,7 +1,6 @@
-//! T09: whoever may write every file of an export, and has neither the log's key nor a witness's, changes nothing unseen. He writes it
-//! all anew, tiles, manifest and digests, so that nothing but signatures stands against him. Whoever has the log's key as well makes
-//! another log that has no fault, and a checkpoint that somebody kept stands against it. What finds them is ours, and once more
-//! crates that know nothing of this program.
+//! T09: an attacker who can rewrite every file of an export, including tiles, manifest and digests, is caught by the
+//! signatures unless they hold the log's or a witness's key. With the log's key they can forge a well-formed log, which
+//! a saved checkpoint then exposes. Each case is checked by our code and by independent crates.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -36,12 +35,12 @@ fn signed(leaves: &[RawLeaf], by: &SignerKey) -> Note {
     Checkpoint { origin: "log.example".into(), size: frontier.size(), root: frontier.root() }.signed(by)
 }
 
-/// Writes leaves as if they were the log, whatever they are.
+/// Exports any leaves as if they were the log.
 fn write(dir: &Path, leaves: &[RawLeaf], note: &Note) {
     let mut writer = Writer::create(dir).expect("creates");
     let mut chain = Chain::default();
     for raw in leaves {
-        // A chain that refuses him does not hinder him: he writes what he wants.
+        // The attacker ignores the chain's errors.
         let _ = chain.push(raw);
         writer.push(raw).expect("writes");
     }
@@ -52,7 +51,7 @@ fn ours_believes(dir: &Path, trust: &Trust) -> bool {
     directory::verify(dir, |_| None).is_ok_and(|verified| trust.check(&verified.checkpoint).is_ok())
 }
 
-/// A checkpoint by others' code, if it is signed by a key.
+/// Reads a checkpoint with independent code, if the key signed it.
 fn others_read(note: &[u8], vkey: &str) -> Option<tlog_tiles::Checkpoint> {
     let note = signed_note::Note::from_bytes(note).ok()?;
     let verifier = StandardVerifier::new(vkey).ok()?;
@@ -60,13 +59,13 @@ fn others_read(note: &[u8], vkey: &str) -> Option<tlog_tiles::Checkpoint> {
     tlog_tiles::Checkpoint::from_bytes(note.text()).ok()
 }
 
-/// Whether a leaf commits to a payload, by SHA-256 alone: its bytes hold the digest, wherever.
+/// Whether a leaf contains the SHA-256 digest of a payload.
 fn commits_to(leaf: &[u8], payload: &[u8]) -> bool {
     let digest = Sha256::digest(payload);
     leaf.windows(digest.len()).any(|bytes| *bytes == digest[..])
 }
 
-/// The log, its payloads and its checkpoint by others' code alone.
+/// Verifies the log, its payloads and its checkpoint with independent code only.
 fn others_believe(dir: &Path, vkey: &str) -> Option<()> {
     let read = |path: String| std::fs::read(dir.join(path)).ok();
     let checkpoint = others_read(&read("checkpoint".into())?, vkey)?;
@@ -89,7 +88,7 @@ fn others_believe(dir: &Path, vkey: &str) -> Option<()> {
     same.then_some(())
 }
 
-/// The same bytes each time.
+/// Deterministic random numbers.
 struct Draws(u64);
 
 impl Draws {
@@ -99,7 +98,7 @@ impl Draws {
     }
 }
 
-/// What he does. Each leaves a log that differs from the true one.
+/// Applies one attack. Each leaves a log that differs from the true one.
 fn tamper(draws: &mut Draws, leaves: &mut Vec<RawLeaf>) -> &'static str {
     let size = leaves.len() as u64;
     let at = draws.below(size) as usize;
@@ -110,7 +109,7 @@ fn tamper(draws: &mut Draws, leaves: &mut Vec<RawLeaf>) -> &'static str {
             "a byte of a leaf"
         }
         1 => {
-            // Not a byte, but another person: encoded as carefully as the log itself does.
+            // Substitutes another user, correctly encoded.
             let mut leaf: Leaf = minicbor::decode(&leaves[at].leaf).expect("a leaf");
             leaf.header.user = "somebody-else".into();
             leaves[at].leaf = minicbor::to_vec(&leaf).expect("encodes");
@@ -150,7 +149,7 @@ fn tamper(draws: &mut Draws, leaves: &mut Vec<RawLeaf>) -> &'static str {
 
 #[test]
 fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
-    // In memory, where there is such a place: a thousand exports sync eight thousand files.
+    // Use tmpfs if there is one: a thousand exports sync eight thousand files.
     let place = Some(Path::new("/dev/shm")).filter(|place| place.is_dir()).map(Path::to_path_buf);
     let temp = tempfile::tempdir_in(place.unwrap_or_else(std::env::temp_dir)).expect("directory");
     let (log_key, trust) = (key(1), Trust::of_log(key(1).verifier()));
@@ -166,7 +165,7 @@ fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
         let dir = temp.path().join("altered");
         let mut altered = leaves.clone();
         let how = tamper(&mut draws, &mut altered);
-        // Under the true signature, which is of another log; or under a checkpoint that fits, which the log has not signed.
+        // Either the true checkpoint, which does not fit, or one that fits but that the log did not sign.
         let forged = draws.below(2) == 1;
         let checkpoint = if forged { signed(&altered, &key(2)) } else { note.clone() };
         write(&dir, &altered, &checkpoint);
@@ -197,7 +196,7 @@ fn t09_an_altered_payload_is_found_by_the_digest_that_its_event_holds() {
     }
 }
 
-/// The hashes of a tree, laid out by others' code.
+/// The hashes of a tree, as independent code stores them.
 struct Stored(Vec<tlog_tiles::Hash>);
 
 impl HashReader for Stored {
@@ -223,8 +222,7 @@ fn tree_of(leaves: &[RawLeaf]) -> MemoryBackedTree<Sha256, Vec<u8>> {
     tree
 }
 
-/// Whether a log has grown out of a checkpoint that somebody kept, by one crate and by another; None where it is not the log that a key
-/// has signed.
+/// Whether a log extends a saved checkpoint, according to two independent crates. None if the key did not sign the log.
 fn others_see_growth(leaves: &[RawLeaf], note: &Note, vkey: &str, kept: &RootHash<Sha256>) -> Option<[bool; 2]> {
     let checkpoint = others_read(note.to_string().as_bytes(), vkey)?;
     let (size, tree, stored) = (checkpoint.size(), tree_of(leaves), Stored::of(leaves));
@@ -240,7 +238,7 @@ fn others_see_growth(leaves: &[RawLeaf], note: &Note, vkey: &str, kept: &RootHas
     is_signed.then_some([tree.root().verify_consistency(kept, &proof).is_ok(), proven.is_ok()])
 }
 
-/// Gives events the numbers and times that the log itself gives: nothing in them tells that there were others.
+/// Renumbers and retimes events as the log would, leaving no trace of removed ones.
 fn record_anew(leaves: &mut [RawLeaf]) {
     for (at, raw) in (0..).zip(leaves) {
         let mut leaf = Leaf::read(&raw.leaf).expect("a leaf");
@@ -249,7 +247,7 @@ fn record_anew(leaves: &mut [RawLeaf]) {
     }
 }
 
-/// Another log than the one whose first leaves were seen: an old state of it, or one whose first leaves are others.
+/// A log that conflicts with the leaves seen: an older state, or one with a different prefix.
 fn fork(draws: &mut Draws, leaves: &mut Vec<RawLeaf>, seen: u64) -> &'static str {
     let somebody_else = |raw: &mut RawLeaf| {
         let mut leaf = Leaf::read(&raw.leaf).expect("a leaf");
@@ -280,7 +278,7 @@ fn fork(draws: &mut Draws, leaves: &mut Vec<RawLeaf>, seen: u64) -> &'static str
             "reordered"
         }
     };
-    // As long as what was seen, or longer.
+    // At least as long as the log that was seen.
     leaves.truncate((seen + draws.below(leaves.len() as u64 - seen + 1)) as usize);
     how
 }

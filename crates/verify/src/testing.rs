@@ -1,4 +1,4 @@
-//! Small logs for tests.
+//! Small logs for the tests of this crate and of the command line.
 
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
 use model::audit::leaf::{Numbers, StoredLeaf};
@@ -11,12 +11,11 @@ use model::keys::seal::{Keyring, Scope};
 
 use crate::chain::RawLeaf;
 
-/// A log of so many leaves.
 pub fn log(size: u64) -> Vec<RawLeaf> {
     year(Shard::default(), UnixMillis(2_000), size)
 }
 
-/// So many leaves of a year, recorded from a time on.
+/// `size` leaves of a year, the first recorded at `begun`.
 pub fn year(shard: Shard, begun: UnixMillis, size: u64) -> Vec<RawLeaf> {
     let caller = Caller {
         user: UserId::new("officer").expect("code"),

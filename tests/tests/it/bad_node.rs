@@ -179,7 +179,7 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
     Start { key_file: other_key.clone(), ..own() }.fails(
         &playground,
         4,
-        &["the key file is not the one", "nothing was changed"],
+        &["the key file differs from the cluster's", "nothing was changed"],
     );
     std::fs::write(&key, "not a key").unwrap();
     Start { key_file: other_key.clone(), ..own() }.fails(&playground, 2, &["other.key", "64 hexadecimal digits"]);
@@ -218,7 +218,7 @@ fn a_directory_in_use_and_a_port_in_use_are_said() {
     playground.restart(3);
     wait_for("the playground says why node 3 ended", ENDS_WITHIN, || {
         let said = playground.said();
-        (said.contains(&format!("cannot listen on {}", node.grpc)) && said.contains("the others go on")).then_some(())
+        (said.contains(&format!("cannot listen on {}", node.grpc)) && said.contains("the other nodes keep running")).then_some(())
     });
     assert_eq!(playground.cli().json(&["cluster", "status"])["groups"].as_array().unwrap().len(), 4);
     drop(thief);

@@ -90,7 +90,7 @@ fn a_removal_takes_two_persons_and_none_while_a_matter_needs_the_record() {
     let id = create(&cli, "Cornelius Abernathy", &[]);
     let both = cli.run(&["lookout", "remove", &id]).ok();
     let removed = both.json();
-    both.says(&["officer asks for the removal", "supervisor completes it"]);
+    both.says(&["officer requested the removal", "supervisor completes it"]);
     assert_eq!(state(&removed), (json!("removed"), json!(3)));
     let request = removed["request_id"].as_str().unwrap();
     assert_eq!(cli.json(&["lookout", "remove", &id, "--request-id", request]), removed, "it took place once");

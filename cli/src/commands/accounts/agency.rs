@@ -1,4 +1,4 @@
-//! `agency`: whose people have accounts.
+//! `agency`: the agencies whose staff have accounts.
 
 use cli_base::error::CliError;
 use client::{convert, v1};
@@ -101,7 +101,7 @@ async fn put(globals: &Globals, client: &client::Client, args: Put) -> Result<()
         .await
 }
 
-/// What was there with what the flags say.
+/// The stored agency with the flags applied.
 fn merged(before: v1::Agency, args: Put) -> v1::Agency {
     let national = match (args.no_national, args.national.is_empty()) {
         (true, _) => Vec::new(),

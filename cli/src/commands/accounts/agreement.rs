@@ -151,7 +151,7 @@ async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
     named.versioned.send(globals, &client, expected_version, send, |put| named.told("drafted", put.version)).await
 }
 
-/// A system as a flag writes it.
+/// Parses `SYSTEM=CERTIFICATE`.
 fn system(text: &str) -> Result<v1::SystemPrincipal, CliError> {
     let parts = text.split_once('=');
     let (system, certificate) =
@@ -165,7 +165,7 @@ async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliErro
     let expected_version = named.version(&client).await?;
     let send = async |request_id| {
         let (agency, agreement, step) = (named.agency.clone(), named.agreement.clone(), step.to_string());
-        // What is not there has no version; the log says so.
+        // A missing agreement has no version; the cluster reports that it is missing.
         let expected_version = expected_version.max(1);
         let message = v1::AdvanceAgreementRequest { request_id, agency, agreement, step, expected_version };
         client.advance_agreement(message).await

@@ -1,4 +1,4 @@
-//! `policy budgets`: how many distinct records somebody may be shown within a day.
+//! `policy budgets`: daily quotas of distinct records that a user may be shown.
 
 use std::path::PathBuf;
 
@@ -33,7 +33,7 @@ Example:
   portcullis policy budgets --set budgets.json
   portcullis audit search --kind budget-spent --since 2026-12-01"#;
 
-/// Shows the budgets, or puts others.
+/// Shows or replaces the quotas.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { set, versioned } = args;
     let client = globals.client_for(Function::AccessPolicies)?;

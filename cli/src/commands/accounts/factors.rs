@@ -1,4 +1,4 @@
-//! Passwords and codes: typed without echo, or read from files by scripts; and the command that sets a password.
+//! Reads passwords and one-time codes from a prompt or a file, and implements `password`.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use crate::context::Globals;
 
-/// By which factors somebody proves who he is; none: by his certificate.
+/// The authentication factors. With none, the certificate is used.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct FactorArgs {
     /// Authenticate with a password and one-time code, entered at a prompt.
@@ -32,7 +32,7 @@ pub struct FactorArgs {
 }
 
 impl FactorArgs {
-    /// The factors, asked for where no file holds them.
+    /// Reads the factors, prompting for those that no file supplies.
     pub fn read(&self) -> Result<Option<v1::Factors>, CliError> {
         if !self.password && self.password_file.is_none() && self.totp_file.is_none() {
             return Ok(None);
@@ -103,7 +103,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
         }
     };
     let user = client.config().user.clone();
-    // By the rules before anything is sent, so that a bad one is named at once, and no code is spent on it.
+    // Validate locally, so that a bad password is reported at once and does not use up a code.
     let by_rule = Password::new("new password", &new_password)?;
     by_rule.check_new("new password", &model::base::ids::UserId::new(&user)?)?;
     let message = v1::SetPasswordRequest { request_id: String::new(), by: Some(by), new_password };
@@ -135,7 +135,7 @@ fn first_line(path: &Path) -> Result<String, CliError> {
     Ok(text.lines().next().unwrap_or_default().to_string())
 }
 
-/// The code of now of an authenticator in a file.
+/// The current code of an authenticator stored in a file.
 fn code_of(path: &Path) -> Result<String, CliError> {
     let secret = secret_in(&first_line(path)?);
     let secret =

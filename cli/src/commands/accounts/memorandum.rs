@@ -1,4 +1,4 @@
-//! `memorandum`: what an owner opens to others of its records of level 3 and 4.
+//! `memorandum`: an owner's consent to share its level 3 and 4 records.
 
 use cli_base::error::CliError;
 use client::v1::memorandum_terms::Subject;

@@ -1,5 +1,4 @@
-//! People and powers: one file per noun. What they share stands here: the version that a change is made from, pages, and
-//! changes that are checked by the rules' own readers before anything is sent.
+//! Commands for accounts, privileges and sign-on. Expected versions and paging, which they share, are defined here.
 
 pub mod agency;
 pub mod api_key;
@@ -27,7 +26,7 @@ use cli_base::output::note;
 use crate::context::Globals;
 use crate::view::record::Change;
 
-/// The version that a change is made from, and what makes it happen once.
+/// The expected version of a change, and its request id.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Versioned {
     /// Fail with exit code 7 unless this is the current version [default: read the latest, which requires user-view].
@@ -39,7 +38,7 @@ pub struct Versioned {
 }
 
 impl Versioned {
-    /// The version that was named, or the one that is read.
+    /// The version given by flag, or else the current one.
     async fn or_read(&self, read: impl AsyncFnOnce() -> Result<u64, ClientError>) -> Result<u64, CliError> {
         match self.expected_version {
             Some(version) => Ok(version),
@@ -53,7 +52,7 @@ impl Versioned {
         }
     }
 
-    /// Sends a change of what has a version and shows what came of it.
+    /// Sends a change to a versioned object and prints the result.
     async fn send(
         &self,
         globals: &Globals,
@@ -75,7 +74,7 @@ impl Versioned {
     }
 }
 
-/// The version of an answer, 0 where there is no such thing.
+/// The version in a response, or 0 if the object does not exist.
 fn or_none<T>(read: Result<T, ClientError>, version: impl FnOnce(T) -> u64) -> Result<u64, ClientError> {
     match read {
         Ok(found) => Ok(version(found)),
@@ -84,7 +83,7 @@ fn or_none<T>(read: Result<T, ClientError>, version: impl FnOnce(T) -> u64) -> R
     }
 }
 
-/// Which part of a list is shown.
+/// Paging flags.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Paging {
     /// Rows per page.
@@ -104,7 +103,7 @@ impl Paging {
         if self.all { PAGE_MAX as u32 } else { self.page_size }
     }
 
-    /// Reads page after page and shows them, or the one that was asked for.
+    /// Prints the requested page, or all pages.
     pub async fn show<T: serde::Serialize>(
         &self,
         globals: &Globals,

@@ -1,4 +1,4 @@
-//! `user personal`: who stands behind an account, and who is near him.
+//! `user personal`: an account holder's personal details and associates.
 
 use cli_base::error::CliError;
 use client::{convert, v1};
@@ -8,7 +8,7 @@ use model::identity::ssn;
 use super::Versioned;
 use crate::context::Globals;
 
-/// What else is on record of an account's holder (F44).
+/// Further details of an account's holder (F44).
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct HolderFlags {
     /// Contact details.
@@ -50,7 +50,7 @@ pub struct HolderFlags {
 }
 
 impl HolderFlags {
-    /// Writes down what is given; telephones are given whole.
+    /// Applies the given flags. Telephone numbers are replaced as a whole.
     pub fn write(self, personal: &mut v1::Personal) {
         let fields = [
             (self.contact, &mut personal.contact),
@@ -76,8 +76,7 @@ impl HolderFlags {
     }
 }
 
-/// Checks personal data by the rules before they are sent, so that a wrong flag is named at once. A number that was
-/// shown by its last four digits stands for the one that the node has.
+/// Validates personal data locally, so that a bad flag is reported by name. A masked number means the stored one.
 pub fn check(mut personal: v1::Personal) -> Result<(), CliError> {
     if ssn::is_masked(&personal.social_security) {
         personal.social_security.clear();
@@ -86,7 +85,7 @@ pub fn check(mut personal: v1::Personal) -> Result<(), CliError> {
     Ok(())
 }
 
-/// What tells an account's holder from his namesakes, and who is near him.
+/// Details that distinguish the holder from namesakes, and the holder's associates.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct NearFlags {
     /// Date of birth, to distinguish the holder from namesakes.
@@ -102,7 +101,7 @@ pub struct NearFlags {
 }
 
 impl NearFlags {
-    /// Writes down what is given; lists are given whole.
+    /// Applies the given flags. Lists are replaced as a whole.
     pub fn write(self, personal: &mut v1::Personal) -> Result<(), CliError> {
         let Self { dob, number, relation } = self;
         personal.birth_date = dob.unwrap_or(std::mem::take(&mut personal.birth_date));
@@ -149,7 +148,6 @@ Example:
   portcullis user personal officer --dob 1980-03-04 --number P1234567 --relation "spouse:Tom Lee:1979-05-06" \
     --relation "neighbour:Rosa Klein""#;
 
-/// Records it.
 pub async fn change(globals: &Globals, args: ChangedPersonal) -> Result<(), CliError> {
     let ChangedPersonal { user, name, holder, near, mut versioned } = args;
     let client = globals.client_for(Function::StandingRecord)?;

@@ -1,4 +1,4 @@
-//! `policy`: by which policies access is decided, checked here and put in force by two persons.
+//! `policy`: access policies, which are checked locally and put in force by two people.
 
 use model::access::function::Function;
 use model::base::printable::check_reviewable;
@@ -113,7 +113,7 @@ fn read(path: &Path) -> Result<String, CliError> {
     Ok(text)
 }
 
-/// What is wrong with a text, by what the nodes check.
+/// The faults that the nodes' own checks find in a policy text.
 fn faults(text: &str) -> Result<usize, Vec<String>> {
     let one = |error: BundleError| vec![error.to_string()];
     let bundle = Bundle::load(text).map_err(one)?;

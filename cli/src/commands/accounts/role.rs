@@ -1,4 +1,4 @@
-//! `role`: what a job carries of functions.
+//! `role`: named sets of functions.
 
 use cli_base::error::CliError;
 use client::{convert, v1};

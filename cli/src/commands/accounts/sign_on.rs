@@ -88,7 +88,7 @@ struct Ended {
     all: bool,
 }
 
-/// Who somebody is.
+/// The caller's identity and privileges.
 #[derive(Debug, Serialize)]
 struct Who {
     user: String,
@@ -162,7 +162,6 @@ struct Row {
     state: String,
 }
 
-/// Begins a session.
 pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
     let client = globals.client()?;
     let banner = client.banner().await?;
@@ -194,11 +193,10 @@ fn acknowledged() -> Result<(), CliError> {
     stdin.lock().read_line(&mut line).map_err(|error| CliError::io("stdin", error))?;
     match line.trim() {
         "yes" => Ok(()),
-        _ => Err(CliError::Failed("not acknowledged: there is no session without it".into())),
+        _ => Err(CliError::Failed("the banner was not acknowledged, so no session was started".into())),
     }
 }
 
-/// Ends the session.
 pub async fn logout(globals: &Globals, args: LogoutArgs) -> Result<(), CliError> {
     let client = globals.client()?;
     client.log_off(args.all).await?;
@@ -206,13 +204,12 @@ pub async fn logout(globals: &Globals, args: LogoutArgs) -> Result<(), CliError>
     globals.output.show(&ended, |ended| format!("{} is logged off", ended.user))
 }
 
-/// Says who asks.
 pub async fn whoami(globals: &Globals) -> Result<(), CliError> {
     let who = Who::from(globals.client()?.who_am_i().await?);
     globals.output.show(&who, Who::to_text)
 }
 
-/// Looks at sessions, or ends them.
+/// Lists or ends sessions.
 pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), CliError> {
     match command {
         SessionCommand::List { user } => {
@@ -231,7 +228,10 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
             };
             globals.output.show(&Sessions { sessions: rows.map(row).collect() }, |all| {
                 let line = |it: &Row| {
-                    format!("{}  {:<5} at {}, begun {}, seen {}", it.id, it.state, it.station, it.begun_at, it.seen_at)
+                    format!(
+                        "{}  {:<5} at {}, started {}, last active {}",
+                        it.id, it.state, it.station, it.begun_at, it.seen_at
+                    )
                 };
                 let lines: Vec<String> = all.sessions.iter().map(line).collect();
                 if lines.is_empty() { "no session".to_string() } else { lines.join("\n") }

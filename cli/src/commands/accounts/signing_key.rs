@@ -1,4 +1,4 @@
-//! `signing-key`: the key by which somebody signs what gives rights.
+//! `signing-key`: the key with which a user signs grants of privileges.
 
 use std::path::PathBuf;
 
@@ -38,7 +38,7 @@ struct Shown {
     key: String,
 }
 
-/// Makes the key, or reads it, and shows its public half.
+/// Creates or reads the key, and prints its public half.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let context = globals.acting()?;
     let missing = || CliError::flag("--cluster", "is missing: your context has no certificate that names a cluster");

@@ -1,4 +1,4 @@
-//! `user`: accounts, who stands behind them, what keeps them in standing and what they may do.
+//! `user`: accounts, their holders, eligibility and privileges.
 
 use cli_base::error::CliError;
 use client::{convert, v1};
@@ -72,7 +72,7 @@ Setting up an account:
   portcullis user standing officer --course 2026-06-01
   portcullis user standing officer --nationality national
   portcullis user personal officer --dob 1980-03-04 --relation "spouse:Tom Lee:1979"
-  portcullis user approve officer            (not by who asked for it)
+  portcullis user approve officer            (not by the requester)
   portcullis user grant officer --role lane  (by its control officer)"#;
 
 /// Flags of `user request`.
@@ -180,7 +180,7 @@ async fn request(globals: &Globals, args: Request) -> Result<(), CliError> {
         certificates: certificate,
         personal: Some(personal),
     };
-    // By the rules before anything is sent, so that a wrong flag is named at once.
+    // Validate locally, so that a bad flag is reported by name.
     convert::people::personal_from(message.personal.clone())?;
     convert::people::account_from(&message, model::base::ids::Token([0; 16]))?;
     let client = globals.client_for(Function::UserRequest)?;
@@ -189,7 +189,7 @@ async fn request(globals: &Globals, args: Request) -> Result<(), CliError> {
         message.request_id = id;
         client.request_user(message).await
     };
-    versioned.send(globals, &client, 0, send, |_| format!("requested {user}: somebody else must approve it")).await
+    versioned.send(globals, &client, 0, send, |_| format!("requested {user}: another person must approve it")).await
 }
 
 async fn list(globals: &Globals, args: List) -> Result<(), CliError> {

@@ -1,4 +1,4 @@
-//! The changes of an account: each reads the newest version, unless one is named, and sends one change.
+//! Changes to an account. Each reads the current version, unless one is given, and sends one change.
 
 use std::path::PathBuf;
 
@@ -17,7 +17,7 @@ use super::Versioned;
 use crate::context::Globals;
 use crate::signing_key::public;
 
-/// An account, and nothing more.
+/// Arguments that only name an account.
 #[derive(Debug, clap::Args)]
 pub struct OfUser {
     /// The user.
@@ -216,7 +216,7 @@ pub async fn approve(globals: &Globals, args: OfUser) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Approve(v1::Nothing {}), &args.versioned, "approved").await
 }
 
-/// Records a fact.
+/// Records a fact about eligibility.
 pub async fn standing(globals: &Globals, args: Standing) -> Result<(), CliError> {
     let Standing { user, versioned, .. } = &args;
     let wanted = Wanted::Standing(v1::StandingFact { fact: fact(&args) });
@@ -246,7 +246,6 @@ pub async fn certify(globals: &Globals, args: OfUser) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Certify(v1::Nothing {}), &args.versioned, "certified").await
 }
 
-/// Suspends.
 pub async fn suspend(globals: &Globals, args: Suspend) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Suspend(args.cause), &args.versioned, "suspended").await
 }
@@ -257,18 +256,18 @@ pub async fn reinstate(globals: &Globals, args: OfUser) -> Result<(), CliError> 
     change(globals, args.user, Wanted::Reinstate(v1::Nothing {}), &args.versioned, told).await
 }
 
-/// Opens what failures or disuse shut.
+/// Unlocks an account that was locked by failed attempts or disuse.
 pub async fn unlock(globals: &Globals, args: OfUser) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Unlock(v1::Nothing {}), &args.versioned, "unlocked").await
 }
 
-/// Issues a secret of enrolment.
+/// Issues an enrolment secret.
 pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     let mut drawn = [0; 32];
     entropy.fill(&mut drawn);
     let text = to_hex(&drawn);
-    // The file first: a secret that was issued and lies nowhere would have to be issued anew.
+    // Create the file first: a secret that cannot be saved would have to be reissued.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
     let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
@@ -282,19 +281,19 @@ pub async fn signing_key(globals: &Globals, args: SigningKey) -> Result<(), CliE
     change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "registered the signing key of").await
 }
 
-/// Closes for ever.
+/// Closes an account permanently.
 pub async fn close(globals: &Globals, args: OfUser) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Close(v1::Nothing {}), &args.versioned, "closed").await
 }
 
-/// Sets who stands above.
+/// Sets the account's supervisors.
 pub async fn superiors(globals: &Globals, args: Superiors) -> Result<(), CliError> {
     let Superiors { user, control_officer, supervisor, versioned } = args;
     let wanted = Wanted::Superiors(v1::Superiors { control_officer, supervisors: supervisor });
     change(globals, user, wanted, &versioned, "set the superiors of").await
 }
 
-/// Sets where the account works.
+/// Sets the account's stations.
 pub async fn stations(globals: &Globals, args: Stations) -> Result<(), CliError> {
     let wanted = Wanted::Stations(v1::Stations { stations: args.station });
     change(globals, args.user, wanted, &args.versioned, "set the stations of").await
@@ -304,19 +303,17 @@ fn what(role: Option<String>, function: Option<String>) -> v1::Grant {
     v1::Grant { what: role.map(What::Role).or(function.map(What::Function)) }
 }
 
-/// Grants.
 pub async fn grant(globals: &Globals, args: Grant) -> Result<(), CliError> {
     let wanted = Wanted::Grant(what(args.role, args.function));
     change(globals, args.user, wanted, &args.versioned, "granted to").await
 }
 
-/// Takes away.
 pub async fn revoke(globals: &Globals, args: Grant) -> Result<(), CliError> {
     let wanted = Wanted::Revoke(what(args.role, args.function));
     change(globals, args.user, wanted, &args.versioned, "revoked from").await
 }
 
-/// Grants for a time.
+/// Grants a function for a limited time.
 pub async fn open_transaction(globals: &Globals, args: Window) -> Result<(), CliError> {
     let Window { user, function, from, to, versioned } = args;
     let wanted = Wanted::OpenTransaction(v1::Assignment { function, from, to });
@@ -330,7 +327,7 @@ pub async fn close_transaction(globals: &Globals, args: Window) -> Result<(), Cl
     change(globals, user, wanted, &versioned, "closed a transaction of").await
 }
 
-/// Takes over what was granted before.
+/// Affirms the grants made under the previous control officer.
 pub async fn affirm(globals: &Globals, args: OfUser) -> Result<(), CliError> {
     change(globals, args.user, Wanted::Affirm(v1::Nothing {}), &args.versioned, "affirmed the grants of").await
 }
@@ -343,7 +340,7 @@ pub async fn assign(globals: &Globals, args: Assign) -> Result<(), CliError> {
     change(globals, args.user, wanted, &args.versioned, told).await
 }
 
-/// A right as a flag writes it. Agencies and datasets hold no colon.
+/// Parses `FUNCTION:AGENCY:DATASET`. Agencies and datasets contain no colon.
 fn right(text: &str) -> Result<v1::AssignRight, CliError> {
     let mut parts = text.split(':');
     match (parts.next(), parts.next(), parts.next(), parts.next()) {
@@ -361,7 +358,7 @@ async fn change(
     versioned: &Versioned,
     told: &str,
 ) -> Result<(), CliError> {
-    // By the rules before anything is sent, so that a wrong flag is named at once.
+    // Validate locally, so that a bad flag is reported by name.
     let function = convert::people::change_from(Some(wanted.clone()))?.function();
     let client = globals.client_for(function)?;
     let read = async || Ok(client.get_user(v1::GetUserRequest { user: user.clone() }).await?.version);

@@ -1,4 +1,4 @@
-//! `audit activity`: the answer to a user activity request (F61): all that one person did in a time, as a report.
+//! `audit activity`: a report of everything that one user did in a period (F61).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -48,7 +48,7 @@ Use `audit search --user` to list the underlying events and `audit prove` to pro
 Example:
   portcullis audit activity officer --since 2026-11-01 --until 2026-12-01";
 
-/// What of a question names whom or what was asked about.
+/// The query fields that identify a subject.
 const ASKED: [&str; 11] = [
     "name",
     "birth_date",
@@ -63,7 +63,7 @@ const ASKED: [&str; 11] = [
     "of_number",
 ];
 
-/// What a person did.
+/// A user's activity.
 #[derive(Debug, Default, Serialize)]
 pub struct Activity {
     user: String,
@@ -77,7 +77,7 @@ pub struct Activity {
     refused: Vec<RefusedAct>,
     asked: Vec<Asked>,
     found: Vec<Found>,
-    /// What he asked for and may not see.
+    /// Records that the user requested and may not see.
     denied: Vec<Found>,
     changed: Vec<Changed>,
     #[serde(skip)]
@@ -92,7 +92,7 @@ pub struct Activity {
 
 #[derive(Debug, Serialize)]
 struct SessionActivity {
-    /// None: what was done outside any, such as refused log-ons.
+    /// None for events outside any session, such as refused sign-ons.
     session: Option<String>,
     port: String,
     first: String,
@@ -104,7 +104,7 @@ struct SessionActivity {
 
 #[derive(Debug, Serialize)]
 struct RefusedAct {
-    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    /// The audit group that the index refers to; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     group: Option<String>,
     index: u64,
@@ -130,13 +130,13 @@ struct Found {
 struct Changed {
     id: String,
     change: String,
-    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    /// The audit group that the index refers to; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     group: Option<String>,
     index: u64,
 }
 
-/// The answer that an event is of, if it is of one: the digest of an answer begins with random bytes, so no other has it.
+/// The digest of the event's answer, if any. It is salted, so it identifies one answer.
 fn answer(event: &Event) -> Option<Answer> {
     Some(Answer {
         index: event.index,

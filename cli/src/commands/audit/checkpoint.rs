@@ -1,4 +1,4 @@
-//! `audit checkpoint`: what the log has published of itself.
+//! `audit checkpoint`: the log's published checkpoints.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -21,9 +21,9 @@ struct Published {
     latest: Option<Shown>,
     /// The newest that a witness cosigned.
     witnessed: Option<Shown>,
-    /// The number of events at which the replicas were found to have no common log.
+    /// The size at which the replicas were found to have diverged.
     split_at: Option<u64>,
-    /// Of which the log has events. All but the newest are closed: their checkpoint is final.
+    /// The years with events. All but the newest are closed, and their checkpoints are final.
     years: Vec<u32>,
 }
 
@@ -31,15 +31,14 @@ struct Published {
 struct Shown {
     size: u64,
     root: String,
-    /// The names of the keys that signed it; who they are is for a policy to say.
+    /// The names of the signing keys. Only a policy says whether to trust them.
     signed_by: Vec<String>,
-    /// Whether the policy, if there is one, believes it.
+    /// Whether the policy, if any, trusts it.
     #[serde(skip_serializing_if = "Option::is_none")]
     believed: Option<bool>,
     note: String,
 }
 
-/// Shows it.
 pub async fn run(
     globals: &Globals,
     group: Option<GroupId>,

@@ -1,5 +1,5 @@
-//! `disclosure`: the accounting of disclosures (DHS Form 191): read it, report it, enter what was told by word or letter, and
-//! disclose by cases.
+//! `disclosure`: reads and reports the accounting of disclosures (DHS Form 191), records oral and written disclosures,
+//! and handles disclosure cases.
 
 use cli_base::error::CliError;
 use client::{Client, convert, v1};
@@ -145,7 +145,7 @@ for every response that shows a record.
 Example:
   portcullis disclosure scope --everybody true";
 
-/// Which entries.
+/// Filters for entries.
 #[derive(Debug, Clone, clap::Args)]
 pub struct List {
     /// Only disclosures of this record.
@@ -168,7 +168,7 @@ pub struct List {
     csv: bool,
 }
 
-/// Who is told.
+/// The recipient.
 #[derive(Debug, Clone, clap::Args)]
 pub struct To {
     /// Recipient's name.
@@ -192,7 +192,7 @@ impl To {
     }
 }
 
-/// What allows it.
+/// The authority for the disclosure.
 #[derive(Debug, Clone, clap::Args)]
 pub struct By {
     /// The condition of the Privacy Act, such as routine-use or court-order.
@@ -292,8 +292,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// Hands on page after page of the entries that there are now. Our own questions are events too, and disclose nothing.
-/// An accounting that may lack entries ends with an error.
+/// Passes on each page of the existing entries. Our own queries are events too, but not disclosures. Fails if entries
+/// may be missing.
 async fn each(
     client: &Client,
     args: &List,
@@ -323,7 +323,7 @@ async fn each(
     }
 }
 
-/// Shows entries one a line, or as CSV.
+/// Prints entries one per line, or as CSV.
 fn show(globals: &Globals, entries: &[Entry], as_csv: bool) -> Result<(), CliError> {
     match as_csv {
         true => globals.output.bytes(&csv(entries.iter().map(Entry::cells))?),
@@ -428,7 +428,7 @@ async fn request(globals: &Globals, args: Request) -> Result<(), CliError> {
     };
     convert::disclosure::case_text_from(&message)?;
     let change = Change::new(client.request_disclosure(message).await?, request_id);
-    globals.output.show(&change, |change| format!("case {}: somebody else must approve it", change.id))
+    globals.output.show(&change, |change| format!("case {}: another person must approve it", change.id))
 }
 
 async fn decide(

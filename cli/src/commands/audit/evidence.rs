@@ -1,4 +1,4 @@
-//! `audit search --out`: the events that a question finds, each with its proof, in a directory that verifies offline; and that.
+//! `audit search --out`: exports matching events with their proofs, and verifies such a directory offline.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ use crate::context::Globals;
 struct Written {
     events: u64,
     logs: Vec<LogOf>,
-    /// More events may be found from this index of the log on.
+    /// The log index at which further events may be found.
     next: Option<u64>,
     out: String,
 }
@@ -47,7 +47,7 @@ impl Years {
             let size = size_now(client, &log, 0).await?;
             logs.push((log, size));
         }
-        // All of a year that is over is signed; of the newest what comes last may not be.
+        // A closed year is fully signed; the last events of the newest may not be.
         if let Some((log, size)) = logs.last_mut() {
             *size = checkpoint(client, log, *size).await?.stated.size.min(*size);
         }
@@ -69,7 +69,7 @@ impl Years {
     }
 }
 
-/// Writes what is found, verifying what goes out.
+/// Exports the matching events, verifying each.
 pub(super) async fn write(
     globals: &Globals,
     question: &Question,
@@ -128,7 +128,7 @@ pub(super) async fn write(
     })
 }
 
-/// Sees to it that there is a signed checkpoint that covers what the year had when the search began.
+/// Ensures that a signed checkpoint covers the events that the year had when the search began.
 async fn prepare(
     client: &Client,
     (log, end): (&YearLog, u64),
@@ -145,13 +145,13 @@ async fn prepare(
     writer.lead_to(log.year, signed)
 }
 
-/// A signed checkpoint that covers so many events of a year, or the newest one.
+/// A signed checkpoint that covers the wanted number of a year's events, or else the newest.
 async fn checkpoint(client: &Client, log: &YearLog, size: u64) -> Result<evidence::Signed, CliError> {
     let note = signed(client, log, size).await?;
     evidence::Signed::read(note.to_string().as_bytes()).map_err(CliError::Verification)
 }
 
-/// Asks for the proofs of events of a year and writes them.
+/// Fetches and writes the proofs for events of a year.
 async fn prove(client: &Client, log: &YearLog, indexes: &[u64], writer: &mut Writer) -> Result<(), CliError> {
     let size = writer.checkpoint(log.year).map_or(0, |signed| signed.stated.size);
     if let Some(beyond) = indexes.iter().find(|index| **index - log.first >= size) {
@@ -164,7 +164,7 @@ async fn prove(client: &Client, log: &YearLog, indexes: &[u64], writer: &mut Wri
         let message = v1::ProveAllRequest { group, year, size, indexes: left.to_vec(), receipts: Vec::new() };
         let leaves = client.prove_events(message).await?.leaves;
         if leaves.is_empty() || !leaves.iter().map(|leaf| leaf.index).eq(left.iter().copied().take(leaves.len())) {
-            return Err(CliError::Verification("the node proved other events than it was asked for".into()));
+            return Err(CliError::Verification("the node returned proofs for events that were not requested".into()));
         }
         left = &left[leaves.len()..];
         for v1::ProvenLeaf { index, place, leaf, payload, path } in leaves {
@@ -184,17 +184,16 @@ struct Verified {
     logs: Vec<VerifiedLog>,
 }
 
-/// A log that events were proven to stand in.
+/// A log in which events were proven to be included.
 #[derive(Serialize)]
 pub(super) struct VerifiedLog {
     pub log: String,
     pub size: u64,
-    /// By whom, if there is a policy.
+    /// The signers, if there is a policy.
     pub signed: Option<Signed>,
 }
 
 impl VerifiedLog {
-    /// One line.
     pub fn to_text(&self) -> String {
         let Self { log, size, signed } = self;
         match signed {
@@ -206,7 +205,7 @@ impl VerifiedLog {
     }
 }
 
-/// Verifies a directory of events and says so, or says what is wrong.
+/// Verifies a directory of events and prints the result.
 pub(super) fn verify(globals: &Globals, dir: &Path, trust: Option<&Trust>) -> Result<(), CliError> {
     let evidence::Verified { asked, events, logs } = match evidence::verify(dir, trust) {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),

@@ -21,15 +21,15 @@ use super::replicas::{checkpoint, size_now};
 use super::{YearLog, leaves, one_group};
 use crate::context::Globals;
 
-/// The log is signed every second as it grows; where it is not within this time, something hinders it.
+/// A growing log is signed every second, so a longer wait means a fault.
 const SIGNED_MAX: Duration = Duration::from_secs(20);
-/// Where witnesses cosign, they are waited for as well, and no longer than this.
+/// The longest wait for cosignatures, if there are witnesses.
 const COSIGNED_MAX: Duration = Duration::from_secs(12);
 const ASK_AGAIN: Duration = Duration::from_millis(200);
-/// Where it says what hinders it.
-const WHY: &str = "its nodes say why in portcullis_audit_publish_failures_total";
+/// Where to find out why no checkpoint is signed.
+const WHY: &str = "see the metric portcullis_audit_publish_failures_total for the cause";
 
-/// A signed checkpoint that covers what the year holds now, with cosignatures where witnesses give any.
+/// A signed checkpoint that covers the year's current events, with any cosignatures.
 pub(super) async fn signed(client: &Client, log: &YearLog, wanted: u64) -> Result<Note, CliError> {
     let (started, name) = (Instant::now(), log.name());
     let covers = |text: &str| {
@@ -46,7 +46,7 @@ pub(super) async fn signed(client: &Client, log: &YearLog, wanted: u64) -> Resul
             (Some(note), _) => return Ok(note),
             (None, Some(note)) if !witnesses => return Ok(note),
             _ if started.elapsed() >= SIGNED_MAX => {
-                // What is signed is exported in any case: a log that grows no more, or that witnesses disown, is needed most.
+                // Export whatever is signed: a stalled log, or one that witnesses reject, is the one most needed.
                 let newest = [published.witnessed, published.latest];
                 let newest = newest.iter().filter_map(|text| Note::parse(text.as_bytes()).ok()).next_back();
                 let newest =
@@ -71,7 +71,7 @@ struct Exported {
     out: String,
 }
 
-/// Exports, verifying what goes out.
+/// Exports a year, verifying it on the way.
 pub async fn run(globals: &Globals, (group, year): (Option<GroupId>, Option<u16>), out: &Path) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
     let cluster = client.status().await?.cluster_id;
@@ -109,7 +109,7 @@ pub async fn run(globals: &Globals, (group, year): (Option<GroupId>, Option<u16>
     globals.output.show(&exported, |exported| {
         let before = match exported.first {
             0 => String::new(),
-            first => format!("\nThe {first} events before are of earlier years, each an export of its own (--year)."),
+            first => format!("\nThe {first} earlier events are in previous years; export each with --year."),
         };
         format!(
             "{}: {} leaves in {} files, root {}\nVerify offline: portcullis audit verify --dir {}{before}",

@@ -1,4 +1,4 @@
-//! `audit findings`: signs of misuse, by rules over the log; once, or again and again from where the last search ended.
+//! `audit findings`: applies misuse rules to the log, either once or from where the last search ended.
 
 use std::path::{Path, PathBuf};
 
@@ -76,7 +76,7 @@ Examples:
 pub struct Finding {
     rule: String,
     user: String,
-    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    /// The audit group that the index refers to; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     group: Option<String>,
     index: u64,
@@ -109,7 +109,7 @@ struct Ended {
     format: u32,
     group: GroupId,
     next: u64,
-    /// The same of `audit-1` and so on, where they were searched with `audit-0`.
+    /// The positions in further audit groups, if they were searched together with `audit-0`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     next_added: Vec<u64>,
 }
@@ -117,7 +117,7 @@ struct Ended {
 const FORMAT: u32 = 1;
 
 impl Ended {
-    /// Reads the file; one that is not there is the beginning of the log, a damaged one is an error.
+    /// A missing file means the start of the log; a damaged one is an error.
     fn read(path: &Path, group: GroupId) -> Result<Vec<u64>, CliError> {
         let text = match cli_base::files::read_text(path) {
             Ok(text) => text,
@@ -159,7 +159,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let page = client.findings(message.clone()).await?;
         let mut ends = [page.end].into_iter().chain(page.end_added.iter().copied());
         let shorter = from.iter().map(|from| (from, ends.next().unwrap_or(0))).find(|(from, end)| *from > end);
-        // The copy of a log that does not answer may be older than that of the node which was asked last time.
+        // While a log has no quorum, this node's replica may be older than the one that answered last time.
         if let Some((from, end)) = shorter {
             super::refuse_behind(&page.behind)?;
             let text = format!("the last search ended at event {from}, and the log has {end}");
@@ -179,7 +179,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     };
     let logs =
         if end_added.is_empty() { "the log".into() } else { format!("audit-0, and in {} more logs", end_added.len()) };
-    // Last: whoever is interrupted is told the same again, and misses nothing.
+    // Save the position last, so that an interrupted run repeats findings rather than missing them.
     if let Some(path) = resume {
         let text = json(&Ended { format: FORMAT, group: first, next: end, next_added: end_added })? + "\n";
         cli_base::files::write_atomically(&path, text.as_bytes())?;

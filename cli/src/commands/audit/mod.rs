@@ -1,4 +1,4 @@
-//! `audit`: the list of its commands.
+//! `audit`: commands that read, export and verify the audit log, and the helpers that they share.
 
 pub mod activity;
 pub mod checkpoint;
@@ -96,12 +96,12 @@ pub(super) async fn groups(client: &Client, named: Option<GroupId>) -> Result<Ve
     Ok((0..AUDIT_GROUPS_MAX).take(count as usize).map(GroupId::Audit).collect())
 }
 
-/// The audit group that was named, or else the only one: none is passed over unsaid.
+/// The named audit group, or else the only one. Never picks one of several silently.
 pub(super) async fn one_group(client: &Client, named: Option<GroupId>) -> Result<GroupId, CliError> {
     only(&groups(client, named).await?)
 }
 
-/// How a request for one event names its group: an index is of one log, and the log of a receipt the cluster finds.
+/// The group to name when requesting one event. An index needs its group; the cluster finds that of a receipt.
 pub(super) async fn group_of_event(
     client: &Client,
     named: Option<GroupId>,
@@ -111,7 +111,7 @@ pub(super) async fn group_of_event(
     Ok(group.map(|group| group.to_string()).unwrap_or_default())
 }
 
-/// The only one of some audit groups.
+/// Fails unless there is exactly one group.
 pub(super) fn only(groups: &[GroupId]) -> Result<GroupId, CliError> {
     match groups {
         [only] => Ok(*only),
@@ -122,17 +122,17 @@ pub(super) fn only(groups: &[GroupId]) -> Result<GroupId, CliError> {
     }
 }
 
-/// Fails where what claims to be whole was read out of logs of which some did not answer.
+/// Fails if some logs did not answer, for results that must be complete.
 pub(super) fn refuse_behind(groups: &[String]) -> Result<(), CliError> {
     match groups.join(", ").as_str() {
         "" => Ok(()),
         groups => Err(CliError::Failed(format!(
-            "the newest events of {groups} may be missing, since no quorum answers: ask again when one does"
+            "the newest events of {groups} may be missing, since no quorum is reachable; retry later"
         ))),
     }
 }
 
-/// A year of the log that an audit group keeps: a tree of its own.
+/// One year of an audit group's log, which is a separate Merkle tree.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct YearLog {
     pub group: String,
@@ -142,12 +142,12 @@ pub struct YearLog {
 }
 
 impl YearLog {
-    /// Asks a cluster for a year, or for the newest.
+    /// Fetches the given year, or the newest.
     pub async fn find(client: &Client, group: &str, year: Option<u16>) -> Result<Self, CliError> {
         let year = year.map_or(0, u32::from);
         let message = v1::CheckpointRequest { group: group.to_string(), year, ..Default::default() };
         let answer = client.checkpoint(message).await?;
-        let year = u16::try_from(answer.year).map_err(|_| CliError::Verification("the node names no year".into()))?;
+        let year = u16::try_from(answer.year).map_err(|_| CliError::Verification("the node reported no year".into()))?;
         Ok(Self { group: group.to_string(), year, first: answer.first })
     }
 
@@ -156,19 +156,19 @@ impl YearLog {
         let years = client.published(v1::PublishedRequest { group: group.to_string(), year: 0 }).await?.years;
         let mut logs = Vec::new();
         for year in years {
-            let year = u16::try_from(year).map_err(|_| CliError::Verification("the node names no year".into()))?;
+            let year = u16::try_from(year).map_err(|_| CliError::Verification("the node reported no year".into()))?;
             logs.push(Self::find(client, group, Some(year)).await?);
         }
         Ok(logs)
     }
 
-    /// Its name, as its origin has it.
+    /// The name as in the log's origin.
     pub fn name(&self) -> String {
         named(&self.group, self.year)
     }
 }
 
-/// Reads so many leaves of a year, page by page.
+/// Reads leaves of a year, page by page.
 pub(super) async fn leaves(
     client: &Client,
     log: &YearLog,
@@ -181,7 +181,7 @@ pub(super) async fn leaves(
         let message = v1::ExportAuditRequest { group: log.group.clone(), from, limit };
         let page = client.export_audit(message).await?.leaves;
         if page.is_empty() {
-            let text = format!("{} has {size} leaves and yields none from event {from} on", log.name());
+            let text = format!("{} has {size} leaves but returned none from event {from}", log.name());
             return Err(CliError::Verification(text));
         }
         for v1::ExportedLeaf { index, leaf, payload } in page {

@@ -1,5 +1,4 @@
-//! `audit prove`: one event, with the proof that it stands in the log, as files that convince somebody who has neither cluster nor
-//! export.
+//! `audit prove`: writes one event and its inclusion proof as files that verify without a cluster or an export.
 
 use std::path::{Path, PathBuf};
 
@@ -73,11 +72,11 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         }
         (None, index) => index == Some(raw.index),
     };
-    // A place in the tree counts the events of its year, an index those of all years.
+    // A position in the tree counts the events of one year; an index counts those of all years.
     if !asked_for || proof.index > raw.index {
         return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
-    // What is written is what convinces: it is checked as its reader will, as far as the policy is known here.
+    // Check the files as their recipient will, as far as the policy is known here.
     let size = match chosen_policy(globals, None)? {
         Some(trust) => {
             let believed = proof.verify(&raw.leaf, &trust);

@@ -1,4 +1,4 @@
-//! `audit verify --receipts`: whether each answer that somebody holds the receipt of has its event in the audit log.
+//! `audit verify --receipts`: checks that the audit log has an event for each receipt.
 
 use std::path::Path;
 
@@ -36,7 +36,7 @@ struct Checked {
     logs: Vec<VerifiedLog>,
 }
 
-/// Looks for the receipts of a file, or of the context, and says which have no event.
+/// Checks the receipts of a file or of the context, and reports those without an event.
 pub(super) async fn run(
     globals: &Globals,
     args: &Args,
@@ -59,7 +59,7 @@ pub(super) async fn run(
             read.map(|read| vec![read.log()])
         }
         (None, None) if args.year.is_some() => {
-            return Err(CliError::flag("--year", "receipts are looked for in all years"));
+            return Err(CliError::flag("--year", "receipts are checked against all years"));
         }
         (None, None) => online(globals, args.group, (state, trust), &mut sought).await,
     };
@@ -78,7 +78,7 @@ pub(super) async fn run(
     }
 }
 
-/// Has a cluster prove them, each in the log that it names, year by year, the newest first.
+/// Has the cluster prove each receipt in the log that it names, newest year first.
 async fn online(
     globals: &Globals,
     group: Option<GroupId>,
@@ -114,7 +114,7 @@ async fn online(
     Ok(logs)
 }
 
-/// The tree of a year as it is now, grown out of what was seen of it before, and the checkpoint on it that the policy believes.
+/// The current tree of a year, proven to extend the saved checkpoint, and its checkpoint that the policy trusts.
 async fn tree(
     client: &Client,
     log: &YearLog,
@@ -126,14 +126,14 @@ async fn tree(
     let Some(trust) = trust else { return Ok((now, None)) };
     let mut believed = published(client, log, trust, now).await?;
     if believed.size < size {
-        // What was answered a moment ago is covered as soon as witnesses have cosigned it.
+        // A recent answer is covered only once witnesses have cosigned it.
         signed(client, log, size).await?;
         believed = published(client, log, trust, now).await?;
     }
     Ok((now, Some(believed)))
 }
 
-/// Asks for the leaves of receipts, and hands on each that is proven to stand in a tree, with its place there.
+/// Fetches the leaves of receipts, and passes on each proven one with its position in the tree.
 async fn prove(
     client: &Client,
     log: &YearLog,

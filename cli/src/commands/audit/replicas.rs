@@ -1,5 +1,4 @@
-//! The replicas of an audit log: each is read and recomputed from its own endpoint, since what was altered on one is in
-//! none of the others.
+//! Recomputes an audit log from each replica's own endpoint, since tampering with one does not show on the others.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -18,12 +17,12 @@ use verify::remembered::{Checkpoint, Seen, compare};
 
 use super::{YearLog, leaves};
 
-/// An endpoint that says nothing within this time is not there.
+/// An endpoint that takes longer counts as unreachable.
 const REACH_MAX: Duration = Duration::from_secs(3);
 /// A replica may be behind the one that answered last time; only one that stays behind has lost leaves.
 const BEHIND_MAX: Duration = Duration::from_secs(5);
 
-/// What came of a replica.
+/// The result for one replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Replica {
     pub endpoint: String,
@@ -33,7 +32,6 @@ pub struct Replica {
 }
 
 impl Replica {
-    /// One line.
     pub fn to_text(&self) -> String {
         match &self.error {
             None => format!("  {}  verified", self.endpoint),
@@ -42,7 +40,7 @@ impl Replica {
     }
 }
 
-/// The root of a year on one replica; an error of any kind but a failed verification says only that it could not be read.
+/// The root of a year on one replica. Any error but a failed verification only means that it was unreadable.
 type Root = Result<Hash, CliError>;
 
 /// The endpoints of a cluster, those that answer and those that do not.
@@ -53,14 +51,14 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    /// Asks each endpoint whether it is there.
+    /// Probes each endpoint.
     pub async fn reach(client: &Client, log: YearLog) -> Result<Self, CliError> {
         let deadline = client.config().deadline;
         let probes = client.per_endpoint(deadline.min(REACH_MAX));
         let answers = join_all(probes.iter().map(Client::status)).await;
         let Some(cluster) = answers.iter().find_map(|answer| answer.as_ref().ok()).map(|one| one.cluster_id.clone())
         else {
-            // The first one that does not answer speaks for all.
+            // Report the first failure on behalf of all.
             return Err(match answers.into_iter().find_map(Result::err) {
                 Some(error) => error.into(),
                 None => CliError::Failed("the context names no endpoint".to_string()),
@@ -83,7 +81,7 @@ impl Replicas {
         &self.cluster
     }
 
-    /// Recomputes the year on each replica at one common size and compares the roots. With what the events say.
+    /// Recomputes the year on each replica at a common size and compares the roots. Also returns the events' summary.
     pub async fn verify(self, earlier: Option<Checkpoint>) -> (Vec<Replica>, Result<(Checkpoint, Summary), CliError>) {
         let Self { cluster: _, log, each } = self;
         let at_least = earlier.map_or(0, |earlier| earlier.size);
@@ -95,7 +93,7 @@ impl Replicas {
             (client, size)
         });
         let sizes = join_all(sizes).await;
-        // The longest log is the measure: the others must have all of it by now, or leaves are missing there.
+        // Every replica must catch up with the longest log, or it is missing leaves.
         let size = sizes.iter().filter_map(|(_, size)| size.as_ref().ok()).max().copied().unwrap_or_default();
         let total = size * sizes.iter().filter(|(_, size)| size.is_ok()).count() as u64;
         let mut progress = Progress::new("verify", total);
@@ -125,7 +123,7 @@ impl Replicas {
     }
 }
 
-/// The leaves of a replica, whose root must be the one that it states and grow out of what was seen before.
+/// Reads a replica's leaves. Their root must be the one it reports, and must extend the saved checkpoint.
 async fn recompute(
     client: &Client,
     log: &YearLog,
@@ -143,24 +141,24 @@ async fn recompute(
     .await?;
     let root = chain.root();
     if root != stated {
-        let text = format!("the stored leaves have the root {}, the node says {}", hex(&root), hex(&stated));
+        let text = format!("the stored leaves have root {}, but the node reports {}", hex(&root), hex(&stated));
         return Err(CliError::Verification(text));
     }
     match compare(&chain, earlier)? {
         Seen::Later(Checkpoint { size: before, .. }) => {
-            Err(CliError::Verification(format!("{size} leaves are there, and there were {before}")))
+            Err(CliError::Verification(format!("the log has {size} leaves, but had {before} before")))
         }
         Seen::Never | Seen::Before(_) => Ok(chain),
     }
 }
 
-/// Compares the replicas. The root that most of them have is the cluster's; one that cannot be read is no failure where
-/// another one verifies.
+/// Compares the replicas. The majority's root is the cluster's. An unreadable replica is not a failure if another one
+/// verifies.
 fn judge(roots: Vec<(String, Root)>) -> (Vec<Replica>, Root) {
     let mut votes: BTreeMap<Hash, usize> = BTreeMap::new();
     roots.iter().filter_map(|(_, root)| root.as_ref().ok()).for_each(|root| *votes.entry(*root).or_default() += 1);
     let most = votes.values().max().copied();
-    // Where as many have one root as another, the first endpoint's stands, and the message shows both.
+    // On a tie the first endpoint's root wins, and the message shows both.
     let of_most = |(_, root): &&(String, Root)| root.as_ref().ok().and_then(|root| votes.get(root).copied()) == most;
     let common = most.and_then(|_| roots.iter().find(of_most)).and_then(|(endpoint, root)| {
         let root = *root.as_ref().ok()?;
@@ -181,7 +179,7 @@ fn judge(roots: Vec<(String, Root)>) -> (Vec<Replica>, Root) {
                 wrong.push(format!("{endpoint}: {error}"));
                 error
             }
-            // A fault within a node that answers is not an endpoint that is away.
+            // An internal error of a reachable node must not count as an unreachable endpoint.
             CliError::Client(error) if error.kind == ErrorKind::Internal => {
                 wrong.push(format!("{endpoint}: {error}"));
                 error.to_string()
@@ -200,7 +198,7 @@ fn judge(roots: Vec<(String, Root)>) -> (Vec<Replica>, Root) {
     (replicas, verdict)
 }
 
-/// The leaves that a year has now, of which so many were there before.
+/// The current size of a year, which must not be below its earlier size.
 pub(super) async fn size_now(client: &Client, log: &YearLog, before: u64) -> Result<u64, CliError> {
     let started = Instant::now();
     loop {
@@ -225,7 +223,7 @@ pub(super) async fn checkpoint(
     earlier: Option<Checkpoint>,
 ) -> Result<Checkpoint, CliError> {
     if size == 0 {
-        // There is nothing to ask for: a size of 0 would mean the log as it is by then.
+        // Do not send size 0, which the API reads as the current size.
         return Ok(Checkpoint { size, root: empty_root() });
     }
     let wrong = |reason: &str| CliError::Verification(format!("checkpoint of {}: {reason}", log.name()));
@@ -237,7 +235,7 @@ pub(super) async fn checkpoint(
         _ => error.into(),
     })?;
     if answer.size != size {
-        return Err(wrong("is of another size than was asked for"));
+        return Err(wrong("does not have the requested size"));
     }
     let bytes = |bytes: Vec<u8>| Hash::try_from(bytes).map_err(|_| wrong("contains an invalid SHA-256 hash"));
     let root = bytes(answer.root)?;

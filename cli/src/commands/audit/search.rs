@@ -13,7 +13,7 @@ use super::{groups, one_group};
 use crate::context::Globals;
 use crate::view::event::Event;
 
-/// What is asked of the audit; given together, all of it must hold.
+/// Search terms, all of which must match.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Question {
     /// Only this audit group [default: all].
@@ -104,7 +104,7 @@ impl Question {
         }
     }
 
-    /// What is asked, by flag.
+    /// The terms by flag name.
     pub fn fields(&self) -> BTreeMap<String, String> {
         let Self { group: _, user, port, session, record, name, number, kind, verdict, since, until } = self;
         let several = |codes: &[String]| (!codes.is_empty()).then(|| codes.join(", "));
@@ -138,7 +138,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     Ok(())
 }
 
-/// What a question finds in the logs that it asks, in the order in which they recorded it. What comes in meanwhile is not waited for.
+/// The matching events of the searched logs, in time order. Events recorded during the search are left out.
 pub struct Events<'a>(Vec<(Pages<'a>, VecDeque<v1::AuditEvent>)>);
 
 impl<'a> Events<'a> {
@@ -152,7 +152,6 @@ impl<'a> Events<'a> {
         Ok(Self(groups.into_iter().map(of).collect()))
     }
 
-    /// The next one.
     pub async fn next(&mut self) -> Result<Option<v1::AuditEvent>, CliError> {
         for (pages, ahead) in &mut self.0 {
             while ahead.is_empty()
@@ -161,23 +160,23 @@ impl<'a> Events<'a> {
                 *ahead = events.into();
             }
         }
-        // Times are written at one length, so their texts are in their order.
+        // Times have a fixed width, so they sort as text.
         let left = self.0.iter_mut().map(|(_, ahead)| ahead).filter(|ahead| !ahead.is_empty());
         Ok(left.min_by(|one, other| one[0].recorded_at.cmp(&other[0].recorded_at)).and_then(VecDeque::pop_front))
     }
 }
 
-/// The pages of a search, up to where the log ended when it began: our own questions are events too, and whoever reads to the end would
-/// never come to it.
+/// The pages of a search, up to the log's size at its start. Our own queries are events too, so reading to the end
+/// would never finish.
 pub struct Pages<'a> {
     client: &'a Client,
-    /// The next one; none when all are read.
+    /// The next page; none when all are read.
     next: Option<v1::SearchAuditRequest>,
     end: Option<u64>,
 }
 
 impl<'a> Pages<'a> {
-    /// From an index of the log on, and before another one; without it, up to where the log is now.
+    /// Searches a range of log indexes. Without an end, it stops at the log's current size.
     pub fn new(
         client: &'a Client,
         (group, question): (GroupId, &Question),
@@ -187,7 +186,7 @@ impl<'a> Pages<'a> {
         Self { client, next: Some(v1::SearchAuditRequest { from, ..question.to_message(group) }), end }
     }
 
-    /// The events of the next page, which may be none; none at all after the last.
+    /// The events of the next page, which may be empty; None after the last page.
     pub async fn next(&mut self) -> Result<Option<Vec<v1::AuditEvent>>, CliError> {
         let Some(message) = self.next.take() else { return Ok(None) };
         let page = self.client.search_audit(message.clone()).await?;

@@ -1,4 +1,4 @@
-//! `audit shown`: what an officer was shown, built once more from the event of the answer, and whether it is that answer.
+//! `audit shown`: reconstructs from an audit event what an officer was shown, and checks it against the event's digest.
 
 use batch::answer::Answer;
 use cli_base::error::CliError;
@@ -60,9 +60,9 @@ Examples:
   portcullis audit shown --port 2404 --at 2026-11-28T08:15:00Z --user officer";
 
 const MINUTE_MS: u64 = 60_000;
-/// An event is recorded so long after its question was asked at most: a call has no more time.
+/// The longest delay between a query and its event, which is the deadline of a call.
 const RECORDED_WITHIN_MS: u64 = model::base::limits::DEADLINE_MAX_MS;
-/// The clocks of nodes and log differ by no more.
+/// The clock skew allowed between the nodes and the log.
 const CLOCKS_DIFFER_MS: u64 = 5_000;
 
 /// What was shown.
@@ -98,7 +98,7 @@ impl Shown {
         let reason = self.reason.as_deref().unwrap_or_default();
         let compared = match self.compared.as_str() {
             "same" => "This is what was shown: it has the digest that the event holds.".to_string(),
-            "different" => format!("THIS IS NOT WHAT WAS SHOWN, but what is built today: {reason}."),
+            "different" => format!("THIS IS NOT WHAT WAS SHOWN, but a reconstruction: {reason}."),
             _ => format!("Not compared with what was shown: {reason}."),
         };
         let shown = self.answer.as_ref().map(Answer::to_text).or(self.record.as_ref().map(Record::to_text));
@@ -162,7 +162,7 @@ mod tests {
         };
         assert!(shown("same", "").to_text().ends_with("has the digest that the event holds."));
         let different = shown("different", "a reason").to_text();
-        assert!(different.ends_with("THIS IS NOT WHAT WAS SHOWN, but what is built today: a reason."), "{different}");
+        assert!(different.ends_with("THIS IS NOT WHAT WAS SHOWN, but a reconstruction: a reason."), "{different}");
         assert!(different.contains("No lookout found."), "{different}");
         assert!(shown("not-compared", "a reason").to_text().ends_with("Not compared with what was shown: a reason."));
         let json = cli_base::output::json(&shown("same", "")).expect("encodes");

@@ -62,8 +62,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     loop {
         tokio::time::sleep(POLL).await;
-        // Reading makes an event. Sizes are asked first, which makes none, so that quiet logs stay quiet: beyond what
-        // was read there must be more than our own readings.
+        // Reading creates an event and fetching sizes does not. So that an idle log stays idle, read only when it has
+        // grown by more than our own reads.
         for group in groups(&client, group).await? {
             let checkpoint = v1::CheckpointRequest { group: group.to_string(), ..Default::default() };
             let newest = client.checkpoint(checkpoint).await?;
@@ -81,16 +81,16 @@ fn show(globals: &Globals, event: v1::AuditEvent) -> Result<(), CliError> {
     globals.output.show(&Event::from(event), Event::to_text)
 }
 
-/// The event of a receipt, which must say that it is.
+/// The event of a receipt, checked against that receipt.
 fn only_event(events: Vec<v1::AuditEvent>, receipt: &str) -> Result<v1::AuditEvent, CliError> {
     match <[v1::AuditEvent; 1]>::try_from(events) {
         Ok([event]) if event.receipt.eq_ignore_ascii_case(receipt.trim()) => Ok(event),
         Ok([event]) => {
-            let text = format!("asked for the event of receipt {receipt}, the log gave that of {}", event.receipt);
+            let text = format!("requested the event of receipt {receipt}, but received that of {}", event.receipt);
             Err(CliError::Verification(text))
         }
         Err(events) => {
-            let text = format!("asked for the event of receipt {receipt}, the log gave {} events", events.len());
+            let text = format!("requested the event of receipt {receipt}, but received {} events", events.len());
             Err(CliError::Verification(text))
         }
     }
@@ -100,11 +100,11 @@ fn only_event(events: Vec<v1::AuditEvent>, receipt: &str) -> Result<v1::AuditEve
 #[derive(Default)]
 struct Reading {
     next: u64,
-    /// Where the log ended when it was last asked.
+    /// The size of the log at the last poll.
     size: u64,
 }
 
-/// Receipts of our own readings that were not met yet, in whichever log.
+/// Receipts of our own reads whose events have not been seen yet, in any log.
 type Own = BTreeSet<String>;
 
 type Show<'a> = dyn FnMut(v1::AuditEvent) -> Result<(), CliError> + 'a;
@@ -118,7 +118,7 @@ impl Reading {
         Ok(reading)
     }
 
-    /// Reads up to the size: a page may be shorter than what was asked for.
+    /// Reads up to the size; a page may be shorter than requested.
     async fn read_on(
         &mut self,
         (client, group): (&Client, GroupId),
@@ -152,7 +152,7 @@ impl Reading {
             }
         }
         if self.next == begun && begun < self.size {
-            let text = format!("the log has {} events and yields none from {begun} on", self.size);
+            let text = format!("the log has {} events but returned none from {begun}", self.size);
             return Err(CliError::Verification(text));
         }
         Ok(())
@@ -179,7 +179,7 @@ mod tests {
         let mut reading = Reading::new(page(5..7, 10, "r10"), own, &mut show).expect("reads");
         assert_eq!((reading.next, reading.size), (7, 10));
         reading.page(page(7..8, 11, "r11"), own, &mut show).expect("reads");
-        // The log has grown; what came after the command began is not asked for.
+        // The log has grown, and events after the start of the command are not wanted.
         reading.page(page(8..12, 12, "r12"), own, &mut show).expect("reads");
         assert_eq!((reading.next, own.len()), (10, 3));
         reading.size = 14;

@@ -1,5 +1,5 @@
-//! `audit verify`: a year of the log; online each replica against the others and the checkpoint remembered, offline against an export's
-//! manifest.
+//! `audit verify`: verifies a year of the log. Online, the replicas are compared with each other and with the saved
+//! checkpoint; offline, an export is checked against its manifest.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -64,7 +64,7 @@ pub struct Args {
     pub since_checkpoint: Option<PathBuf>,
 }
 
-/// A first checkpoint that is signed and cosigned is waited for as long.
+/// The longest wait for a first signed and cosigned checkpoint.
 const SIGNED_MAX: Duration = Duration::from_secs(20);
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
@@ -106,20 +106,20 @@ Examples:
 #[derive(Debug, Serialize)]
 pub(super) struct Verified {
     ok: bool,
-    /// With the year as the log's origin has it.
+    /// The audit group and year, as in the log's origin.
     group: String,
     size: u64,
     root: String,
     /// How the year before ended.
     follows: Option<Ended>,
-    /// The checkpoint that the policy believes, if there is a policy.
+    /// The checkpoint that the policy trusts, if there is a policy.
     signed: Option<Signed>,
     consistent_with: Option<Earlier>,
-    /// Of an export: a checkpoint with more leaves was seen, which it cannot be compared with.
+    /// The export is smaller than the saved checkpoint, so the two cannot be compared.
     older_than_remembered: bool,
-    /// At the end of their term.
+    /// Payloads destroyed at the end of their retention period.
     payloads_destroyed: u64,
-    /// Answers that stand in the log twice, since their append was repeated.
+    /// Answers recorded twice because an append was retried.
     repeated: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     replicas: Vec<Replica>,
@@ -134,12 +134,12 @@ enum Source<'a> {
     Cluster(Box<Client>),
 }
 
-/// What is remembered of the log.
+/// The saved checkpoint after verification.
 #[derive(Debug)]
 enum Memory {
-    /// This checkpoint, from now on.
+    /// This checkpoint is now saved.
     FromNowOn,
-    /// A later one, of so many leaves.
+    /// A later checkpoint of this size stays saved.
     Later(u64),
     None,
 }
@@ -148,7 +148,7 @@ enum Memory {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(super) struct Signed {
     pub size: u64,
-    /// Of the policy, those that cosigned.
+    /// The policy's witnesses that cosigned.
     witnesses: Vec<String>,
 }
 
@@ -173,7 +173,6 @@ struct Broken<'a> {
     replicas: &'a [Replica],
 }
 
-/// Verifies and says so, or says what is wrong.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let trust = chosen_policy(globals, args.policy.as_deref())?;
     if let (Some(proof), Some(event)) = (&args.proof, &args.event) {
@@ -227,14 +226,14 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         };
         failed.extend(told.err());
     }
-    // One log that does not answer hides nothing about another, and the exit code is that of the worst.
+    // An unreachable log must not hide the result of another. The exit code is that of the worst result.
     failed.sort_by_key(|error| matches!(error, CliError::Verification(_)));
     let worst = failed.pop();
     failed.iter().for_each(|error| note(error.line()));
     worst.map_or(Ok(()), Err)
 }
 
-/// The audit groups that are verified; an export is of one, whichever that is.
+/// The audit groups to verify. An export always holds exactly one.
 async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
     if let Some(group) = args.group {
         return Ok(vec![group]);
@@ -253,9 +252,7 @@ async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Resul
         remembered.iter().flat_map(SavedCheckpoints::groups).filter(|(_, group)| !all.contains(group))
     {
         if cluster == client.status().await?.cluster_id {
-            return Err(CliError::Verification(format!(
-                "{group} was seen before, and the cluster names no such log now"
-            )));
+            return Err(CliError::Verification(format!("{group} was seen before, but the cluster no longer lists it")));
         }
     }
     let mut of_the_year = Vec::new();
@@ -271,7 +268,7 @@ async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Resul
     Ok(of_the_year)
 }
 
-/// Says what is wrong where programs read it, and ends so.
+/// Prints the failure as JSON if that was requested, and returns it as an error.
 pub(super) fn not_verified(globals: &Globals, error: String, replicas: &[Replica]) -> Result<(), CliError> {
     if globals.output.form() == cli_base::output::Form::Json {
         globals.output.line(&cli_base::output::json(&Broken { ok: false, error: &error, replicas })?)?;
@@ -284,7 +281,7 @@ struct OneEvent {
     ok: bool,
     index: u64,
     signed: Signed,
-    /// What the event says of itself in clear.
+    /// The unencrypted fields of the event.
     event: Event,
 }
 
@@ -307,7 +304,7 @@ fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust
     let (proof, leaf) = (read(proof)?, read(event)?);
     let checked = Proof::parse(&proof).and_then(|proof| proof.verify(&leaf, trust));
     let shown = checked.map_err(|error| error.to_string()).and_then(|believed| {
-        // The proof has its place in the tree of its year, the event its index in the log.
+        // The proof has a position in its year's tree; the event has an index in the whole log.
         let Leaf { index, recorded_ms, header, .. } = Leaf::read(&leaf).map_err(|error| error.to_string())?;
         Ok(OneEvent {
             ok: true,
@@ -372,7 +369,7 @@ async fn online(
     let (each, now) = replicas.verify(earlier).await;
     *found = each;
     let (now, summary) = now?;
-    // After the leaves were read, so that what is signed lies within them or a second beyond.
+    // Fetched after the leaves, so that the signed size is within them or at most a second ahead.
     let signed = match trust {
         Some(trust) => Some(published(client, &log, trust, now).await?),
         None => None,
@@ -388,7 +385,7 @@ async fn online(
     Ok(Verified { signed, ..verified(name, (now, summary), earlier, memory) })
 }
 
-/// Proves that what is remembered of the year before lies within its end, and remembers that.
+/// Proves that the saved checkpoint of the previous year is a prefix of that year's end, and saves the end.
 async fn year_before(
     client: &Client,
     cluster: &str,
@@ -408,7 +405,7 @@ async fn year_before(
     remembered.put(cluster, &named(&log.group, end.year), now)
 }
 
-/// The newest checkpoint that the policy believes, proven to be of the log that was read.
+/// The newest checkpoint that the policy trusts, proven to belong to the log that was read.
 pub(super) async fn published(
     client: &Client,
     log: &YearLog,
@@ -428,7 +425,7 @@ pub(super) async fn published(
         });
         match checked {
             Ok(believed) => break believed,
-            // A cluster that has just come back signs nothing before it has heard its witnesses.
+            // A restarted cluster signs nothing until it has heard from its witnesses.
             Err(_) if started.elapsed() < SIGNED_MAX => tokio::time::sleep(ASK_AGAIN).await,
             Err(error) => return Err(error),
         }
@@ -444,7 +441,7 @@ pub(super) async fn published(
     Ok(Signed::of(&believed))
 }
 
-/// What was seen of a log that the one that was read has grown out of, and what is remembered of it.
+/// The earlier checkpoint that the log extends, and the one that is saved now.
 fn grown_from(chain: &Chain, seen: Option<Checkpoint>) -> Result<(Option<Checkpoint>, Memory), CliError> {
     Ok(match compare(chain, seen)? {
         Seen::Never => (None, Memory::None),
@@ -453,7 +450,7 @@ fn grown_from(chain: &Chain, seen: Option<Checkpoint>) -> Result<(Option<Checkpo
     })
 }
 
-/// An export, among whose leaves receipts may be looked for.
+/// Verifies an export, optionally looking for receipts among its leaves.
 pub(super) fn offline(
     dir: &Path,
     state: Option<&Path>,
@@ -479,7 +476,7 @@ pub(super) fn offline(
     Ok(Verified { signed, ..verified(manifest.group, now, earlier, memory) })
 }
 
-/// What was read without a cluster. What is remembered of the year before must lie within the end of that.
+/// The result of an offline read. The saved checkpoint of the previous year must agree with that year's end.
 fn read_offline(
     chain: &Chain,
     (cluster, group): (&str, &str),
@@ -492,7 +489,7 @@ fn read_offline(
     Ok((Checkpoint { size: chain.size(), root: chain.root() }, summary))
 }
 
-/// The log of a node that does not run, among whose leaves receipts may be looked for.
+/// Verifies the log of a stopped node, optionally looking for receipts among its leaves.
 pub(super) fn stopped_node(
     dir: &Path,
     log: (&str, Option<u16>),
@@ -563,7 +560,7 @@ fn verified(
 }
 
 impl Verified {
-    /// The same, if it was shown to have grown out of a checkpoint.
+    /// Records the checkpoint that the log was shown to extend, if any.
     fn grown(self) -> Result<Self, CliError> {
         let Self { group, size, .. } = &self;
         match (&self.consistent_with, &self.memory) {
@@ -678,7 +675,7 @@ mod tests {
         remembered.put("c", "audit-0", Checkpoint { size: 2, root: [0; 32] }).expect("writes");
         assert!(matches!(offline(&out, Some(&state), None, None), Err(CliError::Verification(_))));
         assert_eq!(hash(&hex(&root)), Some(root));
-        // What was seen later is not in the export, so it says nothing about it.
+        // The export is older than the saved checkpoint, so they cannot be compared.
         remembered.put("c", "audit-0", Checkpoint { size: 9, root: [0; 32] }).expect("writes");
         let older = offline(&out, Some(&state), None, None).expect("verifies by itself");
         assert!(older.to_text().contains("older than the checkpoint of 9 leaves"), "{}", older.to_text());

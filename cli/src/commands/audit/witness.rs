@@ -1,4 +1,4 @@
-//! `witness`: watches audit logs of others.
+//! `witness`: cosigns the checkpoints of other parties' audit logs.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -150,7 +150,7 @@ impl Verb {
     /// Every flag that fills a field, with the path of that field.
     pub fn fields(&self, kind: RecordKind) -> Vec<(String, Flag)> {
         let root = self.root(kind);
-        let has_party = matches!(kind, RecordKind::Moir | RecordKind::Cmir | RecordKind::Seizure | RecordKind::Warning);
+        let has_party = kind.case_spec().is_some_and(|spec| spec.has_several_people());
         let people = if has_party { PEOPLE } else { &[] };
         let mut groups = vec![(root.as_str(), self.flags)];
         match self.action {
@@ -211,7 +211,8 @@ impl Verb {
     fn applies_to_party(&self, kind: RecordKind) -> bool {
         use StepKind::{Conclude, Release, SendBack, SignOff, Take};
         let (Action::Step(step) | Action::Review(step)) = self.action else { return false };
-        kind == RecordKind::Secondary && matches!(step, Take | Release | Conclude | SignOff | SendBack)
+        kind.case_spec().is_some_and(|spec| spec.has_party_steps)
+            && matches!(step, Take | Release | Conclude | SignOff | SendBack)
     }
 }
 

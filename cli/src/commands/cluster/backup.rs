@@ -1,4 +1,4 @@
-//! `backup`: how the nodes' backups stand, a new one now, and a person's signature under the plan of a restore.
+//! `backup`: shows the status of backups, takes one, or signs a restore plan.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -17,9 +17,9 @@ use crate::context::Globals;
 use crate::signing_key;
 use crate::view::backup::{Approved, Coverage};
 
-/// Between two looks at how far it is.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(300);
-/// A node that says nothing within this time is not there.
+/// A node that takes longer counts as unreachable.
 const REACH_MAX: Duration = Duration::from_secs(5);
 
 /// The commands about backups.

@@ -51,7 +51,6 @@ struct Held {
     founders: Vec<String>,
 }
 
-/// Takes one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Secret { secret, digest } => {

@@ -1,4 +1,4 @@
-//! `island` and `drill`: ports that go on answering while they are cut off.
+//! `island` and `drill`: ports that keep operating offline.
 
 use cli_base::error::CliError;
 use cli_base::system::SystemClock;
@@ -86,11 +86,10 @@ fn seconds(text: &str) -> Result<u64, String> {
 #[derive(Serialize)]
 struct Authorised {
     port: String,
-    /// None: withdrawn.
+    /// None if the authorisation was withdrawn.
     until: Option<String>,
 }
 
-/// Runs one about islands.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let hours = match command {
         Command::Authorise { hours } => Some(hours),
@@ -113,7 +112,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     client.authorise_island(message).await?;
     globals.output.show(&Authorised { port, until }, |Authorised { port, until }| match until {
         Some(until) => format!("Port {port} may be an island until {until}."),
-        None => format!("Port {port} is no longer answered when it is cut off."),
+        None => format!("Port {port} may no longer operate as an island."),
     })
 }
 
@@ -121,7 +120,6 @@ async fn status(globals: &Globals) -> Result<Backlog, CliError> {
     Ok(globals.client_for(Function::ClusterStatus)?.island_status().await?.into())
 }
 
-/// Runs one about drills.
 pub async fn drill(globals: &Globals, command: DrillCommand) -> Result<(), CliError> {
     let drill = match command {
         DrillCommand::Start { port, region, seconds } => {

@@ -116,11 +116,11 @@ struct Keys {
     roots: Roots,
 }
 
-/// How root keys stand.
+/// The status of the root keys.
 #[derive(Serialize)]
 struct Roots {
     in_force: u32,
-    /// Missing: since the beginning.
+    /// Absent if the first key is still in force.
     #[serde(skip_serializing_if = "String::is_empty")]
     since: String,
     oldest: u32,
@@ -240,7 +240,7 @@ struct Snapshot {
 }
 
 impl Command {
-    /// The function that it is done by.
+    /// The function that the command requires.
     fn function(&self) -> Function {
         match self {
             Self::Status | Self::Shares | Self::Members | Self::Keys => Function::ClusterStatus,

@@ -56,7 +56,7 @@ pub enum Command {
     List { dir: PathBuf },
 }
 
-/// Who is issued to.
+/// The subject of a certificate.
 #[derive(Debug, clap::Subcommand)]
 pub enum To {
     /// A node certificate, for server and client use.

@@ -12,7 +12,7 @@ use model::access::function::Function;
 use crate::context::{Context, Globals};
 use crate::view::placement::{AuditGroup, Placement};
 
-/// Between two looks at how far it is.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(300);
 
 /// The commands about placement.
@@ -77,7 +77,7 @@ Examples:
   portcullis placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
   portcullis placement replace 3 --with 10.1.0.9:7000";
 
-/// What is wished.
+/// The requested placement.
 #[derive(Debug, Default, clap::Args)]
 pub struct Wish {
     /// Voters per group: 1, 3, 5 or 7 [default: last applied value, initially 3].
@@ -95,7 +95,7 @@ pub struct Wish {
     remove: Vec<u64>,
 }
 
-/// How long it is watched.
+/// How long to wait.
 #[derive(Debug, clap::Args)]
 pub struct Wait {
     /// Time to wait before exiting with code 1; 0 does not wait. The placement continues either way.
@@ -144,7 +144,7 @@ pub(super) async fn follow(
     added: &[String],
     Wait { wait }: Wait,
 ) -> Result<Placement, CliError> {
-    // Every node is watched, the new ones too: one that is being removed hears no more of how it goes on.
+    // Poll every node, including new ones: a node that is being removed gets no further updates.
     let added = added.iter().filter_map(|named| named.rsplit('=').next());
     let directory = applied.groups.iter().find(|it| it.group == "directory");
     let voters = applied.nodes.iter().filter(|it| directory.is_some_and(|group| group.wanted.contains(&it.node)));

@@ -1,4 +1,4 @@
-//! `root-key`: the key under which all others are kept.
+//! `root-key`: the key that encrypts all other keys.
 
 use std::path::PathBuf;
 
@@ -30,7 +30,7 @@ Examples:
   portcullis root-key forget both.key --out newer.key
   portcullis-node --key-file kept.key --key-service /run/kms/plugin.sock ...";
 
-/// What is done with it.
+/// The root key commands.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
     /// Generate a root key.
@@ -58,7 +58,7 @@ pub enum Command {
     Forget(Change),
 }
 
-/// From which file, and to which.
+/// The input and output files.
 #[derive(Debug, clap::Args)]
 pub struct Change {
     /// A key file of the cluster.
@@ -71,7 +71,6 @@ pub struct Change {
     key_service: Option<PathBuf>,
 }
 
-/// Does it.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let failed = |error: root_key::RootKeyError| CliError::io("root key", std::io::Error::other(error.to_string()));
     let (keys, out, service) = match command {

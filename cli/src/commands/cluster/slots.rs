@@ -1,4 +1,4 @@
-//! `slots`: more records groups, and which of them has which records.
+//! `slots`: adds records groups and moves records between them.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,7 @@ use model::access::function::Function;
 use crate::context::Globals;
 use crate::view::slots::Slots;
 
-/// Between two looks at how far it is.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(300);
 
 /// The commands about slots.
@@ -76,7 +76,7 @@ Examples:
   portcullis slots move --to records-2
   portcullis slots move --to records-0 --slots 17,400-420 --rate 500";
 
-/// How long it is watched.
+/// How long to wait.
 #[derive(Debug, clap::Args)]
 pub struct Wait {
     /// Time to wait before exiting with code 1; 0 does not wait. The move continues either way.
@@ -130,7 +130,7 @@ async fn watch(
         }
         tokio::time::sleep(LOOK).await;
         let Ok(told) = client.slots_status().await.map(Slots::from) else { continue };
-        // A node that is behind tells of the move before.
+        // A lagging node may still report the previous move.
         if ordered.as_ref().is_none_or(|ordered| told.last.as_ref().is_some_and(|last| last.id >= ordered.id)) {
             now = told;
         }

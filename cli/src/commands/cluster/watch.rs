@@ -1,4 +1,4 @@
-//! `top`, `doctor` and `events`: how the cluster does, what is wrong with it, and what has happened to it. None of them needs a quorum.
+//! `top`, `doctor` and `events`: the cluster's load, faults and history. None of them needs a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal;
@@ -19,7 +19,7 @@ use crate::watch::doctor::{Cluster, Diagnosis};
 use crate::watch::top::Frame;
 use crate::watch::{REACH_MAX, Seen, round};
 
-/// Between the two looks of the doctor, and two for new events: nodes count some things once a second.
+/// The interval between samples and between polls for events. Nodes update some counters once a second.
 const PAUSE: Duration = Duration::from_secs(2);
 /// Moves the cursor home, and clears what follows it.
 const CLEAR: &[u8] = b"\x1b[H\x1b[J";
@@ -172,7 +172,7 @@ impl Event {
 pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Events) -> Result<(), CliError> {
     let (nodes, since) =
         (nodes(globals)?, since.map(|text| UnixMillis::read("--since", &text)).transpose()?.unwrap_or_default());
-    // By endpoint, what it told last; None while it is known to be silent.
+    // The last event seen from each endpoint; None while it is unreachable.
     let mut told: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
     loop {
         let mut answers =

@@ -114,7 +114,7 @@ impl Follower {
     }
 }
 
-/// The same question for partners.
+/// The same query for partners.
 pub fn request_of(question: v1::ScreenRequest) -> v1::AskPartnersRequest {
     let v1::ScreenRequest { name, birth_date, nationality, document, mrz, plate, registration, .. } = question;
     let has_person = [&name, &document, &mrz].iter().any(|it| !it.trim().is_empty());

@@ -1,4 +1,4 @@
-//! `document`: travel documents, as their issuers tell of them, and how one stands that somebody shows.
+//! `document`: travel documents as their issuers report them, and the status of a presented one.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -98,7 +98,7 @@ const ADD_HELP: &str = r#"Examples:
 JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
-/// Who reported it, and since when it is so.
+/// The source and date of a report.
 #[derive(Debug, clap::Args)]
 pub struct Report {
     /// Date the status took effect.
@@ -239,7 +239,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// The message of a document that is right, so that a wrong flag is named before anything is sent.
+/// Validates a document locally, so that a bad flag is reported by name, and returns its message.
 fn checked(message: v1::TravelDocument) -> Result<Option<v1::TravelDocument>, CliError> {
     let document = travel_document_from(message, SystemClock.now())?;
     Ok(Some(travel_document_to(&document)))
@@ -282,7 +282,7 @@ async fn find(globals: &Globals, Find { number, country }: Find) -> Result<(), C
     globals.output.show(&found, Found::to_text)
 }
 
-/// Reads, changes, writes; the version that was read sees to it that nothing came between.
+/// Read, modify, write. The expected version guards against concurrent changes.
 async fn status(globals: &Globals, args: Status) -> Result<(), CliError> {
     let Status { id, status, report, expected_version, once } = args;
     let client = globals.client_for(Function::RecordUpdate)?;

@@ -1,5 +1,4 @@
-//! The flags that say by what a subject is identified, the same for lookouts and subject records: a flag that is given
-//! replaces all values of its field.
+//! Identifying flags, shared by lookouts and subject records. A given flag replaces all values of its field.
 
 use batch::query::country;
 use model::base::error::Invalid;
@@ -51,7 +50,7 @@ pub struct Birth {
 }
 
 impl Birth {
-    /// Puts what was given in the place of what was there.
+    /// Applies the given flags.
     pub fn apply(self, sex: &mut String, birth_dates: &mut Vec<String>, birth_places: &mut Vec<String>) {
         put(sex, self.sex);
         put_all(birth_dates, self.dob);
@@ -59,7 +58,7 @@ impl Birth {
     }
 }
 
-/// Where they stand in a content.
+/// The fields of a record that these flags change.
 pub struct Identified<'a> {
     pub names: &'a mut Vec<Name>,
     pub countries: &'a mut Vec<Country>,
@@ -69,7 +68,7 @@ pub struct Identified<'a> {
 }
 
 impl Identifying {
-    /// Puts what was given in the place of what was there.
+    /// Applies the given flags.
     pub fn apply(self, to: Identified<'_>) -> Result<(), Invalid> {
         let Self { name, alias, weak_alias, nationality, document, plate, registration } = self;
         replace_names(to.names, "primary", name.into_iter().collect());
@@ -100,21 +99,21 @@ fn replace_names(names: &mut Vec<Name>, kind: &str, given: Vec<String>) {
     names.splice(at..at, new);
 }
 
-/// Puts a text that was given in the place of what was there.
+/// Replaces a text if its flag was given.
 pub fn put(field: &mut String, given: Option<String>) {
     if let Some(given) = given {
         *field = given;
     }
 }
 
-/// The same of a flag that is repeatable.
+/// Replaces a list if its repeatable flag was given.
 pub fn put_all(field: &mut Vec<String>, given: Vec<String>) {
     if !given.is_empty() {
         *field = given;
     }
 }
 
-/// Puts what a flag was given in the place of what was there, if it was given.
+/// Replaces a field if its flag was given.
 pub fn replace<T>(
     field: &mut Vec<T>,
     given: Vec<String>,

@@ -92,7 +92,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// Of a file that is too long one byte more than is taken, so that it is refused as that.
+/// Reads one byte beyond the limit, so that an oversized file is refused as such.
 fn content_of(file: &Path) -> Result<Vec<u8>, CliError> {
     let mut content = Vec::new();
     let read = std::fs::File::open(file).and_then(|it| it.take(IMAGE_BYTES_MAX as u64 + 1).read_to_end(&mut content));
@@ -101,7 +101,7 @@ fn content_of(file: &Path) -> Result<Vec<u8>, CliError> {
 }
 
 async fn get(globals: &Globals, message: v1::GetImageRequest, out: &Path) -> Result<(), CliError> {
-    // Before it is asked for: each view is on record, and may be a disclosure.
+    // Check before fetching: each view is audited, and may be a disclosure.
     let piped = out.as_os_str() == "-";
     if piped && std::io::stdout().is_terminal() {
         return Err(CliError::flag("--out", "cannot write an image to a terminal: name a file or pipe it to a viewer"));

@@ -1,4 +1,4 @@
-//! `link`: say that two records belong together, and see what belongs to one.
+//! `link`: links two records, and lists the links of one.
 
 use cli_base::error::CliError;
 use client::v1;

@@ -40,7 +40,7 @@ and a reference whose content differs is rejected. Rejected rows are reported wi
 loaded. An unknown column that holds data refuses the file: use --column or --ignore-column.
 JSON: as for `portcullis import`."#;
 
-/// Loads what a reader makes of the file.
+/// Loads the entries that a reader yields.
 pub async fn run<C: Content<Sent = v1::LoadEntry>>(
     globals: &Globals,
     args: Args,

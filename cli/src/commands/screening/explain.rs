@@ -1,4 +1,4 @@
-//! `explain`: why a record came up for a question, or did not.
+//! `explain`: why a record did or did not match a query.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -42,7 +42,6 @@ JSON: {"record","version","name","outcome","reason","threshold","bound","score",
 "audit":{"receipt","released_by"},"policy_version","overridden"?}; bits are hundredths.
 Each explanation is audited with its query and record."#;
 
-/// Asks and prints the explanation.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { words, record, mut question } = args;
     if !words.is_empty() {

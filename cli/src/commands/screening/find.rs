@@ -83,7 +83,6 @@ const LOOK_BACK_HELP: &str = r#"A new lookout is automatically checked against t
 share a document, plate, date of birth or full name with it, and are scored as at a lane.
 JSON: as in `portcullis find`."#;
 
-/// Asks.
 pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
     let kept = || {
         let Context { agency, user, .. } = globals.acting()?;
@@ -100,7 +99,7 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
     let mut to_keep = None;
     if let Some(name) = args.save.take() {
         check_code("save", &name)?;
-        // The zone itself is kept, and not where it was read from.
+        // Save the zone itself, not its path.
         args.question.mrz = args.question.mrz.as_deref().map(zone::text_of).transpose()?;
         to_keep = Some((name, Question::of(&mut args)?));
     }
@@ -109,7 +108,7 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
     let message = v1::FindRequest { question, kinds, from: from.unwrap_or_default(), page_size, page_token };
     let page = Page::from(globals.client_for(Function::SubjectQuery)?.find(message).await?);
     globals.output.show(&page, Page::to_text)?;
-    // Only now: what was refused is not worth keeping.
+    // Save only a query that was accepted.
     to_keep.map_or(Ok(()), |(name, question)| kept()?.put(&name, question))
 }
 
@@ -118,7 +117,6 @@ fn saved_text(all: &BTreeMap<String, Question>) -> String {
     if lines.is_empty() { "No saved queries.".to_string() } else { lines.join("\n") }
 }
 
-/// Looks back.
 pub async fn look_back(globals: &Globals, args: LookBack) -> Result<(), CliError> {
     let LookBack { id, days, limit: page_size, page_token } = args;
     let message = v1::LookBackRequest { id, days, page_size, page_token };

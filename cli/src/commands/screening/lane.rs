@@ -1,5 +1,5 @@
-//! `lane`: a terminal that stays open at a lane. It works by lines, as a document reader types them, so that it needs no
-//! more of a terminal than 80 columns.
+//! `lane`: an interactive lane terminal. It is line-based, like the input of a document reader, and needs only 80
+//! columns.
 
 use std::io::{BufRead, IsTerminal, Read};
 
@@ -52,7 +52,7 @@ const ZONES: [(usize, usize); 3] = [(30, 90), (36, 72), (44, 88)];
 const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
 const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
 
-/// Serves one encounter after the other until the input ends. What goes wrong with one is said, and the lane stays open.
+/// Serves encounters until the input ends. An error in one is printed, and the lane stays open.
 pub async fn run(globals: &Globals, Args { lane, direction, mode, strict }: Args) -> Result<(), CliError> {
     let strict = strict || std::io::stdin().is_terminal();
     check_code("lane", &lane)?;
@@ -101,7 +101,7 @@ async fn next_line() -> Result<Option<String>, CliError> {
     Ok((!line.is_empty()).then(|| String::from_utf8_lossy(&line).trim().to_string()))
 }
 
-/// Adds a line to those who stand there.
+/// Adds a line to the party.
 fn take(stands: &mut v1::InspectRequest, line: &str) {
     if let Some((_, plate)) =
         line.split_once(' ').filter(|(word, _)| word.eq_ignore_ascii_case("plate") && !line.contains(';'))
@@ -168,7 +168,7 @@ async fn serve(
         note(CORRECT);
         return Ok(());
     }
-    // One id for all attempts: one whose outcome is unknown makes no second crossing.
+    // All attempts share one id, so that retrying after an unknown outcome records no second crossing.
     let request_id = records.new_request_id().to_string();
     let message = v1::DisposeRequest {
         request_id: request_id.clone(),
@@ -240,7 +240,7 @@ async fn record(
     }
 }
 
-/// What the officer keys in for each; None where he records nothing.
+/// The officer's decision for each traveller; None if nothing is to be recorded.
 async fn decisions(
     inspection: &Inspection,
     travellers: &[v1::Traveller],

@@ -1,4 +1,4 @@
-//! `matcher`: by which policies records are hits, and what others would change.
+//! `matcher`: the matching policies, and what other policies would change.
 
 use model::access::function::Function;
 use std::path::{Path, PathBuf};
@@ -16,7 +16,7 @@ use serde::Serialize;
 use crate::context::Globals;
 use crate::view::policy::{Difference, Policies};
 
-/// Rows whose difference is found out at a time.
+/// Rows that are compared concurrently.
 const CONCURRENCY: usize = 8;
 /// Hits of one answer that are compared.
 const LIMIT: u32 = 100;
@@ -78,7 +78,7 @@ Example:
   portcullis matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;
 
 impl Command {
-    /// The function that it is done by.
+    /// The function that the command requires.
     fn function(&self) -> Function {
         match self {
             Self::Compare(_) => Function::MatchingCompare,
@@ -200,7 +200,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
     })
 }
 
-/// The difference of a row, or what is wrong with it; an outer error would meet every row.
+/// The difference for a row, or its error. The outer error is one that would affect every row.
 async fn ask(
     client: &Client,
     row: u64,
@@ -232,7 +232,7 @@ async fn ask(
     }
 }
 
-/// Whether an error is about what all rows have in common.
+/// Whether an error would affect every row.
 fn is_of_all(error: &ClientError) -> bool {
     let of_all = |field: &str| field == "purpose" || field.starts_with("first") || field.starts_with("second");
     error.field.as_deref().is_some_and(of_all)

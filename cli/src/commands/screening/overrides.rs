@@ -1,4 +1,4 @@
-//! `override`: record, end and list what says of a person that he is not the one looked for.
+//! `override`: records, ends and lists known false matches.
 
 use batch::query::country;
 use cli_base::error::CliError;
@@ -116,7 +116,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
         reason,
         expires,
     };
-    // By the rules before anything is sent, so that a wrong flag is named at once.
+    // Validate locally, so that a bad flag is reported by name.
     client::convert::override_from(&message)?;
     if message.documents.iter().any(|number| number.contains(':')) {
         let text = "contains `:`; give the number alone, without its kind and country";

@@ -1,4 +1,4 @@
-//! `primary`: ask about all who stand at a lane, and record what was decided of them.
+//! `primary`: screens a party at a lane, and records the decisions.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -26,7 +26,7 @@ pub enum Command {
     Referrals,
 }
 
-/// Who and what stands there.
+/// The travellers and the conveyance at a lane.
 #[derive(Debug, clap::Args)]
 pub struct PartyArgs {
     /// The lane, such as 4.
@@ -150,7 +150,7 @@ JSON: {"referrals":[{"id","number","crossing","reason","safety":[],"screening_in
 "instructions":[],"unchecked_partners":[]}],
 "more","offline","audit"}."#;
 
-/// The value of a flag for each of so many: as often given, once for all, or not at all. An empty one stands for none.
+/// One value of a flag per traveller. The flag is given for each, once for all, or not at all. Empty means none.
 fn for_each(flag: &str, given: &[String], count: usize) -> Result<Vec<String>, CliError> {
     match given {
         [] => Ok(vec![String::new(); count]),
@@ -161,7 +161,7 @@ fn for_each(flag: &str, given: &[String], count: usize) -> Result<Vec<String>, C
 }
 
 impl PartyArgs {
-    /// Those who stand there, checked as far as no node is needed.
+    /// The party's travellers, validated as far as possible without a node.
     fn travellers(&self) -> Result<Vec<v1::Traveller>, CliError> {
         let Self { mrz, name, dob, nationality, document, document_kind, document_country, .. } = self;
         let is_party = mrz.len() + name.len().max(document.len()) > 1;

@@ -24,7 +24,7 @@ pub enum Command {
     Report(Report),
 }
 
-/// Which queries.
+/// Filters for queries.
 #[derive(Debug, clap::Args)]
 pub struct Wanted {
     /// Queried document number.

@@ -1,4 +1,4 @@
-//! `screen`: one question, one answer as an officer reads it.
+//! `screen`: screens one traveller, document or conveyance.
 
 use batch::query::{QueryInput, QueryOptions};
 use clap::ValueEnum;
@@ -82,7 +82,7 @@ pub enum Freshness {
 }
 
 impl Args {
-    /// The question of the flags, checked.
+    /// The validated request.
     pub fn to_message(self) -> Result<v1::ScreenRequest, CliError> {
         let redress_number = self.redress_number.clone().unwrap_or_default();
         let (question, manner) = self.parts()?;
@@ -98,7 +98,6 @@ impl Args {
     }
 }
 
-/// Asks and prints the answer.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let redress_number = args.redress_number.clone().unwrap_or_default();
     let (question, manner) = args.parts()?;

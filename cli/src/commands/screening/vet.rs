@@ -104,7 +104,6 @@ Example:
 
 The node listens on loopback only, and its data is deleted at the end. The report and the JSON are those of `batch`.";
 
-/// Vets.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     check_files(&args)?;
     let temporary =
@@ -193,7 +192,8 @@ async fn vet(globals: &Globals, args: &Args) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Waits until the lists are indexed and the policy is calibrated for their size, so that results do not depend on timing.
+/// Waits until the lists are indexed and the policy is calibrated for their size, so that results do not depend on
+/// timing.
 async fn wait_for_the_index(globals: &Globals) -> Result<(), CliError> {
     let (client, started) =
         (Globals { identity: Some("administrator".into()), ..globals.clone() }.client()?, Instant::now());

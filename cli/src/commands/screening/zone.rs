@@ -1,4 +1,4 @@
-//! The machine readable zone of a travel document as it comes from a reader: a file, the standard input, or the text itself.
+//! Reads the machine readable zone of a travel document from a file, standard input or the argument itself.
 
 use std::io::Read;
 
@@ -6,7 +6,7 @@ use cli_base::error::CliError;
 use model::base::error::Invalid;
 use model::base::limits::MRZ_CHARS_MAX;
 
-/// Bytes of a zone at most: more cannot be as many characters as are allowed.
+/// A longer input must exceed the limit on characters.
 const BYTES_MAX: u64 = 4 * MRZ_CHARS_MAX as u64;
 
 /// The text of `--mrz`: every zone has fillers, and no sensible path does.
@@ -30,7 +30,7 @@ fn read(input: impl Read) -> std::io::Result<Result<String, CliError>> {
         let text = format!("has more than {MRZ_CHARS_MAX} characters, which no machine readable zone has");
         return Ok(Err(Invalid::new("mrz", text).into()));
     }
-    // What is no text is no zone: the node says so, and asks the rest of the question.
+    // Pass invalid text on: the node reports it and screens the rest of the query.
     Ok(Ok(String::from_utf8_lossy(&bytes).into_owned()))
 }
 

@@ -65,7 +65,7 @@ truth.ndjson      true matches and lookalikes:
 border.json       seed and counts, which are printed, too
 All people are fictional.";
 
-/// Which world.
+/// Selects the generated population.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub struct World {
     /// Number of list entries.
@@ -86,7 +86,6 @@ struct DemoTraveller {
     variation: &'static str,
 }
 
-/// Generates.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Lists { world, out } => {
@@ -139,7 +138,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// What was written by what holds up nobody.
+/// Runs a generator off the async threads.
 async fn written<T: Send + 'static>(
     write: impl FnOnce() -> Result<T, generator::GenerateError> + Send + 'static,
 ) -> Result<T, CliError> {

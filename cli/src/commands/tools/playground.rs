@@ -72,7 +72,7 @@ Examples:
   portcullis playground --nodes 3 --data-dir /tmp/demo --ready-file /tmp/demo-ready.json
   portcullis --context /tmp/demo/context.json playground restart-node 2"#;
 
-/// What can be asked of a playground that runs.
+/// Commands for a running playground.
 #[derive(Debug, Clone, clap::Subcommand)]
 pub enum Command {
     /// Restart a stopped node; prints {"id","pid"}.
@@ -99,7 +99,7 @@ struct Added {
     http: String,
 }
 
-/// Starts a playground, or asks one that runs.
+/// Starts a playground, or controls a running one.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     match args.command {
         None => start(globals, args, None).await,
@@ -215,7 +215,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     let control = match (dir.control(), &short) {
         (Some(path), _) => path,
         (None, Some(made)) => made.path().join("control.sock"),
-        (None, None) => return Err(CliError::Failed("no place for the control socket".to_string())),
+        (None, None) => return Err(CliError::Failed("no usable directory for the control socket".to_string())),
     };
     let (sender, requests) = mpsc::channel(8);
     control::serve(&control, sender)?;
@@ -266,7 +266,7 @@ async fn refuse_second(dir: &Dir) -> Result<(), CliError> {
     }
 }
 
-/// A flag that says something else than what the directory holds is an error, not a wish.
+/// A flag that contradicts the existing directory is an error.
 fn same<T: PartialEq + std::fmt::Display>(flag: &str, given: Option<T>, there: T) -> Result<(), CliError> {
     match given {
         Some(given) if given != there => {

@@ -1,4 +1,4 @@
-//! `replay`: a generated border through the cluster, judged by its truth.
+//! `replay`: sends a generated day at the border through the cluster, and scores it against the ground truth.
 
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -25,14 +25,14 @@ use crate::replay::scenes::{Scene, manifest, scenes};
 use crate::replay::secondary::{Outcomes, Referral, referrals};
 use crate::view::replay::Summary;
 
-/// The list and the feed that a border is brought in as.
+/// The source names of the generated list and feed.
 const SOURCE: &str = "border";
 /// Clients that take turns, each with connections of its own.
 const CLIENTS_MAX: u16 = 4;
 const INSPECTIONS_AT_ONCE: usize = 4;
-/// The share of those who are looked for that must be stopped.
+/// The share of listed travellers that must be stopped.
 const FOUND_LEAST: f64 = 0.995;
-/// Failures that are told one by one, and how many in a row end the replay: the cluster is gone then.
+/// The number of failures printed. As many in a row end the replay, since the cluster must be down.
 const FAILURES_TOLD_MAX: u64 = 20;
 const FAILURES_IN_A_ROW_MAX: u64 = 100;
 /// The least and the highest speed.
@@ -81,7 +81,6 @@ fn speed(text: &str) -> Result<f64, String> {
     speed.ok_or_else(|| format!("must be a number from {} to {}", SPEEDS.start(), SPEEDS.end()))
 }
 
-/// Replays and judges.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { dir, speed, concurrency, no_load, dispose, secondary } = args;
     let Manifest { crossings, .. } = manifest(&dir)?;
@@ -116,7 +115,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     while let Some((scene, Crossed { answer, took, failure, referrals })) = calls.next().await {
         referred.extend(referrals);
         in_a_row = if failure.is_some() { in_a_row + 1 } else { 0 };
-        // What was not answered is counted with its answer.
+        // An unanswered call is already counted as a failure.
         day.errors += u64::from(failure.is_some() && answer.is_some());
         degraded += u64::from(answer.as_ref().map(Completeness::of) == Some(Completeness::Degraded));
         day.take(&scene, answer, took);
@@ -182,7 +181,7 @@ async fn work(globals: &Globals, referrals: &[Referral], errors: &mut u64) -> Re
     Ok(outcomes)
 }
 
-/// Brings in who is looked for, and what issuers told of documents.
+/// Imports the lookouts and the document feed.
 async fn load(globals: &Globals, dir: &Path) -> Result<(), CliError> {
     let aside = Globals { output: Output::aside(), ..globals.clone() };
     let (source, path) = (Some(SOURCE.to_string()), dir.join(LOOKOUTS));
@@ -213,8 +212,7 @@ async fn load_documents(globals: &Globals, path: PathBuf) -> Result<(), CliError
     document::run(globals, document::Command::Import(feed)).await
 }
 
-/// Waits until every node has what was brought in: a linearizable answer comes of a copy with all that was acknowledged
-/// before.
+/// Waits until every node has the imports. A linearizable answer reflects all writes acknowledged before it.
 async fn caught_up(client: &Client) {
     let question = v1::ScreenRequest {
         document: "NOBODY000".to_string(),
@@ -223,7 +221,7 @@ async fn caught_up(client: &Client) {
     };
     for node in client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)) {
         if let Err(error) = node.screen(question.clone()).await {
-            // The lanes ask the others.
+            // The lanes use the other nodes.
             note(format!("{} may not have the imported data yet: {error}", node.config().endpoints.join(", ")));
         }
     }
@@ -237,7 +235,7 @@ fn read(dir: &Path, speed: Option<f64>, calls: &mpsc::Sender<(Duration, Scene)>)
         let at = UnixMillis::read("at", &scene.crossing.at)?;
         let since = Duration::from_millis(at.since(*first.get_or_insert(at)));
         let due = speed.map_or(Duration::ZERO, |speed| since.div_f64(speed));
-        // When nobody receives any more, the replay has ended already and says why.
+        // If the receiver is gone, the replay has already ended and reports why.
         if calls.blocking_send((due, scene)).is_err() {
             break;
         }
@@ -245,7 +243,7 @@ fn read(dir: &Path, speed: Option<f64>, calls: &mpsc::Sender<(Duration, Scene)>)
     Ok(())
 }
 
-/// What came of a call.
+/// The result of a call.
 struct Crossed {
     answer: Option<v1::InspectResponse>,
     /// How long the answer took.
@@ -254,7 +252,7 @@ struct Crossed {
     referrals: Vec<Referral>,
 }
 
-/// Asks about those who stand at a lane and, where that is wanted, records what was decided.
+/// Screens a party and, if requested, records the decision.
 async fn cross(client: &Client, scene: &Scene, dispose: bool, secondary: bool) -> Crossed {
     let begun = Instant::now();
     let answer = client.inspect(scene.question()).await;

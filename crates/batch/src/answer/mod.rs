@@ -1,4 +1,4 @@
-//! The answer to a question at primary.
+//! The answer to a screening query, as it is printed. Its JSON is a stable interface.
 
 mod parts;
 #[doc(hidden)]
@@ -13,7 +13,6 @@ use serde::Serialize;
 pub use self::parts::{AuditRef, Overridden, Warning};
 use self::verdict::Verdict;
 
-/// An answer.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Answer {
     pub hits: Vec<Hit>,
@@ -33,9 +32,9 @@ pub struct Answer {
     pub as_of: Option<AsOf>,
     pub audit: Option<AuditRef>,
     pub partial: bool,
-    /// The version of the matching policies that it was made by.
+    /// The version of the matching policies that were applied.
     pub policy_version: u64,
-    /// What came of the fields of a machine readable zone.
+    /// Check results for the fields of a machine readable zone.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub document_checks: Vec<DocumentCheck>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -47,7 +46,7 @@ pub struct Answer {
     pub verdict: Option<Verdict>,
 }
 
-/// A field of a machine readable zone.
+/// The check of one field of a machine readable zone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct DocumentCheck {
     pub field: String,
@@ -56,14 +55,14 @@ pub struct DocumentCheck {
     pub note: String,
 }
 
-/// The position that the answer stands on.
+/// The log position that the answer reflects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct AsOf {
     pub token: String,
     pub time: String,
     /// `connected`, or `island`: the node had no quorum in reach.
     pub mode: String,
-    /// Of an island's copy; only there then.
+    /// The staleness of the replica; present only in island mode.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub age_seconds: Option<u64>,
 }
@@ -75,14 +74,14 @@ impl From<v1::AsOf> for AsOf {
 }
 
 impl AsOf {
-    /// What an officer must know of an island's answer, as a line; nothing of another.
+    /// A warning line for an answer given in island mode; otherwise empty.
     pub fn warning(as_of: &Option<Self>) -> String {
         let age = as_of.as_ref().and_then(|as_of| as_of.age_seconds).map(span);
         age.map(|age| format!("ISLAND: cut off; lookouts of the last {age} are not known here.\n")).unwrap_or_default()
     }
 }
 
-/// A record that may be the one asked for.
+/// A record that matches the query.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Hit {
     pub id: String,
@@ -96,21 +95,21 @@ pub struct Hit {
     pub version: u64,
     /// The explanation in one sentence.
     pub sentence: String,
-    /// Who asks is not the one looked for; only there when it is so.
+    /// Present if the match is recorded as false for this traveller.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overridden: Option<Overridden>,
-    /// What is reported of the very document that was asked for; only there when something is.
+    /// What is reported of the queried document, if anything.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub document_state: Option<String>,
-    /// Its time on primary is over, and nobody has approved it again; only there when it is so.
+    /// The lookout's term on primary has ended without a new approval.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub overdue: bool,
-    /// No lane shows it; only there when it is so.
+    /// The lookout is not shown at lanes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub off_primary: bool,
 }
 
-/// One field that met or spoke against.
+/// How one field counted for or against the match.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Evidence {
     pub field: String,
@@ -119,12 +118,12 @@ pub struct Evidence {
     pub agreement: f64,
     pub weight: f64,
     pub note: String,
-    /// Of a name: which word met which.
+    /// For a name: which words were paired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub words: Vec<WordMet>,
 }
 
-/// A word of the question and the word of the record that it met; what met none is null on the other side.
+/// A word of the query and the record's word that it matched. One side is null for an unmatched word.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct WordMet {
     pub asked: Option<String>,
@@ -217,7 +216,7 @@ impl From<v1::Hit> for Hit {
 }
 
 impl Answer {
-    /// Whether the answer says less than it should: something was not checked, and nothing was found.
+    /// Whether nothing was found but something was left unchecked, so that the answer is not a clearance.
     pub fn is_not_fully_checked(&self) -> bool {
         !self.gaps().is_empty() && self.hits.is_empty()
     }
@@ -228,7 +227,7 @@ impl Answer {
         partial.into_iter().chain(self.unchecked.iter().map(String::as_str)).collect::<Vec<_>>().join("; ")
     }
 
-    /// The answer as an officer reads it: first what to do, then who, then why.
+    /// The answer for an officer: the action first, then the person, then the reasons.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         if let Some(state) = &self.document_state {
@@ -332,7 +331,7 @@ impl Hit {
     }
 }
 
-/// The sentence, and below it what each field added or took.
+/// Writes the summary sentence and each field's contribution to the score.
 #[doc(hidden)]
 pub fn write_reasons(text: &mut String, sentence: &str, explanation: &[Evidence]) {
     if !sentence.is_empty() {
@@ -354,7 +353,7 @@ pub fn write_reasons(text: &mut String, sentence: &str, explanation: &[Evidence]
     }
 }
 
-/// In the place of a reason that is not told to who asks; a lookout always has one.
+/// Shown instead of a reason that the caller may not see. Every lookout has a reason.
 #[doc(hidden)]
 pub const WITHHELD: &str = "(not shown to you: do as the action says)";
 

@@ -4,12 +4,12 @@ use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-/// Where the evidence of an answer is.
+/// Identifies the audit event of an answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct AuditRef {
     pub receipt: String,
     pub released_by: String,
-    /// The audit group whose log has it; only there where that is not `audit-0`.
+    /// The audit group that holds the event; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
 }
@@ -21,7 +21,7 @@ impl From<v1::AuditRef> for AuditRef {
     }
 }
 
-/// What should be known of an input that was taken all the same.
+/// A problem with an input that was still accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Warning {
     pub field: String,

@@ -1,4 +1,5 @@
-//! Canada's Consolidated Autonomous Sanctions List, XML. Element names are English, or English and French joined by a hyphen.
+//! Canada's Consolidated Autonomous Sanctions List, XML. Element names are English, or English and French joined by a
+//! hyphen.
 //!
 //! Item numbers repeat and change, so an entry's reference is a digest of its regulation, name and birth date.
 
@@ -31,7 +32,8 @@ const KNOWN: [&str; 14] = [
     "item",
 ];
 
-/// Whether the start of a file with this root has the list's elements. Spreadsheets export any table under the same root.
+/// Whether the start of a file with this root has the list's elements. Spreadsheets export any table under the same
+/// root.
 pub fn is_list(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     text.contains("<Country") && (text.contains("<Item") || text.contains("<Schedule"))

@@ -88,7 +88,7 @@ impl Index {
             )
         });
         let skipped = self.skipped.map(|(row, count)| {
-            format!("{file}: row {row}: relationships and other entities that are no parties are not imported ({count} in all)")
+            format!("{file}: row {row}: relationships and other entities that are not parties are not imported ({count} in all)")
         });
         Ok(orphans.into_iter().chain(skipped).collect())
     }

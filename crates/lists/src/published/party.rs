@@ -159,8 +159,8 @@ impl Party {
         }
     }
 
-    /// Adds the dates in `a) Approximately 1988 b) 4 May 1982` or `1972-08-26 or 1974`. Of a date that cannot be read the year
-    /// is kept, or the other dates would rule out the person who has it.
+    /// Adds the dates in `a) Approximately 1988 b) 4 May 1982` or `1972-08-26 or 1974`. Of a date that cannot be read
+    /// the year is kept, or the other dates would rule out the person who has it.
     pub fn born_in_prose(&mut self, text: &str) {
         for item in prose::items(text).iter().flat_map(|item| item.split(" or ")) {
             let plain = dates::plain(item);

@@ -1,4 +1,5 @@
-//! Source names for formats that carry more than one list. An import replaces its source, so two lists must not share one.
+//! Source names for formats that carry more than one list. An import replaces its source, so two lists must not share
+//! one.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! `crossing`: who crossed, newest first.
+//! `crossing`: recorded border crossings, newest first.
 
 mod correct;
 
@@ -14,7 +14,7 @@ use crate::context::Globals;
 use crate::view::crossing::{Detail, Page};
 use crate::view::record::Change;
 
-/// Rows of one page that are read without scrolling.
+/// The page size that fits a screen.
 pub(crate) const PAGE_SHOWN: u32 = 20;
 
 /// The commands about crossings.
@@ -100,7 +100,7 @@ pub struct List {
     pub page_token: String,
 }
 
-/// When it was, of crossings and of queries.
+/// A time range, for crossings and queries.
 #[derive(Debug, clap::Args)]
 pub struct Period {
     /// At that time or later: YYYY-MM-DD, or RFC 3339.

@@ -14,7 +14,7 @@ use super::summary::{Change, Summary};
 use super::{Checks, Guards, Manner, blocking, import_id};
 use crate::context::Globals;
 
-/// A preview whose node fails starts over so often.
+/// Attempts at a preview whose node fails.
 const PREVIEW_ATTEMPTS: u32 = 3;
 
 /// An import of a list or a feed.

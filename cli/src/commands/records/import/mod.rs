@@ -1,5 +1,5 @@
-//! `import`: makes a source hold what a list says. What the list no longer names is removed, unless part of it could
-//! not be read.
+//! `import`: makes a source match a list. Entries that the list no longer has are removed, unless part of it was
+//! unreadable.
 
 mod guarded;
 pub(crate) mod observer;
@@ -85,7 +85,6 @@ JSON: {"source","read","created","updated","unchanged","removed","rejected","sec
 "rejections":[{"file","row","column","reason","reference"}], "without_reference", "warnings", "notes", "columns" and
 "change":{"before","removed","replaced","downgraded","lifted","large","held","examples"}."#;
 
-/// Imports.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     import(globals, args).await?.show(globals.output)
 }
@@ -101,14 +100,14 @@ pub(crate) async fn import(globals: &Globals, args: Args) -> Result<Report, CliE
     Job { observer: &observer::Terminal, client, manner, guards, options }.list(format, path).await
 }
 
-/// How a list is brought in.
+/// The options of an import.
 pub struct Manner {
-    /// The command, for who watches.
+    /// The command's name, for the progress display.
     pub what: &'static str,
     pub source: String,
     /// Remove what the list does not name even though rows of it were rejected.
     pub remove_missing: bool,
-    /// The list names what changed alone.
+    /// The list holds only changes.
     pub partial: bool,
     pub started: Instant,
 }
@@ -123,7 +122,7 @@ pub async fn bring_in<C: Content>(
     unguarded(globals, reader, session, &manner, Checks::default()).await
 }
 
-/// Runs what reads files where it holds nobody up.
+/// Runs blocking file reads off the async threads.
 pub async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ImportError> + Send + 'static,
 ) -> Result<T, CliError> {
@@ -131,7 +130,7 @@ pub async fn blocking<T: Send + 'static>(
     Ok(done.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))??)
 }
 
-/// The same list under the same name has the same id, so that a repeated import goes on instead of beginning.
+/// The same list and source give the same id, so that a repeated import resumes.
 pub fn import_id(source: &str, digest: &[u8; 32]) -> String {
     let hash = Sha256::new().chain_update(source.as_bytes()).chain_update(digest).finalize();
     to_hex(&hash[..16])

@@ -1,4 +1,4 @@
-//! Who is told about an import while it runs: a terminal, or a page of the portal.
+//! Receives the progress of an import: a terminal, or a page of the portal.
 
 use cli_base::error::CliError;
 use cli_base::output::note;
@@ -18,7 +18,7 @@ pub trait Observer: Sync {
     fn note(&self, text: &str);
     /// A warning about the change as a whole.
     fn warn(&self, text: &str);
-    /// A pass over so many bytes begins.
+    /// Starts a pass of a given number of bytes.
     fn pass(&self, what: &'static str, bytes: u64) -> Meter<'_>;
     /// May refuse the previewed change before anything is written.
     fn allow(&self, _change: &ImportChange) -> Result<(), CliError> {

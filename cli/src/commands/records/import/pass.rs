@@ -184,7 +184,7 @@ impl Pass {
         }
     }
 
-    /// Says what looks wrong, up to a bound, and counts it.
+    /// Counts a warning, and prints it unless the limit is reached.
     fn warn(&mut self, text: &str) {
         self.summary.warnings += 1;
         let shown = REJECTIONS_SHOWN_MAX as u64;
@@ -195,7 +195,7 @@ impl Pass {
         }
     }
 
-    /// Sends the references that are to stay, when there are at least so many.
+    /// Sends the references to keep, once there are enough of them.
     async fn keep<E: Entry>(&mut self, to: &mut impl Destination<E>, least: usize) -> Result<(), CliError> {
         while self.kept.len() >= least {
             let kept = self.kept.drain(..self.kept.len().min(IMPORT_BATCH_MAX)).collect();

@@ -16,10 +16,10 @@ pub struct Summary {
     pub removed: u64,
     pub rejected: u64,
     pub seconds: f64,
-    /// Numbers that look wrong, in entries that went in all the same.
+    /// Suspicious numbers in entries that were still imported.
     #[serde(skip_serializing_if = "is_zero")]
     pub warnings: u64,
-    /// Rejected rows of which nobody can tell what they are about.
+    /// Rejected rows without a readable reference.
     #[serde(skip_serializing_if = "is_zero")]
     pub without_reference: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]

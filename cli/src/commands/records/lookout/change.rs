@@ -89,7 +89,7 @@ identities, as in a playground, both steps run at once; with --as NAME only that
 JSON: {"id","version","change","request_id","state"}; state is removed, or removal-requested while another must still agree.
 Entries of a source list come back with its next import."#;
 
-/// What makes a write happen once.
+/// The request id, which makes a write idempotent.
 #[derive(Debug, Default, clap::Args)]
 pub struct Once {
     /// Request ID for retrying a write whose outcome is unknown: 32 hexadecimal digits.
@@ -98,13 +98,12 @@ pub struct Once {
 }
 
 impl Once {
-    /// The request id to send under: the one that is repeated, or a new one.
+    /// The given request id, or a new one.
     pub fn id(&self, client: &Client) -> String {
         self.request_id.unwrap_or_else(|| client.new_request_id()).to_string()
     }
 }
 
-/// Creates.
 pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     let Create { fields, level, label: labels, draft, once } = args;
     for label in &labels {
@@ -147,7 +146,7 @@ fn visibility_warning(level: &str, labels: &[String], creator: &v1::WhoAmIRespon
     }
 }
 
-/// Reads, changes, writes; the expected version sees to it that nothing came between.
+/// Read, modify, write. The expected version guards against concurrent changes.
 pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     globals.output.show(&updated(globals, args).await?, Change::to_text)
 }
@@ -171,7 +170,7 @@ pub(crate) async fn updated(globals: &Globals, args: Update) -> Result<Change, C
     Ok(Change::new(client.update_lookout(message).await?, request_id))
 }
 
-/// Takes out of force: the first word, and that of another where the context has one.
+/// Requests the removal, and completes it as a second user if the context has one.
 pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
     let Remove { id, expected_version, reason, once } = args;
     let (first, second) = globals.two_for(Function::LookoutRemove)?;
@@ -181,13 +180,13 @@ pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
     let mut message = v1::RemoveLookoutRequest { request_id: request.to_string(), id, expected_version, reason };
     let mut answer = client.remove_lookout(message.clone()).await?;
     if answer.change != ChangeKind::Removed.code() {
-        note(format!("{} asks for the removal", first.user));
+        note(format!("{} requested the removal", first.user));
         match second {
             None => note(format!("another person must complete it: portcullis lookout remove {}", message.id)),
             Some(second) => {
                 (message.request_id, message.expected_version) = (second_of(request).to_string(), answer.version);
                 let completed = second.client(path)?.remove_lookout(message).await;
-                // The first id settles both.
+                // The first id determines both.
                 answer = completed.map_err(|error| ClientError { request_id: Some(request), ..error })?;
                 note(format!("{} completes it", second.user));
             }
@@ -197,13 +196,13 @@ pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
     globals.output.show(&removal, |removal| removal.change.to_text())
 }
 
-/// The request id of the second word, so that a command that is repeated repeats both.
+/// Derives the second user's request id, so that retrying the command repeats both requests.
 fn second_of(RequestId(mut id): RequestId) -> RequestId {
     id[15] ^= 1;
     RequestId(id)
 }
 
-/// A label that a record may have; whether it goes with the level and the agency is for the node to say.
+/// Parses a label. The node checks that it fits the level and the agency.
 pub fn label_of(text: &str) -> Result<Label, Invalid> {
     let wrong = |reason: String| Invalid::new("label", format!("`{text}` {reason}"));
     match text.parse() {
@@ -212,16 +211,16 @@ pub fn label_of(text: &str) -> Result<Label, Invalid> {
     }
 }
 
-/// Reads as a number of social security.
+/// A well-formed Social Security number.
 const ANY_SSN: &str = "123456789";
 
-/// What was shown by its last four digits stands for the number that the node has: to be checked it has to be one.
+/// A masked number means the stored one. Substitute a valid number so that the rest can be validated.
 pub fn any_number_for_masked(documents: &mut [v1::Document]) {
     let masked = documents.iter_mut().filter(|document| ssn::is_masked(&document.number));
     masked.for_each(|document| document.number = ANY_SSN.to_string());
 }
 
-/// Checks content by the rules before anything is sent, so that a wrong flag is named at once.
+/// Validates content locally, so that a bad flag is reported by name.
 fn checked(lookout: Lookout) -> Result<v1::Lookout, CliError> {
     let message = v1::Lookout::from(lookout);
     let mut whole = message.clone();

@@ -1,5 +1,4 @@
-//! The flags that say what a lookout holds, the same for creating and for changing: a flag that is given replaces all
-//! values of its field.
+//! The content flags of a lookout, shared by `create` and `update`. A given flag replaces all values of its field.
 
 use std::path::PathBuf;
 
@@ -44,7 +43,7 @@ pub struct Fields {
     pub from: Option<PathBuf>,
 }
 
-/// Flags about what a lookout stands on.
+/// Flags about the grounds for a lookout.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Grounds {
     /// law-enforcement, counter-terrorism, document-fraud, public-health or other.
@@ -82,7 +81,7 @@ impl Fields {
         self.from.as_deref().map(read_json).transpose()
     }
 
-    /// Puts what was given in the place of what was there.
+    /// Applies the given flags.
     pub fn apply(self, lookout: &mut Lookout) -> Result<(), Invalid> {
         let Self {
             identifying,

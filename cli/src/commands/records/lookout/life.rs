@@ -69,7 +69,7 @@ pub async fn advance(globals: &Globals, step: Step, args: Advance) -> Result<(),
     globals.output.show(&change, Change::to_text)
 }
 
-/// Keeps it for a matter, or lets it go.
+/// Places or releases a legal hold.
 pub async fn hold(globals: &Globals, args: Hold) -> Result<(), CliError> {
     let Hold { id, matter, release, once } = args;
     let client = globals.client_for(Function::LookoutUpdate)?;

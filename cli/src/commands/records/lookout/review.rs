@@ -1,4 +1,5 @@
-//! `lookout review`: what came of a lookout's referrals, and what is proposed for it (`crates/model/src/records/life/hygiene.rs`).
+//! `lookout review`: the outcomes of a lookout's referrals, and the proposed action. The rules are in
+//! `crates/model/src/records/life/hygiene.rs`.
 
 use cli_base::error::CliError;
 use client::{Client, v1};
@@ -8,7 +9,7 @@ use serde::Serialize;
 
 use crate::context::Globals;
 
-/// The newest queries that are looked at of each lookout.
+/// The number of recent queries reviewed for each lookout.
 const QUERIES: usize = 20;
 
 /// Flags of `lookout review`.
@@ -47,11 +48,10 @@ impl Review {
     }
 }
 
-/// Reviews one after the other.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let (reader, history) = (globals.client_for(Function::RecordView)?, globals.client_for(Function::QueryHistory)?);
     for id in args.ids {
-        // An id with a slip has no referrals either.
+        // A mistyped id would also show no referrals.
         reader.get_lookout(v1::GetLookoutRequest { id: id.clone(), version: 0 }).await?;
         let referrals = referrals(&history, &id).await?;
         let [unanswered, fruitless, stopped] = [Came::Unanswered, Came::Fruitless, Came::Stopped]

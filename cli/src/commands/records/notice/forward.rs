@@ -1,6 +1,7 @@
-//! `notice forward`: notices go to a webhook, at least once. The box in the cluster is the outbox: a notice counts as
-//! read once the webhook has taken it. It is read through the gate, as its owner, so that what leaves is what he may see
-//! now, and is an event.
+//! `notice forward`: delivers notices to a webhook, at least once.
+//!
+//! The inbox in the cluster is the queue: a notice is marked read once the webhook accepts it. It is read as its owner,
+//! so every delivery is authorised at that time and audited.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -71,7 +72,7 @@ pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), C
         match forwarded {
             ended if args.once || refusal.is_some_and(|reply| reply.status == GONE) => return ended,
             Ok(()) => {}
-            // To ask again for what was refused suspends an account.
+            // Retrying a refused request would get the account suspended.
             Err(CliError::Client(error)) if error.kind == ErrorKind::Refused => return Err(error.into()),
             Err(CliError::BrokenPipe) => return Err(CliError::BrokenPipe),
             Err(error) => note(format!("{error}; again in {pause} s")),
@@ -114,7 +115,7 @@ async fn forward(
                 let lost =
                     if page.dropped > 0 { format!(" ({} went unread so far)", page.dropped) } else { String::new() };
                 taken = Err(CliError::Failed(format!("{id}: {error}{lost}")));
-                // One that it will never take must not hold up the others.
+                // A notice that the receiver will never accept must not block the others.
                 if matches!(error, WebhookError::Refused(status) if status.is_client_error() && !STOPS_THE_PAGE.contains(&status.as_u16()))
                 {
                     continue;

@@ -1,4 +1,4 @@
-//! `notice`: what you are told of lookouts that you or your people created.
+//! `notice`: notifications about lookouts that you or your staff created.
 
 pub mod forward;
 

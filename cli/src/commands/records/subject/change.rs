@@ -81,7 +81,6 @@ pub struct Remove {
     pub once: Once,
 }
 
-/// Creates.
 pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     let Create { fields, level, label: labels, once } = args;
     for label in &labels {
@@ -97,7 +96,7 @@ pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     globals.output.show(&change, Change::to_text)
 }
 
-/// Reads, changes, writes; the expected version sees to it that nothing came between.
+/// Read, modify, write. The expected version guards against concurrent changes.
 pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     globals.output.show(&updated(globals, args).await?, Change::to_text)
 }
@@ -121,7 +120,7 @@ pub(crate) async fn updated(globals: &Globals, args: Update) -> Result<Change, C
     Ok(Change::new(client.update_subject(message).await?, request_id))
 }
 
-/// Takes out of force, or asks for it.
+/// Removes a record, or requests its removal.
 pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
     let Remove { id, expected_version, once } = args;
     let client = globals.client_for(Function::RecordRemove)?;
@@ -133,17 +132,17 @@ pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
 
 fn removal(change: &Change) -> String {
     match change.change.as_str() {
-        "removal-requested" => format!("removal of {} requested: another person has to remove it, too", change.id),
+        "removal-requested" => format!("removal of {} requested: another person must complete it", change.id),
         _ => change.to_text(),
     }
 }
 
-/// Checks content by the rules before anything is sent, so that a wrong flag is named at once.
+/// Validates content locally, so that a bad flag is reported by name.
 fn checked(subject: Subject) -> Result<v1::Subject, CliError> {
     let message = v1::Subject::from(subject);
     let mut whole = message.clone();
     any_number_for_masked(&mut whole.documents);
-    // Who writes it, and when, the node knows.
+    // The node fills in the author and the time.
     let (user, agency, now) = (UserId::new("you")?, AgencyId::new("yours")?, SystemClock.now());
     subject_from(whole, &Writer { user, agency, written: now, now })?;
     Ok(message)
@@ -175,7 +174,7 @@ mod tests {
             let answer = v1::ChangeResponse { id: "0b".into(), version: 2, change: change.into(), warnings: vec![] };
             removal(&Change::new(answer, "id".into()))
         };
-        assert!(change("removal-requested").contains("another person has to remove it"));
+        assert!(change("removal-requested").contains("another person must complete it"));
         assert_eq!(change("removed"), "removed 0b version 2");
     }
 }

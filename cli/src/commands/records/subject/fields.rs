@@ -1,5 +1,4 @@
-//! The flags that say what a subject record holds, the same for creating and for changing. What has no flag is given as
-//! JSON.
+//! The content flags of a subject record, shared by `create` and `update`. Other fields are given as JSON.
 
 use std::path::PathBuf;
 
@@ -47,7 +46,7 @@ pub struct SubjectFields {
     pub from: Option<PathBuf>,
 }
 
-/// What a person looks like.
+/// A person's physical description.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Looks {
     #[command(flatten)]
@@ -78,7 +77,7 @@ pub struct Looks {
     pub caution: Vec<String>,
 }
 
-/// What a vehicle is.
+/// A vehicle's description.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Model {
     /// Year of a vehicle's model.
@@ -136,7 +135,7 @@ impl SubjectFields {
         content.map(Some).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
     }
 
-    /// Puts what was given in the place of what was there; violations and the narrative come behind the others.
+    /// Applies the given flags. Violations and the narrative are appended; other fields are replaced.
     pub fn apply(self, subject: &mut Subject) -> Result<(), Invalid> {
         let Self {
             subject: class,

@@ -1,4 +1,4 @@
-//! `subject note`, `subject notes`, `subject settle`: what somebody saw that differs from a record, for its owner.
+//! `subject note`, `subject notes`, `subject settle`: discrepancies that officers report to a record's owner.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -63,7 +63,7 @@ pub struct Settle {
     pub once: Once,
 }
 
-/// Tells the owner.
+/// Reports a discrepancy to the owner.
 pub async fn make(globals: &Globals, args: Make) -> Result<(), CliError> {
     let Make { id, version, field, on_record, seen, once } = args;
     let client = globals.client_for(Function::RecordView)?;

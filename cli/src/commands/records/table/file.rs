@@ -1,5 +1,5 @@
-//! Files of reference tables: CSV with a header, or the JSON that `table show` prints. All that is wrong with a file is
-//! told at once, row by row.
+//! Reads reference tables from CSV with a header, or from the JSON of `table show`. All faulty rows are reported at
+//! once.
 
 use std::path::Path;
 
@@ -24,7 +24,7 @@ pub struct File {
     pub entries: Vec<Entry>,
 }
 
-/// An entry with the row that it stands in.
+/// An entry with its row number.
 type Row = (u64, Result<Entry, Invalid>);
 
 /// Reads the entries of a table.
@@ -120,7 +120,7 @@ fn checked(rows: Vec<Row>) -> Result<Vec<Entry>, String> {
     wrong.sort_by_key(|(row, _)| *row);
     let mut text = format!("{} rows are wrong, and nothing was changed", wrong.len());
     for (row, invalid) in wrong.iter().take(FAULTS_SHOWN_MAX) {
-        text += &format!("\n  row {row}: {invalid}");
+        text += &format!("\n  row {row}: {}", model::base::wording::plain_error(&invalid.to_string()));
     }
     if wrong.len() > FAULTS_SHOWN_MAX {
         text += &format!("\n  and {} more", wrong.len() - FAULTS_SHOWN_MAX);
@@ -154,7 +154,7 @@ mod tests {
         let lines: Vec<&str> = error.lines().collect();
         let expected = [
             "4 rows are wrong",
-            "  row 3: code: `2504` stands there twice",
+            "  row 3: code: `2504` is listed twice",
             "  row 4: code: is empty",
             "  row 5: valid_from: expected YYYY",
             "  row 6: row: has 1 cells, the header 3",

@@ -1,10 +1,37 @@
 //! Generates messages, clients and the peer service. The public *server* is generated in `node/`, where an answer that
 //! was not released by the audit pipeline does not compile.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use heck::{ToShoutySnakeCase, ToSnakeCase};
+use heck::{ToShoutySnakeCase, ToSnakeCase, ToUpperCamelCase};
+use protox::prost_reflect::{DescriptorPool, FieldDescriptor, MessageDescriptor};
+
+/// The fields that carry text in its stored wording, each with the function of `model::base::wording` for it.
+/// Those within a screening or inspection answer are digested, so that set must not change.
+const REWORDED: [(&str, &str); 18] = [
+    ("BatchResponse.error", "plain_error"),
+    ("DeadLetter.reason", "plain_error"),
+    ("DisclosureEntry.nature", "plain_answer"),
+    ("DocumentCheck.note", "plain_answer"),
+    ("FindResponse.unchecked", "plain_answer"),
+    ("ImportRejection.reason", "plain_error"),
+    ("InspectResponse.reason", "plain_answer"),
+    ("InspectResponse.unchecked", "plain_answer"),
+    ("OpenReferral.reason", "plain_answer"),
+    ("PassengerFinding.reason", "plain_answer"),
+    ("QueryRecord.reason", "plain_answer"),
+    ("ScreenResponse.unchecked", "plain_answer"),
+    ("SecondaryDetails.reason", "plain_answer"),
+    ("SubmitManifestResponse.error", "plain_error"),
+    ("TravellerAnswer.reason", "plain_answer"),
+    ("Verdict.reason", "plain_answer"),
+    ("Verdict.unchecked", "plain_answer"),
+    ("Warning.text", "plain_answer"),
+];
+
+/// Holds a reconstructed answer, which must stay exactly as it was given.
+const NEVER_REWORDED: &str = "ShownResponse";
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let files = std::fs::read_dir("portcullis/v1")?.map(|file| Ok(file?.path()));
@@ -14,6 +41,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let public = protox::compile(files, ["."])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("portcullis.bin"), prost_types_encode(&public))?;
+    std::fs::write(out.join("wording.rs"), reword_impls(&DescriptorPool::from_file_descriptor_set(public.clone())?)?)?;
     // Which answers name their evidence, so that a client keeps receipts of calls that it knows nothing else of.
     let messages = public.file.iter().flat_map(|file| &file.message_type);
     let audited: BTreeMap<&str, &str> = messages
@@ -97,6 +125,56 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=portcullis");
     println!("cargo:rerun-if-changed=kms");
     Ok(())
+}
+
+/// Implements `Reword` for every public message, so that a new message that nests a reworded one needs no code.
+fn reword_impls(pool: &DescriptorPool) -> Result<String, Box<dyn std::error::Error>> {
+    let is_public = |it: &MessageDescriptor| it.package_name() == "portcullis.v1" && it.parent_message().is_none();
+    let messages: Vec<_> = pool.all_messages().filter(is_public).collect();
+    let mut functions = BTreeMap::new();
+    for (field, function) in REWORDED {
+        let name = format!("portcullis.v1.{field}");
+        if !messages.iter().any(|message| message.fields().any(|it| it.full_name() == name)) {
+            return Err(format!("REWORDED names the unknown field {field}").into());
+        }
+        functions.insert(name, function);
+    }
+    let is_affected = |field: &FieldDescriptor, affected: &BTreeSet<String>| {
+        let nests_one = field.kind().as_message().is_some_and(|it| affected.contains(it.name()));
+        field.parent_message().name() != NEVER_REWORDED && (nests_one || functions.contains_key(field.full_name()))
+    };
+    let mut affected = BTreeSet::new();
+    while let Some(message) = messages
+        .iter()
+        .find(|it| !affected.contains(it.name()) && it.fields().any(|field| is_affected(&field, &affected)))
+    {
+        affected.insert(message.name().to_string());
+    }
+    let mut code = String::new();
+    for message in &messages {
+        let mut body = String::new();
+        for field in message.fields().filter(|field| is_affected(field, &affected)) {
+            let (name, function) = (field.name(), functions.get(field.full_name()));
+            let statement = function.map_or("it.reword();".to_string(), |it| format!("reword(it, {it});"));
+            let binding = match field.containing_oneof() {
+                Some(oneof) if !field.field_descriptor_proto().proto3_optional() => {
+                    let (module, of) = (message.name().to_snake_case(), oneof.name().to_upper_camel_case());
+                    let variant = name.to_upper_camel_case();
+                    format!("if let Some(v1::{module}::{of}::{variant}(it)) = &mut self.{}", oneof.name())
+                }
+                _ if field.is_list() => format!("for it in &mut self.{name}"),
+                _ if field.supports_presence() => format!("if let Some(it) = &mut self.{name}"),
+                _ => {
+                    writeln!(body, "let it = &mut self.{name}; {statement}")?;
+                    continue;
+                }
+            };
+            writeln!(body, "{binding} {{ {statement} }}")?;
+        }
+        let method = if body.is_empty() { body } else { format!("fn reword(&mut self) {{\n{body}}}") };
+        writeln!(code, "impl Reword for v1::{} {{ {method} }}", message.name().to_upper_camel_case())?;
+    }
+    Ok(code)
 }
 
 fn prost_types_encode(set: &impl prost::Message) -> Vec<u8> {

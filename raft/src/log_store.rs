@@ -97,19 +97,19 @@ async fn flush_worker(
     metrics: LogMetrics,
 ) {
     let pace = || pace.lock().unwrap_or_else(PoisonError::into_inner);
-    let mut company = Vec::new();
-    while waiting.recv_many(&mut company, FLUSH_QUEUE_MAX).await > 0 {
+    let mut batch = Vec::new();
+    while waiting.recv_many(&mut batch, FLUSH_QUEUE_MAX).await > 0 {
         let begun = Instant::now();
         pace().under_way = Some(begun);
         let result = store.sync().await;
         let longest = pace().longest.max(begun.elapsed());
         *pace() = Pace { under_way: None, longest };
-        metrics.synced(company.len(), begun.elapsed());
+        metrics.synced(batch.len(), begun.elapsed());
         metrics.queue.set(waiting.len() as i64);
         if let Err(error) = &result {
             tracing::error!(%error, "log sync failed; the node must stop");
         }
-        for one in company.drain(..) {
+        for one in batch.drain(..) {
             let result = result.as_ref().map(|_| ()).map_err(|error| io::Error::other(error.clone()));
             match one {
                 Waiting::Append(callback) => callback.io_completed(result),

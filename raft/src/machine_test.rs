@@ -432,7 +432,7 @@ async fn cases_of_disclosure_come_back_in_order_and_are_checked_when_a_state_is_
     ];
     let mut overlay = Overlay::new(&**machine.store());
     overlay.write((1, Level::NEWEST), writes).expect("writes");
-    assert_eq!(model::access::people::PeopleView::accounting(&overlay).expect("reads"), Some(accounting.clone()));
+    assert_eq!(model::storage::people_view::PeopleView::accounting(&overlay).expect("reads"), Some(accounting.clone()));
     machine.store().write(overlay.into_batch()).expect("commits");
     let read = machine.read(|state| {
         assert_eq!(state.disclosure_case(RecordId([2; 16]))?, Some(case(2)));

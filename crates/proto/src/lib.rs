@@ -7,6 +7,7 @@ pub mod federation;
 pub mod rpc;
 mod secret;
 pub mod transport;
+pub mod wording;
 
 /// Every call and field of the public API and between nodes, one a line: what must stay as it is (`formats/README.md`).
 pub const PROTOCOL: &str = include_str!(concat!(env!("OUT_DIR"), "/protocol.txt"));

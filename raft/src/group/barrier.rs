@@ -139,8 +139,8 @@ fn is_quorum(membership: &Membership, nodes: [u64; 2]) -> bool {
 
 /// Makes the leader's rounds.
 pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiver<Waiting>) {
-    let mut company = Vec::new();
-    while waiting.recv_many(&mut company, BARRIERS_MAX).await > 0 {
+    let mut batch = Vec::new();
+    while waiting.recv_many(&mut batch, BARRIERS_MAX).await > 0 {
         let result = match raft.get_read_log_id(ReadPolicy::ReadIndex).await {
             Ok((read, _)) => Ok(read.index()),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
@@ -148,7 +148,7 @@ pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiv
             }
             Err(error) => Err(GroupError::Unavailable { group, reason: error.to_string() }),
         };
-        for one in company.drain(..) {
+        for one in batch.drain(..) {
             // Whoever asked may have gone.
             drop(one.send(result.clone()));
         }

@@ -113,7 +113,7 @@ impl Group {
             Step::Remove(node) => self.change_voters(ChangeMembers::RemoveNodes(BTreeSet::from([node.0])), false).await,
             Step::Transfer(node) if *node == self.0.router.me() => return Ok(()),
             Step::Transfer(node) if !status.voters.contains(node) => {
-                return Err(self.refused(format!("node {node} is no voter of it")));
+                return Err(self.refused(format!("node {node} is not one of its voters")));
             }
             Step::Transfer(node) => return self.hand_over(*node).await,
         };
@@ -161,7 +161,7 @@ impl Group {
             && let Ok(_one) = self.0.changes.try_lock()
             && let Err(error) = self.settle().await
         {
-            tracing::warn!(group = %self.0.id, %error, "a change of members is still half done");
+            tracing::warn!(group = %self.0.id, %error, "a change of members is still in progress");
         }
     }
 

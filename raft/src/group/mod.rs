@@ -4,7 +4,7 @@
 mod age;
 mod at_leader;
 mod barrier;
-mod company;
+mod event_batch;
 mod members;
 mod proposer;
 mod purge;
@@ -77,7 +77,7 @@ struct Inner {
     proposals: Arc<Semaphore>,
     proposals_kib: Arc<Semaphore>,
     read_requests: std::sync::Mutex<BTreeMap<NodeId, Arc<barrier::Requests>>>,
-    company: mpsc::Sender<company::Waiting>,
+    event_batch: mpsc::Sender<event_batch::Waiting>,
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
@@ -94,7 +94,7 @@ struct Inner {
 impl Group {
     pub(crate) fn new(raft: Raft, machine: Machine, router: Router, shared: Arc<Shared>) -> Self {
         let id = machine.group();
-        let (company, events) = mpsc::channel(PROPOSALS_MAX);
+        let (event_batch, events) = mpsc::channel(PROPOSALS_MAX);
         let group = Self(Arc::new(Inner {
             id,
             running: RwLock::new(running::Running::start(id, raft)),
@@ -107,7 +107,7 @@ impl Group {
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),
             proposals_kib: Arc::new(Semaphore::new(PROPOSALS_KIB_MAX)),
             read_requests: std::sync::Mutex::default(),
-            company,
+            event_batch,
             transfer: Arc::default(),
             changes: Mutex::default(),
             heard: std::sync::Mutex::default(),
@@ -117,7 +117,7 @@ impl Group {
             acknowledged: std::sync::Mutex::default(),
         }));
         if matches!(id, GroupId::Audit(_)) {
-            tokio::spawn(company::worker(group.downgrade(), events));
+            tokio::spawn(event_batch::worker(group.downgrade(), events));
         }
         group
     }

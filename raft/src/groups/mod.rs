@@ -77,7 +77,7 @@ pub enum StartError {
     Timings(String),
     #[error(
         "{group}: this node was seen to have entry {acknowledged} of the log and has none after {last}: its data was lost or \
-         is an older copy. Node {node} has forgotten what it promised and must not vote; {REMEDY_DAMAGED}"
+         is an older copy. Node {node} has lost acknowledged state and must not vote; {REMEDY_DAMAGED}"
     )]
     WentBack { group: GroupId, node: NodeId, acknowledged: u64, last: u64 },
 }
@@ -419,7 +419,7 @@ impl Groups {
             members.iter().map(|(id, address)| (id.0, Member { address: address.clone() })).collect();
         if let Err(error) = group.raft().initialize(nodes).await {
             // A peer was faster; its log reaches us.
-            tracing::info!(group = %group.id(), %error, "the group was begun elsewhere");
+            tracing::info!(group = %group.id(), %error, "the group was initialised on another node");
         }
         Ok(())
     }

@@ -246,7 +246,7 @@ impl Machine {
             && refusal.code == RefusalCode::SignatureRefused
         {
             self.0.metrics.unsigned.inc();
-            tracing::error!(group = %self.0.group, index, "a member proposed what nobody entitled has signed; it is refused");
+            tracing::error!(group = %self.0.group, index, "refused a proposal without an authorised signature");
         }
     }
 

@@ -134,7 +134,7 @@ impl PeerService {
             return Ok(());
         }
         tracing::warn!(names = ?certificate.names, claimed = %from, "refused a peer without a certificate of that node");
-        Err(Status::permission_denied(format!("the certificate is not that of node {from}")))
+        Err(Status::permission_denied(format!("the certificate does not belong to node {from}")))
     }
 
     /// As [`Self::admit`], for what members alone may ask: the leader knows best who is one.
@@ -147,8 +147,8 @@ impl PeerService {
     fn require_member(&self, remote: Option<&Remote>, group: &Group, from: NodeId) -> Result<(), Status> {
         self.refuse_removed(remote, group, from)?;
         if is_certified(remote) && group.leads() && !is_member(group, from) && !self.is_in_cluster(from) {
-            tracing::warn!(%from, group = %group.id(), "refused a node that is no member");
-            return Err(Status::permission_denied(format!("node {from} is no member of {}", group.id())));
+            tracing::warn!(%from, group = %group.id(), "refused a node that is not a member");
+            return Err(Status::permission_denied(format!("node {from} is not a member of {}", group.id())));
         }
         Ok(())
     }
@@ -161,7 +161,7 @@ impl PeerService {
             return Ok(());
         }
         tracing::warn!(names = ?certificate.names, "refused a peer without a node's certificate");
-        Err(Status::permission_denied("the certificate is not that of a node of this cluster"))
+        Err(Status::permission_denied("the certificate does not belong to a node of this cluster"))
     }
 
     /// Small messages alone tell a clock: what waited on its way makes it look late.
@@ -406,7 +406,7 @@ impl Peer for PeerService {
         let (remote, request) = opened(request);
         let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
         let name = String::from_utf8(request.snapshot.to_vec())
-            .map_err(|_| Status::invalid_argument("snapshot: is no name"))?;
+            .map_err(|_| Status::invalid_argument("snapshot: is not a valid name"))?;
         let data = group.machine().store().read_chunk(&name, &request.file, request.offset);
         Ok(Response::new(peer::FetchReply { data: data.map_err(|error| Status::not_found(error.to_string()))?.into() }))
     }

@@ -1,5 +1,5 @@
 //! How the clocks of the peers stand to ours. A leader whose clock is ahead of its quorum's median stamps nothing, since
-//! log time never runs back (DESIGN.md, Time).
+//! log time never runs back.
 //!
 //! An observation is a peer's clock with our monotonic time at that moment, and is carried on by the monotonic time since:
 //! so a step of our own clock shows at once, in what it differs from all of them.

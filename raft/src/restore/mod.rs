@@ -41,10 +41,10 @@ pub enum RestoreError {
     Storage(#[from] StorageError),
     #[error("{0}")]
     Object(String),
-    #[error("the backup of {group} is not what its manifests say: {reason}")]
+    #[error("the backup of {group} does not match its manifests: {reason}")]
     Unfit { group: GroupId, reason: String },
     #[error(
-        "no group has the slots {0}: they moved between the moments that two groups are of; turn all records groups back to the same time"
+        "no group has the slots {0}: they moved between the restore points of two groups; restore all records groups to the same time"
     )]
     Slots(Box<SlotSet>),
 }

@@ -1,5 +1,5 @@
-//! A record as it is read from a store is hidden: it has no accessor, and only the check of its labels opens it. So what was
-//! not checked cannot be answered.
+//! A record read from a store is [`Hidden`]: it has no accessor, and only the check of its labels opens it. Code that
+//! skips the check therefore cannot return the record.
 //!
 //! ```compile_fail
 //! use portcullis_model::access::admit::Hidden;
@@ -38,9 +38,8 @@ use crate::records::labels::Labels;
 use crate::records::life::Presence;
 use crate::records::record::StoredRecord;
 
-/// What has labels.
+/// Data whose visibility is decided by labels.
 pub trait Labelled {
-    /// Its labels.
     fn labels(&self) -> Labels;
 }
 
@@ -50,20 +49,19 @@ impl Labelled for StoredRecord {
     }
 }
 
-/// Something that nobody may look into yet. It prints as nothing.
+/// Content whose labels have not been checked. Its `Debug` output omits the content.
 #[derive(Clone)]
 pub struct Hidden<T>(T);
 
-/// Something that the caller may see.
+/// Content that the caller may see.
 #[derive(Debug, Clone)]
 pub struct Visible<T>(T);
 
-/// What one lookout on primary may show to a primary officer who may not see its record: whoever takes the parts of it that
-/// he shows is to take the action and the minimal identifiers.
+/// A lookout on primary whose record the officer may not see. Only its action and minimal identifiers may be shown.
 #[derive(Clone)]
 pub struct OnPrimary<T>(T);
 
-/// Something that a caller asked for and may not see. The audit is told of it, and nobody else.
+/// Content that a query matched but the caller may not see. Only the audit log records it.
 #[derive(Clone)]
 pub struct Withheld<T> {
     content: T,
@@ -79,21 +77,21 @@ pub enum Seen<T> {
 }
 
 impl<T> Hidden<T> {
-    /// Hides what a store gave.
+    /// Wraps content read from a store.
     pub fn new(content: T) -> Self {
         Self(content)
     }
 }
 
 impl<T: Labelled> Hidden<T> {
-    /// By what it is found or hidden, for whoever decides about it: nothing of what it says.
+    /// The labels that decide access. They reveal nothing of the content.
     pub fn labels(&self) -> Labels {
         self.0.labels()
     }
 }
 
 impl Hidden<StoredRecord> {
-    /// Whether it is on primary at a time, which every lane sees by itself.
+    /// Whether it is on primary at a given time. Every lane may know this.
     pub fn presence(&self, at: UnixMillis) -> Presence {
         self.0.header.life.presence(at)
     }
@@ -118,24 +116,22 @@ impl<T> std::fmt::Debug for Withheld<T> {
 }
 
 impl<T> Visible<T> {
-    /// The content.
     pub fn get(&self) -> &T {
         &self.0
     }
 
-    /// The content, for good.
     pub fn into_inner(self) -> T {
         self.0
     }
 
-    /// The content as something else, still known to be visible.
+    /// Converts the content, keeping the proof that it is visible.
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Visible<U> {
         Visible(change(self.0))
     }
 }
 
 impl<T> OnPrimary<T> {
-    /// The action and minimal identifiers, as the given function takes them.
+    /// Lets `take` extract the action and minimal identifiers.
     pub fn minimal<U>(&self, take: impl FnOnce(&T) -> U) -> U {
         take(&self.0)
     }
@@ -147,13 +143,13 @@ impl<T> Withheld<T> {
         self.denial
     }
 
-    /// What the audit is to know of it, as the given function takes it. Called in one place, which a test sees to.
+    /// Lets `take` extract what the audit log records. A test ensures that there is only one caller.
     pub fn for_the_audit<U>(&self, take: impl FnOnce(&T) -> U) -> U {
         take(&self.content)
     }
 }
 
-/// The same, with the reason where he may not: for the audit alone.
+/// Opens content if the caller may see it. The reason for a denial is for the audit log only.
 pub fn admit<T: Labelled>(grants: &Grants, hidden: Hidden<T>) -> Result<Visible<T>, Denial> {
     match why_hidden(grants, &hidden.0.labels()).filter(|_| !planted(KnownBug::HiddenRecordOpened)) {
         None => Ok(Visible(hidden.0)),
@@ -161,13 +157,13 @@ pub fn admit<T: Labelled>(grants: &Grants, hidden: Hidden<T>) -> Result<Visible<
     }
 }
 
-/// Opens a record on a node that runs without a gate, where nobody is known and everybody sees everything: plain text on
-/// loopback and the simulation. Called in one place, which a test sees to.
+/// Opens content without a check, where authentication is disabled: plain text on loopback, and the simulation. A test
+/// ensures that there is only one caller.
 pub fn without_gate<T>(hidden: Hidden<T>) -> Visible<T> {
     Visible(hidden.0)
 }
 
-/// Opens as much of a record as a caller may see, who asks by a function.
+/// Opens as much of a record as the caller may see when using `function`.
 pub fn show<T: Labelled>(grants: &Grants, hidden: Hidden<T>, on_primary: bool, function: Function) -> Seen<T> {
     match sight(grants, &hidden.0.labels(), on_primary, function) {
         _ if planted(KnownBug::HiddenRecordOpened) => Seen::Full(Visible(hidden.0)),
@@ -177,7 +173,7 @@ pub fn show<T: Labelled>(grants: &Grants, hidden: Hidden<T>, on_primary: bool, f
     }
 }
 
-/// Something that a question met, for the audit; None where its asker may see it.
+/// Wraps a match for the audit log if the caller may not see it; otherwise returns `None`.
 pub fn withhold<T: Labelled>(grants: &Grants, hidden: Hidden<T>) -> Option<Withheld<T>> {
     let denial = why_hidden(grants, &hidden.0.labels())?;
     Some(Withheld { content: hidden.0, denial })

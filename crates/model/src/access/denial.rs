@@ -1,4 +1,4 @@
-//! Why the gate refuses (SECURITY.md 1.1). The code is what the audit keeps; what the caller reads never tells whether a
+//! Why the gate refuses. The code is what the audit keeps; what the caller reads never tells whether a
 //! record exists.
 
 /// Declares the reasons with their rule and code.

@@ -68,7 +68,7 @@ crate::coded! {
         95 "query-history" => QueryHistory,
         /// Puts reference tables: ports, classes of admission, dispositions and the like (F30).
         96 "reference-tables" => ReferenceTables,
-        /// Lets the officers of one's own port be answered while it is cut off, and reads what they missed (SECURITY.md 3.7).
+        /// Lets the officers of one's own port be answered while it is cut off, and reads what they missed.
         97 "island-authorise" => IslandAuthorise,
         /// Works the secondary queue of one's own port.
         100 "secondary-inspect" => SecondaryInspect,

@@ -1,4 +1,4 @@
-//! Who may do and see what (SECURITY.md 1): the functions, the reasons of refusals, what the gate knows of a caller, his
+//! Who may do and see what: the functions, the reasons of refusals, what the gate knows of a caller, his
 //! standing, and the labels by which lists and searches are cut to what he may see. The gate's policies say the same in
 //! Cedar (`access/`); tests there hold both against each other.
 

@@ -1,4 +1,4 @@
-//! Sessions: who is signed on, from which certificate and station, and for how long (SECURITY.md 2.0, 2.2, 2.3).
+//! Sessions: who is signed on, from which certificate and station, and for how long.
 //!
 //! They are kept in the directory, so that every node knows them and an account that is suspended loses them everywhere at one
 //! index. A session is known by the SHA-256 of its handle; the handle itself is the caller's alone.
@@ -25,7 +25,7 @@ pub const SEEN_EVERY_MS: u64 = 30 * 1_000;
 /// A factor is fresh for so long, and then what gives powers asks for it again (step-up).
 pub const FACTOR_FRESH_MS: u64 = 5 * 60 * 1_000;
 
-/// What asks for a fresh factor: what gives powers, or approves that they are given (SECURITY.md 2.0).
+/// What asks for a fresh factor: what gives powers, or approves that they are given.
 pub const STEP_UP_FUNCTIONS: &[Function] = &[
     Function::FunctionGrant,
     Function::UserApprove,

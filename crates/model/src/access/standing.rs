@@ -1,5 +1,5 @@
-//! Whether a caller may do anything at all, use a function, and work at a station (SECURITY.md 1.3, the stages before the
-//! record). There is no superuser: no category is spared any of it (R30).
+//! Whether a caller may do anything at all, use a function, and work at a station.
+//! There is no superuser: no category is spared any of it (R30).
 //!
 //! Each check comes in two forms: all reasons, which the policies in `access/` must give as well, and the first, which the
 //! audit shows as the reason.

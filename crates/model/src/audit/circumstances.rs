@@ -1,5 +1,5 @@
 //! In which session, by which powers and on which state something was done: the part of an event's header that lets a decision be made
-//! again years later (SECURITY.md 1.3, 3.3). Events of before there was a gate, and of what the cluster does by itself, have none.
+//! again years later. Events of before there was a gate, and of what the cluster does by itself, have none.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};

@@ -1,14 +1,14 @@
-//! An audit event: who, when, where, why, what came of it (SECURITY.md 3.3).
+//! An audit event: who did what, when, where and why, and the outcome.
 //!
-//! The header is in clear and names no person; the payload (terms, result ids, positions) is sealed. Both are canonical
-//! CBOR, so that an outsider reads them with stock tools.
+//! The header is plaintext and names no subject; the payload (terms, result ids, positions) is encrypted. Both are
+//! canonical CBOR, so that outside auditors can read them with standard tools.
 
 use std::borrow::Cow;
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::audit::beside::{Beside, Inspected};
+use crate::audit::also_shown::{AlsoShown, Inspected};
 use crate::audit::circumstances::Circumstances;
 use crate::audit::denied::Denied;
 use crate::audit::disclosure::Disclosure;
@@ -35,14 +35,14 @@ pub struct ChangedRecord {
     pub change: u16,
 }
 
-/// The clear part of an event. Field numbers are for ever.
+/// The plaintext part of an event. Field numbers never change.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(map)]
 pub struct EventHeader {
     /// Layout of header and payload.
     #[n(0)]
     pub version: u16,
-    /// The event's own id: the request's.
+    /// The event's id, which is the request id.
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub id: [u8; 16],
@@ -50,7 +50,7 @@ pub struct EventHeader {
     pub kind: u16,
     #[n(3)]
     pub verdict: u16,
-    /// The evaluation time of a question, the proposal time of a change.
+    /// When a query was evaluated or a change proposed.
     #[n(4)]
     pub at_ms: u64,
     #[n(5)]
@@ -63,8 +63,8 @@ pub struct EventHeader {
     pub agency: String,
     #[n(9)]
     pub purpose: String,
-    /// The stable code of a refusal or failure, one for records that are missing and that are hidden; of a suspension
-    /// by denials, its cause.
+    /// The stable code of a refusal or failure, or the cause of an automatic suspension. Missing and hidden records
+    /// share one code.
     #[n(10)]
     pub code: Option<String>,
     /// SHA-256 of the payload's nonce and the answer's body as encoded, without its positions.
@@ -79,13 +79,13 @@ pub struct EventHeader {
     /// The source list of an import.
     #[n(14)]
     pub source: Option<String>,
-    /// In which session and by which powers; from version 2 of a header on.
+    /// The caller's session and privileges. Present from header version 2.
     #[n(15)]
     pub circumstances: Option<Circumstances>,
 }
 
-/// The fields of a header's first version. Headers stand within commands and messages whose layouts have no version for them, so the
-/// header's own says what follows: of version 1 nothing, of version 2 the circumstances.
+/// The fields of header version 1. Headers are embedded in commands and messages that do not version them, so the
+/// header's own version says what follows: nothing in version 1, the circumstances in version 2.
 #[derive(Serialize, Deserialize)]
 struct FirstFields<'a> {
     version: u16,
@@ -174,58 +174,58 @@ impl<'de> Deserialize<'de> for EventHeader {
     }
 }
 
-/// From this version on a header has circumstances, and its leaf numbers.
+/// The first header version that has circumstances, and whose leaf has sequence numbers.
 pub const WITH_CIRCUMSTANCES: u16 = 2;
 
-/// The sealed part of an event.
+/// The encrypted part of an event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(map)]
 pub struct EventPayload {
-    /// What was asked, field by field.
+    /// The query, field by field.
     #[n(0)]
     pub terms: Vec<Term>,
-    /// Record ids that were answered, with versions and scores.
+    /// The records returned, with versions and scores.
     #[n(1)]
     pub results: Vec<ResultRef>,
-    /// The applied index of each group that the answer stands on.
+    /// The applied index of each group that the answer was read from.
     #[n(2)]
     pub as_of: Vec<Position>,
-    /// Anything a person wrote.
+    /// Free text entered by a user.
     #[n(3)]
     pub text: Option<String>,
-    /// Random bytes that the answer's digest begins with, so that nobody finds a short answer by guessing.
+    /// Salts the answer's digest, so that a short answer cannot be found by guessing.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub nonce: Option<[u8; 16]>,
-    /// The version of the matching policies that the answer was made by.
+    /// The version of the matching policies that the answer used.
     #[n(5)]
     pub policies: Option<u64>,
-    /// The entries of the accounting that the event is (R25); events from before there was one lack it.
+    /// The event's entries in the accounting of disclosures (R25). Older events have none.
     #[n(6)]
     pub disclosure: Option<Disclosure>,
-    /// Records that the question met and that are hidden from its asker (F60); there for every question that leaves them out,
-    /// whether it met any or not.
+    /// Matching records that are hidden from the caller (F60). Present, even if empty, for every query that filters
+    /// hidden records.
     #[n(7)]
     pub denied: Option<Denied>,
-    /// Where the request came from, as its connection says.
+    /// The source address of the request's connection.
     #[n(8)]
     pub address: Option<String>,
-    /// The temporary assignment without which the caller might not have asked (R12).
+    /// The temporary assignment that authorised the request (R12).
     #[n(9)]
     pub transaction: Option<Window>,
-    /// What else the answer told of.
+    /// What the answer showed in addition to `results`.
     #[n(10)]
-    pub beside: Option<Beside>,
-    /// Of an inspection: each traveller, then the vehicle. No reader is shown it.
+    pub beside: Option<AlsoShown>,
+    /// For an inspection: each traveller, then the vehicle. Never shown to readers.
     #[n(11)]
     pub inspected: Option<Vec<Inspected>>,
-    /// Of what an island decided: the epochs of the caller and of his agency in its copy, added up.
+    /// For an offline decision: the sum of the caller's and the agency's epochs in the island's replica.
     #[n(12)]
     pub epoch: Option<u64>,
-    /// Of a late hit. A reader is told it only with what was missed.
+    /// For a late hit. A reader sees it only together with the missed lookout.
     #[n(13)]
     pub late: Option<Late>,
-    /// There where an answer lacked a group. Of those from before groups could be added, `as_of` alone tells it.
+    /// Present if an answer lacked a group. In events from before groups could be added, only `as_of` shows this.
     #[n(14)]
     pub partial: Option<bool>,
     /// The queries, counted from 0, that had more hits than `results` names. Absent if there are none.
@@ -252,17 +252,16 @@ pub struct Window {
     pub to_ms: u64,
 }
 
-/// The field that begins what is asked about one of several travellers: the terms after it are about him, up to the
-/// next one.
+/// The field that starts one traveller's terms. They run up to the next such field.
 pub const TRAVELLER: &str = "traveller";
 
-/// The field of what spoke for referring somebody, as [`crate::screening::primary::Ground`] writes it.
+/// The field that holds a ground for referral, as [`crate::screening::primary::Ground`] formats it.
 pub const GROUND: &str = "ground";
 
-/// The field of what could not be checked fully.
+/// The field that names an incomplete check.
 pub const UNCHECKED: &str = "unchecked";
 
-/// One field of a question.
+/// One field of a query.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Term {
@@ -272,7 +271,7 @@ pub struct Term {
     pub value: String,
 }
 
-/// One answered record.
+/// One record in an answer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct ResultRef {
@@ -288,8 +287,8 @@ pub struct ResultRef {
     #[n(3)]
     #[cbor(default)]
     pub overridden: bool,
-    /// Whether it was shown in part, as a lookout on primary shows itself to every lane. Events from before this was written down
-    /// lack it, whatever they showed.
+    /// Whether only the part that every lane may see of a lookout on primary was shown. Absent in older events,
+    /// whatever they showed.
     #[n(4)]
     #[cbor(default)]
     pub minimal: bool,
@@ -305,12 +304,12 @@ pub struct Position {
     pub applied: u64,
 }
 
-/// An event before the log: header and sealed payload, made by the node that answers or proposes.
+/// An event that is not in the log yet, as built by the node that answers or proposes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventDraft {
     pub header: EventHeader,
     pub payload: Sealed,
-    /// Of what and whom it tells, keyed: by these the event is found. They are no part of the leaf, and a header of version 1 has none.
+    /// Keyed tokens by which the event is found. They are not part of the leaf, and header version 1 has none.
     pub tokens: Vec<Token>,
 }
 
@@ -357,7 +356,7 @@ impl Stored for EventDraft {
 }
 
 impl EventHeader {
-    /// A header about a caller's request; verdict and what follows from it are set by whoever knows.
+    /// A header for a caller's request. The verdict and the fields that depend on it are set later.
     pub fn new(kind: EventKind, request: RequestId, caller: &Caller, at: UnixMillis) -> Self {
         Self {
             version: WITH_CIRCUMSTANCES,
@@ -384,12 +383,12 @@ impl EventHeader {
         to_cbor(self)
     }
 
-    /// The kind, unless a newer program wrote it.
+    /// The kind, or `None` if only a newer software version knows it.
     pub fn kind(&self) -> Option<EventKind> {
         EventKind::from_number(self.kind)
     }
 
-    /// The verdict, unless a newer program wrote it.
+    /// The verdict, or `None` if only a newer software version knows it.
     pub fn verdict(&self) -> Option<Verdict> {
         Verdict::from_number(self.verdict)
     }
@@ -411,7 +410,7 @@ impl EventPayload {
         self.results.iter().filter(|result| !self.is_possible(result))
     }
 
-    /// Every record that the answer showed anything of, with its version; 0 is none in particular.
+    /// Every record that the answer showed any part of, with its version (0 if unspecified).
     pub fn records(&self) -> impl Iterator<Item = (RecordId, u64)> {
         let beside = self.beside.iter().flat_map(|beside| &beside.records).map(|id| (*id, 0));
         self.results.iter().map(|result| (RecordId(result.id), result.version)).chain(beside)
@@ -422,14 +421,14 @@ impl EventPayload {
         to_cbor(self)
     }
 
-    /// Reads a payload that was opened.
+    /// Decodes a decrypted payload.
     pub fn from_cbor(bytes: &[u8]) -> Result<Self, minicbor::decode::Error> {
         minicbor::decode(bytes)
     }
 }
 
 impl EventDraft {
-    /// The same event for one share of many changes, so that each leaf stays small.
+    /// The same event for a subset of its changes, so that each leaf stays small.
     pub fn split(&self, changes: &[ChangedRecord]) -> Vec<EventDraft> {
         let share = |changes: &[ChangedRecord]| {
             let mut part = self.clone();
@@ -473,7 +472,7 @@ mod tests {
         }
     }
 
-    /// The layout of a result before overrides: its bytes stand in audit logs for ever.
+    /// The layout of a result before overrides existed. Audit logs hold these bytes permanently.
     #[derive(Encode, Decode)]
     #[cbor(array)]
     struct ResultBefore {

@@ -1,7 +1,7 @@
 //! A leaf of the audit log: the event's header, the log's time and position, and a commitment to the sealed payload.
 //!
 //! The leaf's bytes are made in `apply` and are what the tree hashes; the payload lies beside them, so that it can be
-//! destroyed one day while every proof holds (SECURITY.md 3.5).
+//! destroyed one day while every proof holds.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -118,7 +118,7 @@ pub enum LeafError {
     Undecodable { index: u64, reason: String },
     #[error("leaf {index} says it is leaf {says}")]
     Position { index: u64, says: u64 },
-    #[error("the payload of leaf {index} is not the one that the leaf commits to")]
+    #[error("the payload of leaf {index} does not match the hash in the leaf")]
     Payload { index: u64 },
     #[error(transparent)]
     Codec(#[from] CodecError),

@@ -1,5 +1,6 @@
 //! The audit log: events, leaves, the Merkle tree over them, and the formats by which outsiders check it (C2SP).
 
+pub mod also_shown;
 pub mod archive;
 pub mod beside;
 pub mod checkpoint;

@@ -41,7 +41,7 @@ pub enum Scope {
 /// What the numbers of a log say is wrong.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "event {index} is number {found} of its {scope}, and {expected} was expected: events of it are missing, doubled or in another order"
+    "event {index} is number {found} of its {scope}, and {expected} was expected: events are missing, duplicated or out of order"
 )]
 pub struct Gap {
     pub index: u64,

@@ -1,4 +1,4 @@
-//! The years of an audit log (SECURITY.md 3.4, 3.5). Each year is a tree of its own under an origin of its own, so that it can be exported,
+//! The years of an audit log. Each year is a tree of its own under an origin of its own, so that it can be exported,
 //! verified and one day retired by itself. Events are numbered on across years; the first event of a year commits to the end of the year
 //! before, so that whoever holds the final checkpoint of the one and the events of the other knows that nothing lies between them.
 

@@ -42,11 +42,11 @@ pub enum CodecError {
     Short(usize),
     #[error("stored value has type tag {found}, expected {expected}")]
     Tag { found: u16, expected: u16 },
-    #[error("stored value has format version {found}, this program knows up to {known}; use a newer program")]
+    #[error("stored value has format version {found}, this software reads up to {known}; use a newer version")]
     Version { found: u8, known: u8 },
     #[error("checksum of a stored value is {found:08x}, expected {expected:08x}: the bytes were altered")]
     Checksum { found: u32, expected: u32 },
-    #[error("stored value holds {0}; use a newer program")]
+    #[error("stored value holds {0}; use a newer version")]
     UnknownNumber(String),
     #[error("stored value does not decode: {0}")]
     Payload(String),

@@ -62,7 +62,7 @@ pub const OVERRIDES_MAX: usize = 100;
 pub const OVERRIDE_DOCUMENTS_MAX: usize = 16;
 /// Longest time that an override may be in force: two years, so that each is looked at again.
 pub const OVERRIDE_VALID_MAX_MS: u64 = 2 * 366 * 24 * 60 * 60 * 1000;
-/// How long a lookout is on primary before a supervisor has approved it (SECURITY.md 1.2 d).
+/// How long a lookout is on primary before a supervisor has approved it.
 pub const PROVISIONAL_MS: u64 = 24 * 60 * 60 * 1000;
 /// How long one stays there by his word; then another term is needed (F50).
 pub const APPROVED_MS: u64 = 365 * 24 * 60 * 60 * 1000;
@@ -123,7 +123,7 @@ pub const AUDIT_BATCH_MAX: usize = 512;
 pub const AUDIT_LEAF_BYTES_MAX: usize = 4 * 1024;
 /// Changed records that one audit event names.
 pub const AUDIT_CHANGES_MAX: usize = 64;
-/// Shortest wait for company before a busy node sends its audit events.
+/// Shortest batching delay before a busy node sends its audit events.
 pub const AUDIT_LINGER_MS: u64 = 2;
 /// Audit events of a node that wait for their group; beyond it, queries are refused with a retry hint.
 pub const AUDIT_QUEUE_MAX: usize = 8_192;
@@ -331,7 +331,7 @@ const _: () = assert!(
     "leaves with their paths fit a message"
 );
 
-/// Hours that an island's copy may be old, and that its authorisation may last, at most (DESIGN.md, Reads).
+/// Hours that an island's copy may be old, and that its authorisation may last, at most.
 pub const ISLAND_HOURS_MAX: u64 = 72;
 /// Places of a node's chain that are remembered as lost; an older one that turns up is a fork.
 pub const ISLAND_GAPS_MAX: usize = 64;

@@ -11,4 +11,5 @@ mod numbered;
 pub mod printable;
 pub mod text;
 pub mod time;
+pub mod wording;
 pub mod zone;

@@ -1,5 +1,5 @@
 //! Messages between groups: put into the outbox by `decide`, delivered at least once by the group's leader, dropped by
-//! the receiver when its cursor has passed them (DESIGN.md, Groups).
+//! the receiver when its cursor has passed them.
 
 use serde::{Deserialize, Serialize};
 

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! The owner's log alone decides: until it hands over it can call off, afterwards it cannot, and there is no two-phase
-//! commit (DESIGN.md, Groups). Whoever carries the steps between the groups may die, repeat and delay any of them: each
+//! commit. Whoever carries the steps between the groups may die, repeat and delay any of them: each
 //! names its move and rests on a fact that stays true, such as *this move was sealed with this digest* or *this move
 //! was called off*. What it may not do is invent one.
 //!

@@ -1,4 +1,4 @@
-//! Create a record. Its id is derived from the request id, so a retry meets the same record.
+//! Creates a record. Its id is derived from the request id, so a retry finds the same record.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,18 +18,18 @@ pub struct CreateRecord {
     pub event: EventDraft,
 }
 
-/// Creates it; a lookout is on primary at once.
+/// Creates a record. A lookout goes on primary immediately.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &CreateRecord) -> Read<Effects> {
     begin(view, context, envelope, command, StoredRecord::created)
 }
 
-/// Creates a lookout that is on primary once it is submitted.
+/// Creates a draft lookout, which goes on primary when it is submitted.
 pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &CreateRecord) -> Read<Effects> {
     begin(view, context, envelope, command, StoredRecord::drafted)
 }
 
-/// Level 2 is retired and refused for new records (R16); labels must go with the level (R17, R18). An id that is taken is a
-/// reused request id: ids are 128 bits of a hash of it.
+/// Level 2 is retired (R16), and labels must fit the level (R17, R18). A record id is a 128-bit hash of the request id,
+/// so an existing id means that the request id was reused.
 fn begin(
     view: &dyn View,
     context: Context,

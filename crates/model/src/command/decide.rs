@@ -1,4 +1,4 @@
-//! `decide`: the one function that says what a command changes. Pure; `raft/` stores what it returns.
+//! Decides what a command changes. [`decide`] is pure; `raft` stores what it returns.
 
 use crate::access::people::floor::asked_of;
 use crate::base::error::{Refusal, RefusalCode};
@@ -25,7 +25,7 @@ pub struct Context {
     pub group: GroupId,
     /// The entry's index in the group's log.
     pub index: u64,
-    /// Log time: the greatest that any entry so far was stamped with.
+    /// Log time: the latest timestamp of any entry so far.
     pub time: UnixMillis,
 }
 
@@ -176,8 +176,8 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
     }
 }
 
-/// The refusal of a command whose decision is too old, or was made before access was taken away. Nothing is remembered
-/// of it: the same request may come again with a fresh decision.
+/// Refuses a command whose access decision is too old or predates a revocation. The refusal is not remembered, so the
+/// same request can be retried with a fresh decision.
 pub fn outdated(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Option<Refusal>> {
     let Some(decision) = &envelope.decision else { return Ok(None) };
     if context.time.since(decision.made_at) > DECISION_VALID_MS && !planted(KnownBug::DecisionNeverLapses) {
@@ -195,7 +195,7 @@ pub fn outdated(view: &dyn View, context: Context, envelope: &Envelope) -> Read<
 }
 
 impl Effects {
-    /// Nothing is written; the caller reads why.
+    /// A refusal, which writes nothing.
     pub fn refused(code: RefusalCode, text: impl Into<String>) -> Self {
         Self { writes: Vec::new(), outcome: Outcome::Refused(Refusal::new(code, text)) }
     }

@@ -21,7 +21,7 @@ pub struct TellOwners {
     pub met: Vec<Met>,
 }
 
-/// One question that met one lookout: when and where, and not who asked (SECURITY.md R26).
+/// One question that met one lookout: when and where, and not who asked (R26).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Met {
     pub dataset: Dataset,

@@ -1,4 +1,4 @@
-//! Deadlines that have passed take effect (DESIGN.md, Time): by an entry of the log, so that no replica's clock
+//! Deadlines that have passed take effect: by an entry of the log, so that no replica's clock
 //! decides. Whoever leads the group names what is due; what is not, by log time, or was swept before, stays as it is.
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Names that our certificates carry, as URIs among the subject's alternative names (SECURITY.md 2.1): which node of which
+//! Names that our certificates carry, as URIs among the subject's alternative names: which node of which
 //! cluster, which user, which system of which agency.
 
 use std::fmt;

@@ -26,13 +26,13 @@ const PRIVATE: &str = "PRIVATE+KEY+";
 pub enum NoteError {
     #[error("the note is malformed: {0}")]
     Malformed(&'static str),
-    #[error("`{0}` is no name of a key: it is empty, too long, or has a space or a plus in it")]
+    #[error("`{0}` is not a valid key name: it is empty, too long, or has a space or a plus in it")]
     Name(String),
     #[error("the key is malformed: {0}")]
     Key(&'static str),
     #[error("{0} has not signed this note")]
     Unsigned(String),
-    #[error("the signature of {0} is not of this note")]
+    #[error("the signature of {0} does not match this note")]
     Forged(String),
 }
 
@@ -131,11 +131,11 @@ fn parse_key(text: &str) -> Result<KeyText, NoteError> {
     check_name(name)?;
     let hexadecimal = id.len() == 8 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let id = u32::from_str_radix(id, 16).ok().filter(|_| hexadecimal);
-    let id = id.ok_or(NoteError::Key("its id is not of eight hexadecimal digits"))?;
+    let id = id.ok_or(NoteError::Key("its id is not eight hexadecimal digits"))?;
     let key = Zeroizing::new(from_base64(key).ok_or(NoteError::Key("it is not in base64"))?);
     let (kind, key) = key.split_first().ok_or(NoteError::Key("it is empty"))?;
-    let kind = SignatureKind::from_byte(*kind).ok_or(NoteError::Key("it is of a kind that is not known here"))?;
-    let key = <[u8; 32]>::try_from(key).map_err(|_| NoteError::Key("it has not 32 bytes"))?;
+    let kind = SignatureKind::from_byte(*kind).ok_or(NoteError::Key("its type is unknown"))?;
+    let key = <[u8; 32]>::try_from(key).map_err(|_| NoteError::Key("it is not 32 bytes long"))?;
     Ok(KeyText { name: name.to_string(), kind, bytes: Zeroizing::new(key), id })
 }
 
@@ -155,7 +155,8 @@ impl VerifierKey {
     /// A key of these bytes.
     pub fn new(name: &str, kind: SignatureKind, key: &[u8; 32]) -> Result<Self, NoteError> {
         check_name(name)?;
-        let key = ed25519_dalek::VerifyingKey::from_bytes(key).map_err(|_| NoteError::Key("it is no Ed25519 key"))?;
+        let key =
+            ed25519_dalek::VerifyingKey::from_bytes(key).map_err(|_| NoteError::Key("it is not an Ed25519 key"))?;
         Ok(Self { name: name.to_string(), kind, key })
     }
 
@@ -168,7 +169,7 @@ impl VerifierKey {
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let KeyText { name, kind, bytes, id } = parse_key(text)?;
         let parsed = Self::new(&name, kind, &bytes)?;
-        if parsed.id() == id { Ok(parsed) } else { Err(NoteError::Key("its id is not the one of its name and bytes")) }
+        if parsed.id() == id { Ok(parsed) } else { Err(NoteError::Key("its id does not match its name and bytes")) }
     }
 
     /// The name.
@@ -261,11 +262,11 @@ impl SignerKey {
 
     /// Reads `PRIVATE+KEY+NAME+ID+KEY`.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
-        let rest = text.strip_prefix(PRIVATE).ok_or(NoteError::Key("it is no private key"))?;
+        let rest = text.strip_prefix(PRIVATE).ok_or(NoteError::Key("it is not a private key"))?;
         let KeyText { name, kind, bytes, id } = parse_key(rest)?;
         let parsed = Self::new(&name, kind, &bytes)?;
         let same = parsed.verifier().id() == id;
-        if same { Ok(parsed) } else { Err(NoteError::Key("its id is not the one of its name and bytes")) }
+        if same { Ok(parsed) } else { Err(NoteError::Key("its id does not match its name and bytes")) }
     }
 
     /// The key as [`SignerKey::parse`] reads it: a secret.
@@ -338,7 +339,7 @@ impl Note {
             return Err(NoteError::Malformed("it has control characters"));
         }
         let (text, lines) = note.rsplit_once("\n\n").ok_or(NoteError::Malformed("no blank line before signatures"))?;
-        let lines = lines.strip_suffix('\n').ok_or(NoteError::Malformed("the last line is cut"))?;
+        let lines = lines.strip_suffix('\n').ok_or(NoteError::Malformed("the last line is truncated"))?;
         let signatures = lines.split('\n').map(Signature::parse).collect::<Result<Vec<_>, _>>()?;
         if signatures.len() > SIGNATURES_MAX {
             return Err(NoteError::Malformed("it has too many signatures"));

@@ -1,4 +1,4 @@
-//! Numbers of social security (SECURITY.md 4): kept in sealed bodies and as keyed tokens alone, shown by their last four digits, and
+//! Numbers of social security: kept in sealed bodies and as keyed tokens alone, shown by their last four digits, and
 //! printed by nothing.
 
 use std::fmt;

@@ -1,4 +1,4 @@
-//! Keys of data (SECURITY.md 4). What a dataset holds, and the payloads of the audit log, is sealed under the key of the month in which
+//! Keys of data. What a dataset holds, and the payloads of the audit log, is sealed under the key of the month in which
 //! it is to be forgotten: whoever destroys that key forgets that month, in every copy there is, and nothing else. The keys are kept in
 //! the directory, each wrapped by the cluster's root key.
 

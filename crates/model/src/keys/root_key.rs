@@ -1,4 +1,4 @@
-//! Root keys (SECURITY.md 4), as a key file holds them. Keys of data are wrapped by the one that is in force, and
+//! Root keys, as a key file holds them. Keys of data are wrapped by the one that is in force, and
 //! what has no month in which it expires is sealed under it. Another takes its place when the directory says so
 //! ([`crate::keys::root_register`]).
 //!
@@ -86,9 +86,9 @@ impl fmt::Debug for RootKeys {
 /// Why the root keys of a file are not written or read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RootKeysError {
-    #[error("what it holds beside its newest key does not open: {0}")]
+    #[error("its earlier keys cannot be decrypted: {0}")]
     Sealed(#[from] SealError),
-    #[error("what it holds beside its newest key does not read: {0}")]
+    #[error("its earlier keys cannot be decoded: {0}")]
     Stored(#[from] CodecError),
 }
 
@@ -157,7 +157,7 @@ impl RootKeys {
     pub fn followed_by(&self, key: [u8; 32]) -> Result<Self, Invalid> {
         let id = self.id + 1;
         if id >= DATA_KEY_FIRST {
-            return Err(Invalid::new("root key", format!("a cluster has {} in its life, and no more", self.id)));
+            return Err(Invalid::new("root key", format!("a cluster has {} at most in its lifetime", self.id)));
         }
         let mut next = self.clone();
         next.earlier.insert(self.id, self.key.clone());

@@ -50,17 +50,17 @@ impl Stored for RootRegister {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RootFault {
     #[error(
-        "everything is sealed under root key {in_force} now, and the newest of the key file is {newest}: start the node \
+        "all data is encrypted with root key {in_force} now, and the newest of the key file is {newest}: start the node \
          with the file that has the newer one; nothing was changed"
     )]
     Outdated { in_force: u32, newest: u32 },
     #[error(
-        "root key {0} of the key file is not the one of the cluster: give all nodes the same file; nothing was changed"
+        "root key {0} of the key file differs from the cluster's: give all nodes the same file; nothing was changed"
     )]
     Other(u32),
     /// It may be that this replica is behind, and it stands so no longer.
     #[error(
-        "something stands under root key {0}, which the key file does not have: until this replica has caught up, or the \
+        "data is encrypted with root key {0}, which the key file does not have: wait until this replica has caught up, or the \
          node is started with the file that has it"
     )]
     Missing(u32),

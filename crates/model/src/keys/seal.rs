@@ -1,4 +1,4 @@
-//! Sealed bodies and keyed tokens (SECURITY.md 4). A body is sealed before its command is proposed, so log, state and
+//! Sealed bodies and keyed tokens. A body is sealed before its command is proposed, so log, state and
 //! snapshots hold ciphertext; the reader and the indexer open it through a [`Keyring`].
 //!
 //! A root key ([`crate::keys::root_key`]), which no log or state holds, wraps the keys of data ([`crate::keys::data_key`]).
@@ -114,9 +114,9 @@ pub enum SealError {
     UnknownKey(u32),
     #[error("there is no key yet for {0}")]
     NoKey(Bucket),
-    #[error("algorithm {0} is unknown; use a newer program")]
+    #[error("algorithm {0} is unknown; use a newer version")]
     UnknownAlgorithm(u8),
-    #[error("the sealed body does not open: altered, or of another record")]
+    #[error("cannot decrypt the body: it was altered or belongs to another record")]
     Broken,
 }
 
@@ -136,7 +136,7 @@ pub struct Keyring {
 impl fmt::Debug for Keyring {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let roots: Vec<String> = self.roots.ids().map(|id| id.to_string()).collect();
-        write!(f, "Keyring(root {}, {} keys of data)", roots.join(" and "), self.data.len())
+        write!(f, "Keyring(root {}, {} data keys)", roots.join(" and "), self.data.len())
     }
 }
 
@@ -502,7 +502,7 @@ mod tests {
     fn t27_a_keyring_prints_none_of_its_keys() {
         let key = data_key(&ring(), 16, bucket(KeySet::Tecs, 1), 1);
         let printed = format!("{:?}", ring().with([&key]).expect("opens"));
-        assert_eq!(printed, "Keyring(root 1, 1 keys of data)");
+        assert_eq!(printed, "Keyring(root 1, 1 data keys)");
     }
 
     #[test]

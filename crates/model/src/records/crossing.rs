@@ -1,5 +1,4 @@
-//! A crossing: who stood at a lane, by which document and vehicle he came, and what the officer decided (FEATURES.md
-//! 2.4; F56, F57).
+//! A crossing: who stood at a lane, by which document and vehicle he came, and what the officer decided (F56, F57).
 //!
 //! This is what gets sealed. When it was and who decided it are in the record's header: the log's own time, and its
 //! caller. Crossings are found newest first, by [`Way`]s that stand beside them as keyed tokens.

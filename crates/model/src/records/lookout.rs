@@ -1,5 +1,5 @@
-//! The content of a lookout: who or what is looked for, under which identifiers, and what the officer does (FEATURES.md
-//! 2.1, 2.2; F45-F48). This is what gets sealed; nothing of it is readable to `apply`.
+//! The content of a lookout: who or what is looked for, under which identifiers, and what the officer does (F45-F48).
+//! This is what gets sealed; nothing of it is readable to `apply`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! A stored record: a header that `apply` may read and a sealed body that it never opens (DESIGN.md, Writes).
+//! A stored record: a header that `apply` may read and a sealed body that it never opens.
 
 use serde::{Deserialize, Serialize};
 
@@ -66,7 +66,7 @@ pub struct Draft {
     pub dataset: Dataset,
     pub owner: AgencyId,
     pub level: AccessLevel,
-    /// Visibility labels that the writer names (SECURITY.md 1.5): classes at level 3, users at level 4.
+    /// Visibility labels that the writer names: classes at level 3, users at level 4.
     pub labels: Vec<String>,
     pub source: Option<Source>,
     /// Keyed tokens of documents, plates and registrations. A crossing lists twice those that get a history row.

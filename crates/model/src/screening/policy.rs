@@ -1,6 +1,5 @@
-//! Matching policies: for the records of which list, asked for which purpose, from which score on a record is a hit and what
-//! of it is weighed (FEATURES.md 4.3, thresholds by list). They are kept in the directory, each version for ever, and the
-//! version that an answer was made by stands in the answer and in its event.
+//! Matching policies: the threshold and the weighed fields for each list and purpose. The directory keeps every version
+//! permanently, and each answer and its audit event name the version used.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +11,7 @@ use crate::base::ids::{Purpose, SourceList, check_code};
 use crate::base::limits::{POLICIES_MAX, POLICY_SCOPE_MAX};
 use crate::screening::screen::{Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
 
-/// What of a record is weighed. What is not weighed is not compared either: it neither adds nor takes.
+/// The fields that are weighed. Other fields are not compared, so they neither raise nor lower the score.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Weighing {
     pub birth_date: bool,
@@ -22,18 +21,18 @@ pub struct Weighing {
 }
 
 impl Weighing {
-    /// Everything.
+    /// All fields.
     pub const ALL: Self = Self { birth_date: true, nationality: true, weak_aliases: true };
 }
 
-/// What holds for some lists and purposes.
+/// The matching rules for a set of lists and purposes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Policy {
-    /// A code by which people speak of it.
+    /// A short name for the policy.
     pub name: String,
-    /// Records of these source lists; of none named, all records, and so those that no list brought.
+    /// The source lists that it covers. If empty, all records, including those not from a list.
     pub lists: BTreeSet<SourceList>,
-    /// Questions for these purposes; of none named, all.
+    /// The purposes that it covers. If empty, all.
     pub purposes: BTreeSet<Purpose>,
     pub threshold: Score,
     pub weighing: Weighing,
@@ -46,11 +45,11 @@ impl Policy {
     }
 }
 
-/// All policies of one version, in order: the first that is for a record's list and a question's purpose holds; where none
-/// is, everything is weighed and the usual threshold holds.
+/// One version of all policies. The first that covers a record's list and the query's purpose applies; if none does,
+/// all fields are weighed and the default threshold applies.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Policies {
-    /// 0 as long as nobody has made any.
+    /// 0 until policies are first set.
     pub version: u64,
     pub policies: Vec<Policy>,
 }
@@ -60,11 +59,11 @@ impl Stored for Policies {
     const VERSION: u8 = 1;
 }
 
-/// One search of a question: everything that is weighed alike.
+/// One search for a query, over all records with the same weighed fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pass {
     pub weighing: Weighing,
-    /// The lowest threshold of all records that it is for.
+    /// The lowest threshold of the records that it covers.
     pub threshold: Score,
 }
 
@@ -100,7 +99,7 @@ impl Policies {
         Ok(())
     }
 
-    /// What holds for a record of a list, asked for a purpose: what is weighed, and the score from which it is a hit.
+    /// The weighed fields and the threshold for a list and purpose.
     pub fn hold(&self, list: Option<&SourceList>, purpose: &Purpose) -> (Weighing, Score) {
         let policy = self.policies.iter().find(|policy| policy.is_for(list, purpose));
         policy.map_or((Weighing::ALL, THRESHOLD_DEFAULT), |policy| (policy.weighing, policy.threshold))
@@ -111,8 +110,8 @@ impl Policies {
         !self.policies.iter().any(|policy| policy.is_for(list, purpose))
     }
 
-    /// The searches that a question needs, so that each record is judged by one of them. A threshold that the question names
-    /// itself holds for all records.
+    /// The searches that a query needs so that each record is judged by one of them. A threshold given in the query
+    /// applies to all records.
     pub fn passes(&self, purpose: &Purpose, asked: Option<Score>) -> Vec<Pass> {
         let mut passes: Vec<Pass> = Vec::new();
         let mut add = |weighing, threshold: Score| {
@@ -126,7 +125,7 @@ impl Policies {
             if policy.purposes.is_empty() || policy.purposes.contains(purpose) {
                 add(policy.weighing, policy.threshold);
                 if policy.lists.is_empty() {
-                    // None of the rest is ever the first.
+                    // No later policy can be the first to apply.
                     return passes;
                 }
             }
@@ -137,7 +136,7 @@ impl Policies {
 }
 
 impl Pass {
-    /// The question as this search asks it.
+    /// The query with this search's settings.
     pub fn of(&self, query: &Query) -> Query {
         let Weighing { birth_date, nationality, weak_aliases } = self.weighing;
         Query {

@@ -1,4 +1,4 @@
-//! A question at primary and its answer, as rules see them (FEATURES.md 3). Search fills the answer, node audits it.
+//! A screening query and its hits. `search` finds the hits, and `node` audits them.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,8 +14,8 @@ use crate::records::life::Wishes;
 use crate::records::lookout::Action;
 use crate::screening::overrides::Mark;
 
-/// A score from 0 to 1,000,000: whole numbers, so that order never depends on rounding, and so many that two records of which
-/// different things speak have different scores.
+/// A score from 0 to 1,000,000. It is an integer so that order never depends on rounding, and fine enough that records
+/// with different evidence get different scores.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Score(u32);
@@ -24,7 +24,7 @@ impl Score {
     /// The highest score.
     pub const MAX: Score = Score(1_000_000);
 
-    /// A score from millionths, cut at the highest.
+    /// A score from millionths, capped at the maximum.
     pub const fn from_parts(parts: u32) -> Self {
         Self(if parts < Self::MAX.0 { parts } else { Self::MAX.0 })
     }
@@ -45,7 +45,7 @@ impl Score {
     }
 }
 
-/// Who or what stands before the officer.
+/// The person or vehicle to screen.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Query {
     pub name: Option<String>,
@@ -55,23 +55,23 @@ pub struct Query {
     pub document: Option<String>,
     pub plate: Option<String>,
     pub registration: Option<String>,
-    /// Whether weak aliases count for nothing.
+    /// Whether weak aliases are ignored.
     pub without_weak_aliases: bool,
-    /// Hits below it are not answers.
+    /// The minimum score of a hit.
     pub threshold: Score,
-    /// Hits at most.
+    /// The maximum number of hits.
     pub limit: usize,
 }
 
-/// The score at which a name counts as a hit when the caller names none.
+/// The threshold used if the caller gives none.
 pub const THRESHOLD_DEFAULT: Score = Score(700_000);
 
-/// Down to this threshold an answer is complete. A lower one is answered from the same candidates: with none at all, a
+/// The lowest threshold at which an answer is complete. Lower ones use the same candidates, because without a floor a
 /// frequent word would make half of a list candidates.
 pub const THRESHOLD_COMPLETE: Score = Score(50_000);
 
 impl Query {
-    /// Checks every field; a question needs a name or a number, and one that is of initials alone needs more (T02).
+    /// Checks every field. A query needs a name or a number, and initials alone are not enough (T02).
     pub fn validate(&self) -> Result<(), Invalid> {
         if let Some(name) = &self.name {
             text("name", name, NAME_CHARS_MAX, true)?;
@@ -81,13 +81,13 @@ impl Query {
             text("nationality", nationality, NUMBER_CHARS_MAX, true)?;
         }
         for (kind, value) in self.numbers() {
-            // A number of dashes would ask for nothing and be answered with 'no hit'.
+            // A number that is only dashes would match nothing and be reported as "no hit".
             number(kind.code(), value)?;
         }
         if self.name.is_none() && self.numbers().is_empty() {
             return Err(Invalid::new("name", "a question needs a name, document, plate or registration".into()));
         }
-        // Whoever is really called so has a date of birth, or a document.
+        // A person whose name really is single letters also has a date of birth or a document.
         if self.birth_date.is_none() && self.numbers().is_empty() && self.name.as_deref().is_some_and(is_initials) {
             let reason = "holds single letters alone, which is too wide a question: add more of the name, a date of \
                 birth or the number of a document";
@@ -99,7 +99,7 @@ impl Query {
         Ok(())
     }
 
-    /// The numbers of the question, as written.
+    /// The query's numbers, as entered.
     pub fn numbers(&self) -> Vec<(NumberKind, &str)> {
         let all = [
             (NumberKind::Document, &self.document),
@@ -110,14 +110,14 @@ impl Query {
     }
 }
 
-/// One field that met, or spoke against, with its weight: what the officer reads as the reason.
+/// One field that supports or contradicts a match, with its weight.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
     /// `name`, `birth_date`, `nationality`, `document`, `plate`, `registration`.
     pub field: String,
-    /// What was asked.
+    /// The query's value.
     pub asked: String,
-    /// What the record holds.
+    /// The record's value.
     pub found: String,
     /// How well they agree, in millionths.
     pub agreement: Score,
@@ -125,56 +125,56 @@ pub struct Evidence {
     pub weight: i32,
     /// The reason in plain words, such as `sounds alike`.
     pub note: String,
-    /// Of a name in an answer: which word met which. What is scored and not answered has none.
+    /// For a name: which words matched. Filled in only for hits that are returned.
     pub words: Vec<WordMet>,
 }
 
 crate::coded! {
-    /// How a word of the question met a word of the record.
+    /// How a query word matched a record word.
     pub enum WordHow {
         1 "same" => Same,
-        /// A known variant, or the same letters by another habit of writing: `Smyth`, `Smith`.
+        /// A known variant or another spelling convention: `Smyth`, `Smith`.
         2 "spelling" => Spelling,
         3 "sounds-alike" => SoundsAlike,
         /// The same word in another script.
         4 "transliteration" => Transliteration,
         5 "typing-error" => TypingError,
-        /// Written as one word here and as several there.
+        /// Written as one word on one side and several on the other.
         6 "together-or-apart" => TogetherOrApart,
-        /// One begins the other.
+        /// One is a prefix of the other.
         7 "cut" => Cut,
         8 "initial" => Initial,
-        /// A word of the question that met none.
+        /// An unmatched query word.
         9 "missing" => Missing,
-        /// A word of the record that met none.
+        /// An unmatched record word.
         10 "extra" => Extra,
     }
 }
 
-/// A word of the question and the word of the record that it met, both as they are written.
+/// A query word and the record word that it matched, both as written.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WordMet {
-    /// Empty where a word of the record met none.
+    /// Empty for an unmatched record word.
     pub asked: String,
-    /// Empty where a word of the question met none.
+    /// Empty for an unmatched query word.
     pub found: String,
     pub how: WordHow,
-    /// Letters added, left out, replaced or swapped, of a typing error; else 0.
+    /// For a typo, the number of letters added, omitted, replaced or swapped; otherwise 0.
     pub edits: u32,
-    /// What it adds to what the name says, or takes, in hundredths of a bit: 100 is twice as likely.
+    /// Its contribution to the name's weight, in hundredths of a bit: 100 is twice as likely.
     pub bits: i32,
-    /// Whether it stands before a word of the record that it follows in the question.
+    /// Whether the record has it before a word that it follows in the query.
     pub swapped: bool,
 }
 
 crate::coded! {
-    /// Why a record came up for a question, or did not.
+    /// Why a query did or did not return a record.
     pub enum Outcome {
         1 "found" => Found,
-        /// It scores enough, and as many others as were asked for are more severe or score more.
+        /// It reaches the threshold, but the limit was filled by more severe or higher-scoring hits.
         2 "outranked" => Outranked,
         3 "below-threshold" => BelowThreshold,
-        /// Its words say too little, whatever else agrees: it is not scored.
+        /// Its words match too weakly to be scored, whatever else agrees.
         4 "no-candidate" => NoCandidate,
         5 "not-in-force" => NotInForce,
         /// The default policy shows it as a possible match.
@@ -182,7 +182,7 @@ crate::coded! {
     }
 }
 
-/// A record that may be the one asked for.
+/// A record that matches a query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hit {
     pub id: RecordId,
@@ -196,17 +196,17 @@ pub struct Hit {
     pub evidence: Vec<Evidence>,
     /// The evidence in one sentence.
     pub sentence: String,
-    /// The override that says of whom the question asks that he is not the one looked for.
+    /// The override that marks this hit as a known false match.
     pub overridden: Option<Mark>,
-    /// What is reported of the document that was asked for and that the record holds.
+    /// The reported status of the matching document.
     pub document_state: Option<DocumentState>,
-    /// Whether it is here because it is on primary alone, so that only its action and what tells whom it is about are here.
+    /// Whether the caller sees it only because it is on primary, and so gets only its action and minimal identifiers.
     pub minimal: bool,
-    /// Its time on primary was over when it was asked for, and the log had not said so yet: its approval is overdue.
+    /// Its approval is overdue: its time on primary had ended at the query, but the log had not recorded that yet.
     pub overdue: bool,
-    /// It is no lookout on primary, or none any more: the desk finds its record all the same.
+    /// It is not, or no longer, on primary. A subject query still finds it.
     pub off_primary: bool,
-    /// For who tells its owner; no answer says it (T06).
+    /// Used to notify the owner; never part of an answer (T06).
     pub wishes: Wishes,
 }
 
@@ -219,9 +219,9 @@ impl Hit {
         self.evidence.iter().any(|part| part.field == DOUBT)
     }
 
-    /// What a lookout on primary shows of itself to an officer who may not see its record (NoMissedLookout): what to do, its
-    /// name, and how name, date of birth and numbers that he asked for meet it. Not its list, its reason, its countries, or
-    /// numbers that it holds beside those asked for.
+    /// What an officer who may not see the record gets of a lookout on primary (NoMissedLookout): its action, its name,
+    /// and how the queried name, date of birth and numbers match. Its list, reason, countries and other numbers are
+    /// withheld.
     pub fn on_primary(self) -> Self {
         if planted(KnownBug::WholeHitAtTheLane) {
             return self;

@@ -66,7 +66,7 @@ pub fn disclosure_from(
         text => UnixMillis::read("disclosed_at", text)?,
     };
     if at > now {
-        return Err(Invalid::new("disclosed_at", "is still to come".into()));
+        return Err(Invalid::new("disclosed_at", "is in the future".into()));
     }
     for (field, text) in [("purpose", &message.purpose), ("nature", &message.nature)] {
         let length = text.chars().count();

@@ -248,7 +248,9 @@ pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<Mem
         let grantee = match (message.to_agency.as_str(), users.is_empty()) {
             ("", _) => Grantee::Users(users),
             (of, true) => Grantee::Agency(agency("to_agency", of)?),
-            (_, false) => return Err(Invalid::new("to_users", "stand beside an agency; name one of the two".into())),
+            (_, false) => {
+                return Err(Invalid::new("to_users", "cannot be combined with an agency; give one or the other".into()));
+            }
         };
         let terms = MemorandumTerms {
             owner: agency("owner", &message.owner)?,

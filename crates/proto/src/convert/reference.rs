@@ -15,7 +15,7 @@ pub fn entry_from(message: v1::ReferenceEntry) -> Result<Entry, Invalid> {
     let mut fields = BTreeMap::new();
     for v1::ReferenceField { name, value } in given {
         if fields.insert(name.clone(), value).is_some() {
-            return Err(Invalid::new("fields", format!("`{name}` stands there twice")));
+            return Err(Invalid::new("fields", format!("`{name}` is listed twice")));
         }
     }
     let (valid_from, valid_until) = (date_from("valid_from", &valid_from)?, date_from("valid_until", &valid_until)?);
@@ -68,6 +68,6 @@ mod tests {
         assert_eq!(entry_from(wrong).expect_err("no such day").to_string(), "valid_until: 2027-02 has no day 30");
         let mut twice = entry_to(&entry);
         twice.fields.push(twice.fields[0].clone());
-        assert_eq!(entry_from(twice).expect_err("twice").to_string(), "fields: `state` stands there twice");
+        assert_eq!(entry_from(twice).expect_err("twice").to_string(), "fields: `state` is listed twice");
     }
 }

@@ -1,6 +1,6 @@
 //! How much may be shown to whom: data, put as a whole. What a set leaves out is as it is built in.
 //!
-//! The numbers that are built in are such that no honest officer meets them (FEATURES.md 3.1). At the desk: a hundred travellers in a
+//! The numbers that are built in are such that no honest officer meets them. At the desk: a hundred travellers in a
 //! long shift, ten hits each, is a thousand records. At the lane: a hundred travellers an hour for twelve hours, four records each.
 //! An agency of the department: of a million people who cross in a day three in a hundred go to secondary inspection, five records
 //! each. One outside it: a thousand officers, ten records each.

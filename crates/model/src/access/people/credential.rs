@@ -1,4 +1,4 @@
-//! What somebody proves himself by who has no certificate of his own: a password and one-time codes (SECURITY.md 2.1), and what
+//! What somebody proves himself by who has no certificate of his own: a password and one-time codes, and what
 //! shuts that path alone when somebody tries it (T12). Both factors are sealed; nodes open them, the directory compares steps.
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Revocation floors (DESIGN.md, Moved versions): a decision that was made on less than the floor of its caller, of his
+//! Revocation floors: a decision that was made on less than the floor of its caller, of his
 //! agency or of everybody is refused by every group that has the floor.
 
 use serde::{Deserialize, Serialize};

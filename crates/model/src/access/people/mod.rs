@@ -1,4 +1,4 @@
-//! People and powers (SECURITY.md 1): agencies and their agreements, roles, accounts and what keeps them in standing.
+//! People and powers: agencies and their agreements, roles, accounts and what keeps them in standing.
 //! All of it is kept in the directory; here are the stored forms and the pure rules over them. The commands that change
 //! them stand in `command/people/`.
 //!

@@ -1,4 +1,4 @@
-//! What of people and powers a reader sees (SECURITY.md 1.6, F36). He must hold the function that his call asks for in any
+//! What of people and powers a reader sees (F36). He must hold the function that his call asks for in any
 //! case; here is which objects he then sees. What is hidden reads as what does not exist.
 
 use crate::access::function::Function;

@@ -15,7 +15,7 @@ const DISPOSITIONS: [(&str, &str); 5] = [
     ("departed", "Has left the country"),
     ("referred", "Goes to secondary inspection"),
     ("refused", "May not enter"),
-    ("withdrawn", "Has withdrawn his application for admission"),
+    ("withdrawn", "Withdrew the application for admission"),
 ];
 
 const CAUTIONS: [(&str, &str); 3] = [
@@ -27,8 +27,8 @@ const CAUTIONS: [(&str, &str); 3] = [
 const REFERRALS: [(&str, &str); 4] = [
     ("agriculture", "Inspection of plants, animals and food"),
     ("customs", "Inspection of goods and currency"),
-    ("immigration", "Whether he may be admitted"),
-    ("other", "Anything else; the comment says what"),
+    ("immigration", "Admissibility"),
+    ("other", "Other; see the comment"),
 ];
 
 /// A table with the entries that this program knows: its version 0.
@@ -105,7 +105,6 @@ mod tests {
     #[test]
     fn codes_that_others_name_are_there() {
         let text = |table, code: &str| built_in(table).entry(code).map(|entry| entry.text.clone());
-        // FEATURES.md 2.6 names these.
         for class in ["B1", "B2", "F1", "H1B", "WB", "WT", "LPR", "PAR", "USC"] {
             assert!(text(TableName::ClassesOfAdmission, class).is_some(), "{class}");
         }

@@ -62,11 +62,11 @@ impl TableName {
         match self {
             Self::Countries => "countries by ISO 3166-1 alpha-3, with the codes that passports carry beside it",
             Self::Ports => "ports of entry by CBP Schedule D",
-            Self::ClassesOfAdmission => "as what a traveller is admitted",
+            Self::ClassesOfAdmission => "classes under which a traveller is admitted",
             Self::PlateJurisdictions => "states and countries that issue plates",
-            Self::Dispositions => "what an officer decides at the lane",
-            Self::Cautions => "what an officer must mind for his safety",
-            Self::Referrals => "for what a traveller goes to secondary inspection",
+            Self::Dispositions => "decisions at the lane",
+            Self::Cautions => "officer safety warnings",
+            Self::Referrals => "reasons for referral to secondary inspection",
         }
     }
 }

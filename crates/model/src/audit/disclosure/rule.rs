@@ -1,4 +1,4 @@
-//! Which answers are disclosures (R25, SECURITY.md 1.2 f): whoever is outside the department and is shown a person's record, and
+//! Which answers are disclosures (R25): whoever is outside the department and is shown a person's record, and
 //! everybody where the accounting is kept for all.
 
 use serde::{Deserialize, Serialize};

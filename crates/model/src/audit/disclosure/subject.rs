@@ -1,4 +1,4 @@
-//! What the person concerned is told of the accounting (5 U.S.C. 552a(c)(3); F68, FEATURES.md section 5, item 19): when, what, why, and to which
+//! What the person concerned is told of the accounting (5 U.S.C. 552a(c)(3); F68): when, what, why, and to which
 //! agency. Whether he is answered at all is decided request by request, by people.
 
 use crate::audit::disclosure::{Condition, DisclosedRecord, Disclosure, Origin, Recipient};

@@ -98,29 +98,29 @@ pub fn at_the_lane(header: &EventHeader) -> bool {
 pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
     Some(match kind? {
         EventKind::Query | EventKind::Explain | EventKind::Compare | EventKind::SubjectQuery | EventKind::Inspect => {
-            "asked about"
+            "queried"
         }
-        EventKind::FederatedQuery => "asked partners about",
+        EventKind::FederatedQuery => "queried partners about",
         EventKind::Dispose => "decided about",
-        EventKind::BatchRow | EventKind::SubscriptionRows => "had a row of a file about",
-        EventKind::Create => "made a record of",
+        EventKind::BatchRow | EventKind::SubscriptionRows => "screened a batch row for",
+        EventKind::Create => "created a record of",
         EventKind::Update | EventKind::Advance | EventKind::ImageWrite => "changed a record of",
-        EventKind::DiscrepancyNote => "noted what differs from a record of",
+        EventKind::DiscrepancyNote => "reported a discrepancy in a record of",
         EventKind::OverrideRecord => "recorded an override for",
-        EventKind::AuditRead => "asked the audit about",
+        EventKind::AuditRead => "searched the audit log for",
         EventKind::CrossingList | EventKind::LookBack | EventKind::QueryHistory => {
-            "asked for the crossings and queries of"
+            "viewed the crossings and queries of"
         }
-        EventKind::RecordView | EventKind::History | EventKind::List | EventKind::OverrideList => "looked at",
+        EventKind::RecordView | EventKind::History | EventKind::List | EventKind::OverrideList => "viewed",
         EventKind::DocumentWrite => "wrote a travel document of",
-        EventKind::DocumentView => "asked for a travel document of",
-        EventKind::ImageView => "looked at the images of",
-        EventKind::ManifestView => "looked at the flights of",
+        EventKind::DocumentView => "viewed a travel document of",
+        EventKind::ImageView => "viewed the images of",
+        EventKind::ManifestView => "viewed the flights of",
         EventKind::BoardingDecision => "decided on the boarding of",
         EventKind::CaseWrite => "worked on a case of",
-        EventKind::CaseView => "looked at the cases of",
+        EventKind::CaseView => "viewed the cases of",
         EventKind::LinkCreate => "linked a record of",
-        EventKind::LinkShow => "looked at who is linked with",
+        EventKind::LinkShow => "viewed the links of",
         _ => return None,
     })
 }

@@ -401,7 +401,7 @@ impl Stations {
 impl Protected {
     fn validate(&self) -> Result<(), Invalid> {
         if self.names.is_empty() {
-            return Err(Invalid::new("names", "is missing: findings name him by the first".into()));
+            return Err(Invalid::new("names", "is missing: findings use the first name in the list".into()));
         }
         check_count("names", self.names.len(), OF_PROTECTED_MAX)?;
         self.names.iter().try_for_each(|name| check_text("names", name, PERSONAL_CHARS_MAX))?;
@@ -456,7 +456,7 @@ impl TryFrom<String> for TimeOfDay {
             };
             Some(Self(part(hour, 24)? * 60 + part(minute, 60)?))
         };
-        read().ok_or_else(|| format!("`{text}` is no time of day such as 05:30"))
+        read().ok_or_else(|| format!("`{text}` is not a time of day such as 05:30"))
     }
 }
 

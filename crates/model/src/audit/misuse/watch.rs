@@ -144,7 +144,7 @@ impl<'a> Watch<'a> {
         if said.is_empty()
             && himself.and_then(|near| near.person.home.as_deref()).is_some_and(|home| about.lives_at(home))
         {
-            said.push((Rule::Address, format!("{deed} somebody who lives at his own address")));
+            said.push((Rule::Address, format!("{deed} a person who lives at the user's address")));
         }
         said
     }
@@ -166,14 +166,14 @@ impl<'a> Watch<'a> {
             |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(asked.birth_date);
         let by_number = self.near.iter().enumerate().filter_map(|(at, near)| {
             let number = near.number_in(asked)?;
-            Some(Met { at, score: Score::MAX, is_namesake: false, how: format!("by his number `{number}`") })
+            Some(Met { at, score: Score::MAX, is_namesake: false, how: format!("matched by number `{number}`") })
         });
         // What stands in a record is told by the record alone, where its reading is accounted for.
         let is_on_record = event.about.is_some() || header.kind().is_some_and(EventKind::writes);
         let by_name = alike(asked).into_iter().filter_map(|(at, score)| {
             let how = match asked.name.as_deref().filter(|_| !is_on_record) {
-                Some(name) => format!("`{name}` is {} % like his name", score.parts() / 10_000),
-                None => "by his name".to_string(),
+                Some(name) => format!("`{name}` is {} % similar to the name", score.parts() / 10_000),
+                None => "matched by name".to_string(),
             };
             Some(Met { at, score, is_namesake: is_namesake(self.near.get(at)?), how })
         });
@@ -210,7 +210,7 @@ impl<'a> Watch<'a> {
                 let place = if lane { "lane" } else { "desk" };
                 said.push((
                     Rule::Fishing,
-                    format!("asked about {most} subjects at the {place} within {} minutes", rule.minutes),
+                    format!("queried {most} subjects at the {place} within {} minutes", rule.minutes),
                 ));
             }
         }
@@ -218,7 +218,7 @@ impl<'a> Watch<'a> {
             let runs = counts.runs.at(now, rule.length_ms());
             let longest = asked.numbers.iter().filter_map(|number| follows(runs, number)).max();
             if longest == Some(rule.numbers) {
-                said.push((Rule::Sequence, format!("asked for {} numbers that follow each other", rule.numbers)));
+                said.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));
             }
         }
         if let Some(opening) = self.rules.hours.as_ref().and_then(|rule| rule.stations.get(&header.port))
@@ -253,7 +253,10 @@ impl<'a> Watch<'a> {
         let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
         let rule = self.rules.station.as_ref()?;
         if header.code.as_deref() == Some(Denial::Station.code()) {
-            return Some((Rule::Station, format!("tried to work at {}, which is no station of his", header.port)));
+            return Some((
+                Rule::Station,
+                format!("tried to work at {}, which is not an assigned station", header.port),
+            ));
         }
         // What is told of him without a session, he may not have done himself.
         header.circumstances.as_ref()?.session?;
@@ -296,11 +299,11 @@ fn follows(runs: &mut Runs, number: &str) -> Option<u32> {
 fn whom(near: &Near) -> String {
     let name = near.person.name();
     match &near.tie {
-        Tie::Himself => "himself".to_string(),
-        Tie::Relation(kind) => format!("{name}, on his record as {kind}"),
-        Tie::Colleague(Bond::Superior, user) => format!("{user}, who is above him"),
-        Tie::Colleague(Bond::Subordinate, user) => format!("{user}, who is below him"),
-        Tie::Colleague(Bond::SameStation, user) => format!("{user}, who works with him"),
-        Tie::Protected => format!("{name}, whom the rules protect"),
+        Tie::Himself => "themselves".to_string(),
+        Tie::Relation(kind) => format!("{name}, on their record as {kind}"),
+        Tie::Colleague(Bond::Superior, user) => format!("{user}, their supervisor"),
+        Tie::Colleague(Bond::Subordinate, user) => format!("{user}, their subordinate"),
+        Tie::Colleague(Bond::SameStation, user) => format!("{user}, their colleague"),
+        Tie::Protected => format!("{name}, a protected person"),
     }
 }

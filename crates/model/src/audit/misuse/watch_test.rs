@@ -142,7 +142,7 @@ fn t01_who_asks_by_his_number_of_social_security_or_his_tag_is_found_and_no_find
     let found = Watch::new(&rules, &near).take(&desk(1, &[("document", "123456789")]).event(), |_| Vec::new());
     assert_eq!(
         found.iter().map(|it| &*it.why).collect::<Vec<_>>(),
-        ["asked about himself: by his number `***-**-6789`"]
+        ["queried themselves: matched by number `***-**-6789`"]
     );
 }
 
@@ -299,7 +299,7 @@ fn a_finding_is_one_line_with_its_leaf() {
     let findings = Watch::new(&rules, &near).take(&made.event(), |asked| alike(&near, asked));
     let [finding] = &findings[..] else { panic!("{findings:?}") };
     assert_eq!((finding.index, finding.receipt, finding.user.as_str()), (9, [9; 32], "officer"));
-    assert_eq!(finding.why, "asked about himself: by his number `P1234567`");
+    assert_eq!(finding.why, "queried themselves: matched by number `P1234567`");
 }
 
 /// Few of everything, so that rules are often met.

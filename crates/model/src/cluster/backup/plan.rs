@@ -1,5 +1,5 @@
 //! The plan of a restore: what the new cluster is made of, and what it may lack. Two persons sign it as a note (C2SP), every new node makes
-//! the same of it, and it is the first event of the new epoch (SECURITY.md 4, T14).
+//! the same of it, and it is the first event of the new epoch (T14).
 
 use std::collections::{BTreeMap, BTreeSet};
 

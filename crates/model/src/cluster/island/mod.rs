@@ -1,5 +1,5 @@
 //! Island mode: when a port that is cut off may answer, how its two spools keep the evidence, how the audit group takes
-//! it back, and what is judged then (DESIGN.md, Reads; SECURITY.md 3.7; decision 15).
+//! it back, and what is judged then (decision 15).
 //!
 //! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. `node/src/audit/island/` acts by
 //! it, and `chaos/models/island.rs` checks it in all orders.
@@ -105,7 +105,7 @@ impl Spool {
     }
 }
 
-/// Whether the event at a place is durable, so that its answer may leave: both spools hold it (DESIGN.md, Writes).
+/// Whether the event at a place is durable, so that its answer may leave: both spools hold it.
 pub fn is_durable(place: Place, spools: [Option<&Spool>; 2]) -> bool {
     spools.iter().all(|spool| spool.is_some_and(|spool| spool.holds(place)))
 }
@@ -243,7 +243,7 @@ impl Taken {
         !matches!(self, Self::Again | Self::Missing)
     }
 
-    /// Whether somebody must look at it (SECURITY.md 3.7: a gap or fork is an incident).
+    /// Whether somebody must look at it (a gap or fork is an incident).
     pub fn is_incident(self) -> bool {
         matches!(self, Self::AfterGap | Self::Forked)
     }
@@ -302,7 +302,7 @@ impl Outlook {
     }
 }
 
-/// A quorum out of reach for this long makes an island (DESIGN.md, Reads).
+/// A quorum out of reach for this long makes an island.
 pub const ALONE_MS: u64 = 1_000;
 
 /// How a node must behave. `copy_age_max_ms` is configured, 24 hours by default and 72 at most.

@@ -9,7 +9,7 @@ use crate::base::ids::{NodeId, PortId, RequestId};
 use crate::base::time::UnixMillis;
 use crate::records::record::Stamp;
 
-/// A supervisor's word that the officers of his port are answered when no quorum is in reach (SECURITY.md 3.7).
+/// A supervisor's word that the officers of his port are answered when no quorum is in reach.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorisation {
     pub port: PortId,

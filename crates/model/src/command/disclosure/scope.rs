@@ -1,4 +1,4 @@
-//! Set for whom the accounting is kept (SECURITY.md 1.2 f): for viewers outside the department, or for everybody.
+//! Set for whom the accounting is kept: for viewers outside the department, or for everybody.
 
 use serde::{Deserialize, Serialize};
 

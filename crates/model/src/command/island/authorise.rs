@@ -1,4 +1,4 @@
-//! Authorise a port's island in advance, or withdraw that (SECURITY.md 3.7).
+//! Authorise a port's island in advance, or withdraw that.
 
 use serde::{Deserialize, Serialize};
 

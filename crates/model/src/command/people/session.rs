@@ -1,5 +1,5 @@
 //! Sessions begin, are seen and end in the directory, so that every node knows them and an account that is suspended loses them
-//! everywhere at one index (SECURITY.md 2.0, 2.2).
+//! everywhere at one index.
 
 use serde::{Deserialize, Serialize};
 

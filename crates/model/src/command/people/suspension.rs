@@ -1,4 +1,4 @@
-//! Suspend, reinstate, close (SECURITY.md 1.6). One may suspend; two must reinstate: the control officer and a
+//! Suspend, reinstate, close. One may suspend; two must reinstate: the control officer and a
 //! supervisor of the account, never who benefits.
 
 use std::collections::{BTreeMap, BTreeSet};

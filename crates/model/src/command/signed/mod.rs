@@ -1,4 +1,4 @@
-//! Commands that their givers signed (SECURITY.md 1.4, T16). Whoever gives rights signs a statement of what he gives, with a key that
+//! Commands that their givers signed (T16). Whoever gives rights signs a statement of what he gives, with a key that
 //! no node has, and every replica checks it when it applies the entry. So no member of the cluster, bought or broken, gives anybody
 //! anything.
 //!

@@ -41,7 +41,6 @@ pub use self::workflow::Actor;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::error::Invalid;
 use crate::base::ids::{PortId, RecordId, RequestId};
-use crate::base::limits::TRAVELLERS_MAX;
 use crate::base::text::bounded;
 use crate::base::time::UnixMillis;
 use crate::records::record::{RecordKind, Stamp};
@@ -160,14 +159,10 @@ impl Case {
     /// Checks the rules that span several fields. Single fields are checked where they are parsed.
     pub fn validate(&self) -> Result<(), Invalid> {
         let (kind, people) = (self.details.kind(), self.people.len());
-        let (least, most) = match kind {
-            RecordKind::Moir | RecordKind::Seizure => (0, TRAVELLERS_MAX),
-            RecordKind::Cmir | RecordKind::Warning => (1, TRAVELLERS_MAX),
-            _ => (1, 1),
-        };
-        require(people >= least, "people", "is empty: give a name")?;
-        bounded("people", people, most)?;
-        if matches!(kind, RecordKind::I94 | RecordKind::Redress) {
+        let spec = kind.case_spec().ok_or_else(|| Invalid::new("details", format!("{kind} is not a kind of case")))?;
+        require(people >= spec.people_min, "people", "is empty: give a name")?;
+        bounded("people", people, spec.people_max)?;
+        if spec.needs_identifier {
             let is_identified = self.people.iter().all(|person| !person.ways().is_empty());
             require(is_identified, "people[0].birth_date", "is missing: give a date of birth or a document")?;
         }
@@ -175,7 +170,11 @@ impl Case {
             Details::Cmir(cmir) => cmir.validate(people),
             Details::Seizure(seizure) => seizure.validate(),
             Details::I94(i94) => i94.validate(),
-            _ => Ok(()),
+            Details::Secondary(_)
+            | Details::Moir(_)
+            | Details::Warning(_)
+            | Details::Redress(_)
+            | Details::Check(_) => Ok(()),
         };
         details.map_err(|error| error.within(&format!("details.{kind}")))
     }

@@ -11,7 +11,7 @@ crate::coded! {
     pub enum Stage {
         /// Written, and shown at no lane yet.
         1 "draft" => Draft,
-        /// On primary without approval, for a day (SECURITY.md 1.2 d).
+        /// On primary without approval, for a day.
         2 "provisional" => Provisional,
         /// On primary by the word of a supervisor, for a term; or of its source list, without one.
         3 "approved" => Approved,

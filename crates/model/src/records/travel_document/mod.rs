@@ -1,4 +1,4 @@
-//! A travel document as its issuer tells of it (FEATURES.md 2.3; F54, F55): passports, visas and cards. This is what
+//! A travel document as its issuer tells of it (F54, F55): passports, visas and cards. This is what
 //! gets sealed. Whether one is for the lane alone (R19) must be known before it is opened: the kind of its record says
 //! so.
 

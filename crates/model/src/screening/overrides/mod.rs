@@ -1,7 +1,7 @@
-//! Overrides of repeat false matches ("primary lookout override", FEATURES.md 4.1): who is not the one looked for, by what he
-//! is told apart, why and until when. A hit that an override is about stays in the answer, marked.
+//! Overrides of repeated false matches: who is not the listed person, how to recognise them, why, and until when. An
+//! overridden hit stays in the answer, marked.
 //!
-//! The content is sealed as a lookout's is. When it applies stands in `rule.rs`, how it is stored in `stored.rs`.
+//! The content is encrypted like a lookout's. `rule.rs` says when it applies, and `stored.rs` how it is stored.
 
 mod rule;
 mod stored;
@@ -21,20 +21,20 @@ use crate::base::text::text;
 use crate::base::time::UnixMillis;
 use crate::identity::fields::{name_letters, number};
 
-/// The content of an override: the innocent person, as a supervisor saw him, and why he is not the one looked for.
+/// The content of an override: the cleared person as a supervisor identified them, and the reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Override {
-    /// The name as written on what he showed.
+    /// The name as written on the document shown.
     pub name: String,
     /// ISO 3166-1 alpha-3.
     pub nationality: Option<String>,
-    /// The whole date of birth.
+    /// The full date of birth.
     pub birth_date: Option<PartialDate>,
-    /// Numbers of his documents, as written.
+    /// Document numbers, as written.
     pub documents: Vec<String>,
-    /// Why he is not the one looked for.
+    /// Why this is not the listed person.
     pub reason: String,
-    /// From then on it applies to nobody.
+    /// When it stops applying.
     pub expires: UnixMillis,
 }
 
@@ -44,7 +44,7 @@ impl Stored for Override {
 }
 
 impl Override {
-    /// Checks every field against its bounds; a document or a whole date of birth must tell the person apart.
+    /// Checks every field. A document or a full date of birth must identify the person.
     pub fn validate(&self) -> Result<(), Invalid> {
         text("name", &self.name, NAME_CHARS_MAX, true)?;
         name_letters("name", &self.name)?;
@@ -81,7 +81,7 @@ impl Override {
     }
 }
 
-/// Reads when an override is to expire: a day, at the beginning of which it does (in UTC), or a time as RFC 3339 writes it.
+/// Parses an expiry: an RFC 3339 time, or a date, which means the start of that day in UTC.
 pub fn expiry_from(text: &str) -> Result<UnixMillis, Invalid> {
     if text.trim().is_empty() {
         return Err(Invalid::new("expires", "is missing: an override must expire".into()));
@@ -89,7 +89,7 @@ pub fn expiry_from(text: &str) -> Result<UnixMillis, Invalid> {
     UnixMillis::read("expires", text)
 }
 
-/// Checks when an override is to expire against the time that it is recorded at.
+/// Checks an expiry against the time at which the override is recorded.
 pub fn check_expiry(expires: UnixMillis, now: UnixMillis) -> Result<(), Invalid> {
     if expires <= now {
         return Err(Invalid::new("expires", format!("is not after {}", now.rfc3339_seconds())));

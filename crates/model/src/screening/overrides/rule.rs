@@ -1,5 +1,5 @@
-//! When an override applies: a question that tells the innocent person apart, before the override expires, and nothing that
-//! speaks for the one looked for. Whatever is in doubt leaves the hit as it is.
+//! When an override applies: the query identifies the cleared person, the override has not expired, and nothing points
+//! to the listed person. In doubt, the hit remains.
 
 use super::Override;
 use crate::base::date::{BirthDate, CIRCA_YEARS, PartialDate};
@@ -11,12 +11,12 @@ use crate::identity::number::{Number, NumberKey, NumberKind, normalise_number};
 use crate::records::lookout::Lookout;
 use crate::screening::screen::Query;
 
-/// What an overridden hit says of it.
+/// The override, as shown on a hit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mark {
     pub id: OverrideId,
     pub expires: UnixMillis,
-    /// Why and by whom; not told of a lookout that is shown only because it is on primary.
+    /// Withheld if the caller sees the lookout only because it is on primary.
     pub told: Option<MarkTold>,
 }
 
@@ -28,14 +28,14 @@ pub struct MarkTold {
     pub agency: AgencyId,
 }
 
-/// Whether a question holds anything by which an override can tell a person apart. Others need not look for overrides.
+/// Whether a query has enough to identify a cleared person. Other queries can skip the lookup of overrides.
 pub fn may_be_told_apart(query: &Query) -> bool {
     query.document.is_some() || (query.name.is_some() && query.birth_date.and_then(whole_day).is_some())
 }
 
 impl Override {
-    /// Refuses what does not tell the person from the lookout's own subject, by the field that both share. It is asked when
-    /// the override is recorded, and again of every later version of the lookout: then the override is void.
+    /// Refuses an override that shares an identifier with the listed person, and names the field. It is checked when
+    /// the override is recorded and against every later version of the lookout, where a failure voids the override.
     pub fn check_distinct(&self, lookout: &Lookout) -> Result<(), Invalid> {
         let own = lookout.number_keys();
         let shared = self.documents.iter().position(|number| meets(&own, NumberKind::Document, number));
@@ -53,7 +53,7 @@ impl Override {
         }
     }
 
-    /// Whether this override of a lookout is about the one whom a question at a time asks for.
+    /// Whether this override covers the person in a query made at `at`.
     pub fn applies(&self, lookout: &Lookout, query: &Query, at: UnixMillis) -> bool {
         at < self.expires
             && (self.by_document(query) || self.by_name_and_date(query))
@@ -73,7 +73,7 @@ impl Override {
         self.birth_date.is_some() && asked == self.birth_date && same_name()
     }
 
-    /// Whether the question states something else than the override does of the same thing.
+    /// Whether the query and the override give different values for the same field.
     fn contradicts(&self, query: &Query) -> bool {
         let date = query.birth_date.and_then(whole_day).zip(self.birth_date);
         let nationality = query.nationality.as_ref().zip(self.nationality.as_ref());
@@ -81,8 +81,8 @@ impl Override {
     }
 }
 
-/// Whether the question names a document, plate or registration of the lookout, or one that reads alike: then it is no
-/// question of a name that two people share.
+/// Whether the query has a document, plate or registration that equals or resembles the lookout's. The hit is then more
+/// than a shared name.
 fn asks_by_own_number(lookout: &Lookout, query: &Query) -> bool {
     let own = lookout.number_keys();
     query.numbers().into_iter().any(|(kind, number)| meets(&own, kind, number))
@@ -93,13 +93,13 @@ fn meets(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
     Number::new(kind, number).keys().iter().any(|key| own.binary_search(key).is_ok())
 }
 
-/// The day that a date states as exact.
+/// The day, if the date is exact.
 fn whole_day(date: BirthDate) -> Option<PartialDate> {
     (date.to.is_none() && !date.circa && date.from.day().is_some()).then_some(date.from)
 }
 
-/// Whether a day may be what a lookout states of its subject: within what it leaves open, or day and month swapped. 1 January
-/// is taken for the year alone.
+/// Whether a day could be the listed person's date of birth: within its range, or with day and month swapped. 1 January
+/// counts as the whole year.
 fn may_be(own: BirthDate, day: PartialDate) -> bool {
     let is_within = |date| is_within(date, day);
     is_within(own) || (birth_date::is_impossible(own) && birth_date::readings(own).into_iter().any(is_within))
@@ -124,12 +124,12 @@ fn is_within(own: BirthDate, day: PartialDate) -> bool {
         true => (last.year() + slack, 12, 31),
         false => (last.year(), last.month().unwrap_or(12), last.day().unwrap_or(31)),
     };
-    // Months and days of a whole date are there.
+    // A full date has a month and a day.
     (first..=last).contains(&(year, month.unwrap_or(0), of_month.unwrap_or(0)))
 }
 
-/// The words of a name in any order: case, accents and signs off, in their own script. Narrower than what makes a hit, since
-/// who only sounds like the innocent person is not he.
+/// The words of a name in any order, in their own script, without case, accents or punctuation. This is stricter than
+/// matching: a name that only sounds like the cleared person's is not cleared.
 fn words(name: &str) -> Vec<String> {
     use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
     // Accents of Latin, Greek and Cyrillic; marks of other scripts are letters of a word.

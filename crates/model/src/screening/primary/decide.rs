@@ -1,41 +1,40 @@
-//! One answer out of all grounds. It does not depend on their order, a further ground never lets anybody go on who was
-//! to be referred, and what was not fully checked is never clear.
+//! Combines grounds into one outcome. Their order does not matter, an additional ground never cancels a referral, and
+//! an incomplete check is never a GO.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::ground::{Ground, Referral};
 
 crate::coded! {
-    /// What the officer does. Whatever else is found leads up this list, or nowhere.
+    /// What the officer should do, most severe first. Further findings can only move the advice up this list.
     pub enum Advice {
         1 "refer" => Refer,
-        /// Nothing was found, and not all was looked at.
+        /// Nothing was found, but the check was incomplete.
         2 "ask-again" => AskAgain,
         3 "go" => Go,
     }
 }
 
-/// What the lane says.
+/// The result shown at the lane.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     pub advice: Advice,
-    /// In one line.
+    /// One line, in the stored wording: see [`crate::base::wording`].
     pub reason: String,
-    /// By the gravest ground, where somebody is referred.
+    /// For a referral: the destination of the most severe ground.
     pub referral: Option<Referral>,
-    /// Codes of what the officer must know for his own safety.
+    /// The codes of officer safety warnings.
     pub safety: BTreeSet<&'static str>,
 }
 
 const NOBODY: &str = "Nobody is looking for them";
 const NOT_CHECKED: &str = "Not fully checked, which is no clear answer: ask again";
 
-/// The answer for all grounds, or for those of one traveller. `is_whole` says whether everything was looked at that was
-/// to be.
+/// The outcome for a party's or one traveller's grounds. `is_whole` says whether every required check completed.
 pub fn decide(grounds: &BTreeSet<Ground>, is_whole: bool) -> Outcome {
     let rules = grounds.iter().map(|ground| (ground, ground.cause.rule()));
     let safety = rules.clone().filter_map(|(_, rule)| rule.safety).collect();
-    // Each cause once, the gravest first.
+    // Each cause once, most severe first.
     let referring: BTreeMap<_, _> =
         rules.clone().filter_map(|(ground, rule)| Some((ground.cause, (rule.line, rule.referral?)))).collect();
     let Some((line, referral)) = referring.values().next().copied() else {

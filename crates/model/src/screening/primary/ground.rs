@@ -1,6 +1,5 @@
-//! Grounds: what speaks for referring somebody, or is to be known of him. Each has its cause, whom it is about and
-//! which lookout says so, and so a ground can be left out for whoever may not see that lookout. What the lane does
-//! about a cause is one table, [`Cause::rule`].
+//! Grounds: findings that refer a traveller or inform the officer. Each names its cause, its subject and its lookout,
+//! so that it can be hidden from readers who may not see that lookout. [`Cause::rule`] says what each cause leads to.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,7 +11,7 @@ use crate::records::lookout::Action;
 use crate::screening::screen::Hit;
 
 crate::coded! {
-    /// Who looks at somebody who is referred.
+    /// Where a traveller is referred to.
     pub enum Referral {
         1 "customs" => Customs,
         2 "immigration" => Immigration,
@@ -22,7 +21,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// Why somebody is referred, or what is to be known of him; the gravest first.
+    /// The cause of a referral or notice, most severe first.
     pub enum Cause {
         1 "armed-and-dangerous" => ArmedAndDangerous,
         2 "document-stolen" => DocumentStolen,
@@ -43,14 +42,14 @@ crate::coded! {
     }
 }
 
-/// What the lane does about a cause.
+/// What a cause leads to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rule {
-    /// To whom somebody is referred for it; `None` where nobody is.
+    /// `None` if the cause does not refer.
     pub referral: Option<Referral>,
-    /// The reason, as the officer reads it.
+    /// The reason, in the stored wording: see [`crate::base::wording`].
     pub line: &'static str,
-    /// What he must know for his own safety, by its code.
+    /// The code of an officer safety warning.
     pub safety: Option<&'static str>,
 }
 
@@ -70,7 +69,7 @@ impl Cause {
         }
     }
 
-    /// The table.
+    /// What this cause leads to. Old answers are reconstructed from these lines, so they must not change.
     pub const fn rule(self) -> Rule {
         use Referral::{Agriculture, Customs, Immigration, Other};
         let (referral, line) = match self {
@@ -101,16 +100,16 @@ impl Cause {
     }
 }
 
-/// Whom a ground is about that is about the vehicle. Travellers have their places, from 1 on.
+/// The position of the vehicle. Travellers are numbered from 1.
 pub const VEHICLE: u16 = 0;
 
-/// One thing that was found.
+/// One finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ground {
     pub cause: Cause,
-    /// The traveller's place, or [`VEHICLE`].
+    /// The traveller's position, or [`VEHICLE`].
     pub whom: u16,
-    /// The lookout that says so.
+    /// The lookout that matched.
     pub record: Option<RecordId>,
 }
 
@@ -135,7 +134,7 @@ impl FromStr for Ground {
     }
 }
 
-/// What the hits of a question say. Of one that is overridden no more than that.
+/// The grounds of a query's hits. An overridden hit yields only [`Cause::Overridden`].
 pub fn of_hits(whom: u16, hits: &[Hit]) -> Vec<Ground> {
     hits.iter().flat_map(|hit| causes(hit).map(move |cause| Ground { cause, whom, record: Some(hit.id) })).collect()
 }
@@ -155,7 +154,7 @@ pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
     std::iter::once(action).chain(reported)
 }
 
-/// What the standing of a document says, by its code. One that is not known here speaks against the document.
+/// The grounds of a document's status code. An unrecognised code counts as invalid.
 pub fn of_document(whom: u16, state: &str, holder_differs: bool) -> Vec<Ground> {
     let cause = match state {
         "" | "valid" | "unknown" => None,

@@ -1,5 +1,4 @@
-//! What the lane says of those who stand at it: refer or not, and why in one line (FEATURES.md 3). Pure rules over what
-//! was found of them.
+//! Pure rules that turn the findings about a party into advice for the lane and a one-line reason.
 
 mod checklist;
 mod decide;

@@ -1,5 +1,5 @@
-//! Audit events that reach the leader while an entry of events is under way go into the next one together: what an entry costs,
-//! in messages, syncs and wakeups of three nodes, is shared by all of them, and one alone waits for nobody.
+//! Batches audit events at the leader. Events that arrive while an entry is in flight share the next entry, and with it
+//! the messages, syncs and wakeups on three nodes. An event that arrives at an idle leader does not wait.
 
 use std::time::Duration;
 
@@ -15,35 +15,34 @@ use super::{Group, Places, WeakGroup};
 use crate::error::GroupError;
 use crate::outbox::of_the_cluster;
 
-/// The next entry leaves after this time at the latest, whether or not the one before it has its outcome: a follower far away
-/// must not make others wait for two rounds.
-const ALONE_MAX: Duration = Duration::from_millis(20);
+/// The longest that a batch waits for the previous entry, so that a distant follower does not cost two round trips.
+const IN_FLIGHT_MAX: Duration = Duration::from_millis(20);
 
 /// Events that wait for the next entry.
 pub(super) struct Waiting {
     events: Vec<EventDraft>,
     bytes: usize,
-    /// Among the proposals that wait, until the entry has its own.
+    /// Counts against the limit on waiting proposals until the entry takes its own permits.
     places: Places,
     done: oneshot::Sender<Written>,
 }
 
 impl Group {
-    /// Proposes events as the leader, with those of others.
+    /// Adds events to the next batch. This node must be the leader.
     pub(super) async fn append_here(&self, events: Vec<EventDraft>) -> Written {
         let refused = |error: CodecError| self.refused(error.to_string());
         let sizes = events.iter().map(|event| codec::encode(event).map(|bytes| bytes.len()));
         let bytes = sizes.sum::<Result<usize, _>>().map_err(refused)?;
         let (places, (done, written)) = (self.places(bytes)?, oneshot::channel());
         let waiting = Waiting { events, bytes, places, done };
-        self.0.company.try_send(waiting).map_err(|_| GroupError::Busy { group: self.0.id })?;
-        // Nobody can say how far it came.
+        self.0.event_batch.try_send(waiting).map_err(|_| GroupError::Busy { group: self.0.id })?;
+        // The entry may or may not have been committed.
         let stopped = || GroupError::Unknown { group: self.0.id, reason: "the replica has stopped".into() };
         written.await.unwrap_or_else(|_| Err(stopped()))
     }
 }
 
-/// Makes entries of what waits. Ends with the group.
+/// Turns waiting events into log entries until the group stops.
 pub(super) async fn worker(group: WeakGroup, mut waiting: mpsc::Receiver<Waiting>) {
     let mut next = None;
     loop {
@@ -55,26 +54,26 @@ pub(super) async fn worker(group: WeakGroup, mut waiting: mpsc::Receiver<Waiting
             },
         };
         let (mut events, mut bytes) = (first.events.len(), first.bytes);
-        let mut company = vec![first];
+        let mut batch = vec![first];
         while let Ok(one) = waiting.try_recv() {
             (events, bytes) = (events + one.events.len(), bytes + one.bytes);
             if events > AUDIT_BATCH_MAX || bytes > COMMAND_BYTES_MAX / 2 {
                 next = Some(one);
                 break;
             }
-            company.push(one);
+            batch.push(one);
         }
         let Some(group) = group.upgrade() else { return };
-        let written = tokio::spawn(async move { write(&group, company).await });
-        // What becomes of it, those who wait are told.
-        drop(tokio::time::timeout(ALONE_MAX, written).await);
+        let written = tokio::spawn(async move { write(&group, batch).await });
+        // The task reports its outcome to the callers, also after this timeout.
+        drop(tokio::time::timeout(IN_FLIGHT_MAX, written).await);
     }
 }
 
-/// Writes one entry and tells everybody what became of his part.
-async fn write(group: &Group, company: Vec<Waiting>) {
-    let (mut events, mut parts) = (Vec::new(), Vec::with_capacity(company.len()));
-    for Waiting { events: of_one, places, done, .. } in company {
+/// Writes one entry and sends each caller its part of the outcome.
+async fn write(group: &Group, batch: Vec<Waiting>) {
+    let (mut events, mut parts) = (Vec::new(), Vec::with_capacity(batch.len()));
+    for Waiting { events: of_one, places, done, .. } in batch {
         drop(places);
         parts.push((of_one.len(), done));
         events.extend(of_one);
@@ -85,7 +84,7 @@ async fn write(group: &Group, company: Vec<Waiting>) {
     for (length, done) in parts {
         let part = written.clone().map(|(outcome, index)| (part_of(outcome, from, length), index));
         from += length;
-        // Whoever asked may have gone.
+        // The caller may have disconnected.
         drop(done.send(part));
     }
 }
@@ -185,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_is_told_of_his_own_events() {
+    fn each_caller_gets_the_outcome_of_its_own_events() {
         let leaves: Vec<[u8; 32]> = (0..5).map(|leaf| [leaf; 32]).collect();
         let all = Outcome::Appended(Appended { leaves: leaves.clone(), first: 40, size: 45, root: [9; 32] });
         let Outcome::Appended(part) = part_of(all, 2, 2) else { panic!("appended") };

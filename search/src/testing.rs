@@ -34,7 +34,7 @@ fn classes() -> impl Strategy<Value = BTreeSet<ClassId>> {
     some(&CLASSES, |class| ClassId(class.to_string()))
 }
 
-/// Labels of a record, those that everybody sees as often as those that hardly anybody does.
+/// A record's labels, restricted about as often as open.
 pub fn labels() -> impl Strategy<Value = Labels> {
     let visibility = prop_oneof![
         2 => Just(Visibility::LevelOne),
@@ -45,13 +45,13 @@ pub fn labels() -> impl Strategy<Value = Labels> {
     (dataset, agency(), visibility).prop_map(|(dataset, owner, visibility)| Labels { dataset, owner, visibility })
 }
 
-/// Labels that everybody sees whose investigation bears it.
+/// Level 1 labels, the least restricted.
 pub fn level_one() -> Labels {
     let owner = AgencyId::new("CBP").expect("a code");
     Labels { dataset: Dataset::Tecs, owner, visibility: Visibility::LevelOne }
 }
 
-/// What somebody may see: within the department and outside of it, from nothing to everything that is not level 4.
+/// A caller's grants, inside or outside the department, from nothing to everything below level 4.
 pub fn grants() -> impl Strategy<Value = Grants> {
     let agreed = proptest::option::weighted(0.3, some(&DATASETS, |dataset| dataset));
     let datasets = prop_oneof![some(&DATASETS, |dataset| dataset), Just(DATASETS.into())];

@@ -1,6 +1,6 @@
-//! Fuzz targets: whatever bytes come from outside, there is bounded work and a refusal or a sound answer. As tests they run
-//! random inputs for a second each; a fuzzer that remembers what it reached runs them with `cargo bolero test TARGET -p
-//! portcullis-search` (cargo-bolero and a nightly toolchain, which nothing else here needs).
+//! Fuzz targets: any input takes bounded work and gives an error or a valid result. As tests they run random inputs
+//! for a second each. For coverage-guided fuzzing, run `cargo bolero test TARGET -p portcullis-search`, which needs
+//! cargo-bolero and a nightly toolchain.
 
 use std::sync::LazyLock;
 
@@ -16,12 +16,12 @@ static TABLES: LazyLock<Tables> = LazyLock::new(Tables::standard);
 
 /// Words of a name: each has a letter, and no character stands for more than four words.
 const WORDS_MAX: usize = 4 * NAME_CHARS_MAX;
-/// The time of all questions: 2026.
+/// The time of all queries: 2026.
 const AT: UnixMillis = UnixMillis(1_790_000_000_000);
 /// Ways of reading one name.
 const READINGS_MAX: usize = 16;
 
-/// Bytes as the text of a field: what is not UTF-8 never comes so far.
+/// Bytes as the text of a field. Invalid UTF-8 never reaches this crate.
 fn text(bytes: &[u8], max: usize) -> String {
     String::from_utf8_lossy(bytes).chars().take(max).collect()
 }
@@ -50,7 +50,7 @@ fn normaliser() {
 #[test]
 fn question() {
     bolero::check!().for_each(|bytes: &[u8]| {
-        // A question, a record, and a number of each.
+        // A query, a record, and a number of each.
         let mut parts = bytes.split(|byte| *byte == 0);
         let mut part = |max| text(parts.next().unwrap_or_default(), max);
         let (asked, held) = (part(NAME_CHARS_MAX), part(NAME_CHARS_MAX));
@@ -78,7 +78,7 @@ fn question() {
         if scored.score >= query.threshold {
             assert!(is_candidate(&prepared, &record, &TABLES), "{query:?} is not found in {lookout:?}");
         }
-        // Whoever is asked for by exactly his name is found.
+        // A query with exactly the listed name finds the record.
         if let (Some(name), Some(own)) = (&query.name, lookout.names.first())
             && *name == own.full
         {
@@ -99,7 +99,7 @@ const SIGNS: &[u8] = b"<<ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789abc \n-";
 fn zone() {
     bolero::check!().for_each(|bytes: &[u8]| {
         let Some((which, edits)) = bytes.split_first() else { return };
-        // Each pair of bytes puts another sign at a place; the bytes themselves are a zone, too.
+        // Each pair of bytes replaces one character; the bytes themselves are a zone, too.
         let mut damaged = ZONES[usize::from(*which) % ZONES.len()].as_bytes().to_vec();
         for edit in edits.chunks_exact(2).take(6) {
             let at = usize::from(edit[0]) % damaged.len();

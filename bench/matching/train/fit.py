@@ -1,4 +1,4 @@
-"""Fits what parts of a name say (the constants of search/src/score.rs) on rows of `portcullis-matching --features`.
+"""Fits what parts of a name say (the constants of search/src/score/scorer.rs) on rows of `portcullis-matching --features`.
 
 Coordinate search: each constant in turn is moved as long as the true records stand out better, by name and with date, at
 false-positive rates of 0.07 to 0.5 % and at the usual threshold, and stand among the first ten, while no more innocents reach
@@ -13,7 +13,7 @@ import time
 
 import numpy as np
 
-# name: what score.rs has, in bits (raise or lower it there when a fit finds better), and the least and the most that it may be.
+# name: what scorer.rs has, in bits (raise or lower it there when a fit finds better), and the least and the most that it may be.
 # Some are held back, as the data know too little: nearly all of their names have the given name first or a comma, and nearly
 # none of their innocents is asked for by an initial.
 CONSTANTS = {
@@ -136,7 +136,7 @@ def worth(sets, p, allowed):
 
 
 def permitted(p):
-    """The bound of search/src/bound.rs needs the orders."""
+    """The bound of search/src/score/bound.rs needs the orders."""
     within = all(least <= p[name] <= most for name, (_, least, most) in CONSTANTS.items())
     within = within and p["copy_likely"] >= p["copy_two"] >= p["copy_unlikely"]
     return within and p["asked_1"] <= p["asked_2"] <= p["asked_3"] and p["held_1"] >= p["held_2"] >= p["held_3"]

@@ -1,5 +1,5 @@
 """How sure a score is: for each step of evidence, the share of true pairs among the best hits of as many listed as unlisted
-people, from the answers of `portcullis-matching` on the part tune. The scale of search/src/score.rs is drawn through these.
+people, from the answers of `portcullis-matching` on the part tune. The scale of search/src/score/scorer.rs is drawn through these.
 
     python3 bench/matching/train/scale.py DATA [SET]
 """
@@ -10,7 +10,7 @@ import pathlib
 import re
 import sys
 
-SCORE = pathlib.Path(__file__).resolve().parents[3] / "search" / "src" / "score.rs"
+SCORE = pathlib.Path(__file__).resolve().parents[3] / "search" / "src" / "score" / "scorer.rs"
 
 
 def scale():

@@ -1,4 +1,4 @@
-//! GO means that everything presented was understood and checked. The property test is in `search/src/presented_test.rs`.
+//! GO means that everything presented was understood and checked. The property test is in `search/src/query/presented_test.rs`.
 
 use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions};
 use serde::Deserialize;

@@ -1,0 +1,430 @@
+//! Aligns the words of two names so that their total weight is highest (an optimal assignment, not a greedy one). It
+//! also matches initials, and adjacent words that one side writes as one.
+
+use std::borrow::Borrow;
+
+use rustc_hash::FxHashMap;
+
+use crate::compare::pair::{How, Likeness};
+use crate::normalise::tokens::Token;
+use crate::query::prepared::PreparedName;
+use crate::query::words::{Kind, Reading};
+use crate::tables::frozen::{Class, Tables};
+
+/// The penalty when one side writes as one word what the other writes as several.
+pub const JOINED: u32 = 150;
+/// The weight of a matching initial.
+pub const INITIAL: u32 = 80;
+/// The most word comparisons cached for one query.
+const KNOWN_MAX: usize = 100_000;
+/// The most joins tried; real names have no more.
+const JOINS_MAX: usize = 4;
+
+/// Matched words: their (start, length) in the query (`asked`) and in the listed name (`held`), and their likeness.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Met {
+    pub asked: (usize, usize),
+    pub held: (usize, usize),
+    pub likeness: Likeness,
+}
+
+impl Met {
+    /// Whether the words match only when joined or stripped of a particle, and also differ in spelling.
+    pub(crate) fn is_loose_join(&self) -> bool {
+        self.likeness.how == How::Joined && self.likeness.cost > 0
+    }
+}
+
+/// The alignment of a query name (`asked_*`) with a listed name (`held_*`).
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Alignment {
+    /// The matches, in query order.
+    pub met: Vec<Met>,
+    /// The weight of all matches, in hundredths of a bit.
+    pub total: u32,
+    /// The number of unmatched significant words.
+    pub asked_left: u32,
+    pub held_left: u32,
+    /// How many of those are business words.
+    pub asked_business: u32,
+    pub held_business: u32,
+    /// Whether the record's family name is known and none of its words matched.
+    pub family_left: bool,
+    /// Whether the first significant word is unmatched.
+    pub asked_first_left: bool,
+    pub held_first_left: bool,
+    /// Whether the last significant word is unmatched. Set for a record only if its family name is unknown.
+    pub asked_last_left: bool,
+    pub held_last_left: bool,
+    /// Whether a word is unmatched while the other side has an unmatched initial. At most one is set; the record's
+    /// takes precedence.
+    pub held_other_initial: bool,
+    pub asked_other_initial: bool,
+    /// The number of matches that needed both a join and another spelling.
+    pub loose_joins: u32,
+    /// Whether the only matched word comes first in one name but not in the other, and both names have more words.
+    pub crossed: bool,
+    /// The total spelling cost of the matches.
+    pub cost: u32,
+    /// How often the order of the listed words differs from the query's.
+    pub turns: u32,
+    /// The number of matching initials, and how many of them are in the query.
+    pub initials: u32,
+    pub asked_initials: u32,
+    /// The number of matched significant words, and their letters in the query.
+    pub words: u32,
+    pub letters: u32,
+    /// The spelling cost, if every significant word on both sides matched.
+    pub whole: Option<u32>,
+    /// Whether exactly one of the names has a legal form.
+    pub company: bool,
+}
+
+/// Caches the word comparisons of one reading, because the candidates of a query share most of their words.
+#[derive(Debug, Default)]
+pub struct Known {
+    /// Where each listed word's row starts in `says`. A row holds its likeness to each word of the reading.
+    rows: FxHashMap<Box<str>, usize>,
+    says: Vec<Option<Likeness>>,
+    /// Buffers for one alignment: the row of each listed word, and the matrix of query words by listed words.
+    listed_rows: Vec<usize>,
+    grid: Vec<Option<Likeness>>,
+}
+
+impl Known {
+    /// Finds the rows of a name's words, and compares those that are new.
+    fn load<T: Borrow<Token>>(&mut self, words: usize, held: &[T], compare: impl Fn(usize, &T) -> Option<Likeness>) {
+        if self.says.len() > KNOWN_MAX {
+            *self = Self::default();
+        }
+        self.listed_rows.clear();
+        for token in held {
+            let text = &token.borrow().text;
+            let row = self.rows.get(text).copied().unwrap_or_else(|| {
+                let row = self.says.len();
+                self.says.extend((0..words).map(|word| compare(word, token)));
+                self.rows.insert(text.clone(), row);
+                row
+            });
+            self.listed_rows.push(row);
+        }
+    }
+}
+
+/// Aligns a listed name with a reading of the query. `known` must belong to that reading.
+pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: &Tables) -> Alignment {
+    align_with(reading, name, known, |word, held| reading.words[word].likeness(held, tables), tables)
+}
+
+/// Like [`align`], with `compare` giving the likeness of a word of the reading and a listed word.
+pub(crate) fn align_with<T: Borrow<Token>>(
+    reading: &Reading,
+    name: &PreparedName<T>,
+    known: &mut Known,
+    compare: impl Fn(usize, &T) -> Option<Likeness>,
+    tables: &Tables,
+) -> Alignment {
+    let (asked, held) = (&reading.tokens, &name.tokens);
+    known.load(reading.words.len(), held, compare);
+    let (rows, likenesses, width) = (&known.listed_rows, &mut known.grid, held.len());
+    likenesses.clear();
+    likenesses.resize(asked.len() * width, None);
+    let mut joins: Vec<Met> = Vec::new();
+    for (number, word) in reading.words.iter().enumerate() {
+        for (at, row) in rows.iter().enumerate() {
+            let Some(likeness) = known.says[row + number] else { continue };
+            match word.kind {
+                Kind::Single => likenesses[word.from * width + at] = Some(likeness),
+                Kind::Stripped => {
+                    let here: &mut Option<Likeness> = &mut likenesses[word.from * width + at];
+                    if here.is_none_or(|other| other.bits < likeness.bits) {
+                        *here = Some(likeness);
+                    }
+                }
+                Kind::Joined => joins.push(Met { asked: (word.from, word.len), held: (at, 1), likeness }),
+            }
+        }
+        if word.kind == Kind::Single {
+            for at in 1..held.len() {
+                let both = &held[at - 1..=at];
+                if let Some(likeness) = word.written_apart(both, tables) {
+                    joins.push(Met { asked: (word.from, 1), held: (at - 1, 2), likeness });
+                }
+            }
+        }
+    }
+    // A repeated word is compared once; copy its row to its other positions.
+    for (at, first) in reading.single.iter().map(|word| reading.words[*word].from).enumerate() {
+        if first != at {
+            likenesses.copy_within(first * width..(first + 1) * width, at * width);
+        }
+    }
+    let mut met = assign(likenesses, width, &[]);
+    joins.sort_by(|a, b| b.likeness.bits.cmp(&a.likeness.bits).then((a.asked, a.held).cmp(&(b.asked, b.held))));
+    let mut taken: Vec<Met> = Vec::new();
+    for join in joins.into_iter().take(JOINS_MAX) {
+        if taken.iter().any(|other| overlap(other.asked, join.asked) || overlap(other.held, join.held)) {
+            continue;
+        }
+        let mut with = taken.clone();
+        with.push(join);
+        let other = assign(likenesses, width, &with);
+        if total(&other) > total(&met) {
+            met = other;
+            taken = with;
+        }
+    }
+    finish(met, asked, held, name.family)
+}
+
+pub(crate) fn overlap(a: (usize, usize), b: (usize, usize)) -> bool {
+    a.0 < b.0 + b.1 && b.0 < a.0 + a.1
+}
+
+fn total(met: &[Met]) -> u32 {
+    met.iter().map(|met| met.likeness.bits).sum()
+}
+
+/// The best assignment of the words that `joins` leave free, together with the joins.
+fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met]) -> Vec<Met> {
+    let (joined, height) = (Taken::by(joins), likenesses.len().checked_div(width).unwrap_or(0));
+    let rows = (0..height).filter(|at| is_open(joined.asked, *at));
+    let columns = (0..width).filter(|at| is_open(joined.held, *at));
+    let pair = |row: usize, column: usize| {
+        Some(Met { asked: (row, 1), held: (column, 1), likeness: likenesses[row * width + column]? })
+    };
+    let mut met = Vec::with_capacity(height);
+    rows.clone().for_each(|row| met.extend(columns.clone().filter_map(|column| pair(row, column))));
+    // Usually no word matches two others, so there is nothing to choose.
+    let all = Taken::by(&met);
+    if all.asked.count_ones().min(all.held.count_ones()) as usize != met.len() {
+        let (rows, columns): (Vec<usize>, Vec<usize>) = (rows.collect(), columns.collect());
+        let pair = |row: usize, column: usize| pair(rows[row], columns[column]);
+        let best =
+            assignment(rows.len(), columns.len(), |row, column| pair(row, column).map_or(0, |met| met.likeness.bits));
+        met = best.into_iter().filter_map(|(row, column)| pair(row, column)).collect();
+    }
+    met.extend(joins);
+    met.sort_by_key(|met| met.asked);
+    met
+}
+
+/// A bit for each matched token.
+#[derive(Clone, Copy, Default)]
+struct Taken {
+    asked: u64,
+    held: u64,
+}
+
+impl Taken {
+    fn by(met: &[Met]) -> Self {
+        let bits = |(from, length): (usize, usize)| ((1u64 << length) - 1) << from;
+        let add = |all: Self, met: &Met| Self { asked: all.asked | bits(met.asked), held: all.held | bits(met.held) };
+        met.iter().fold(Self::default(), add)
+    }
+}
+
+fn is_open(taken: u64, at: usize) -> bool {
+    taken >> at & 1 == 0
+}
+
+/// For each role, a bit for each token that has it.
+#[derive(Default)]
+struct Roles {
+    /// See [`carries`].
+    carry: u64,
+    business: u64,
+    initials: u64,
+    has_legal_form: bool,
+}
+
+impl Roles {
+    fn of<T: Borrow<Token>>(tokens: &[T]) -> Self {
+        let mut roles = Self::default();
+        for (at, token) in tokens.iter().map(T::borrow).enumerate() {
+            roles.carry |= u64::from(token.carries) << at;
+            roles.business |= u64::from(token.class == Class::Business) << at;
+            roles.initials |= u64::from(token.class == Class::Initial) << at;
+            roles.has_legal_form |= token.class == Class::LegalForm;
+        }
+        if roles.carry == 0 {
+            roles.carry = (1 << tokens.len()) - 1;
+        }
+        roles
+    }
+
+    /// The positions of the first and last significant tokens.
+    fn ends(&self) -> (usize, usize) {
+        self.carry.checked_ilog2().map_or((0, 0), |last| (self.carry.trailing_zeros() as usize, last as usize))
+    }
+
+    /// The number of unmatched significant tokens, and how many of those are business words.
+    fn left(&self, taken: u64) -> (u32, u32) {
+        ((self.carry & !taken).count_ones(), (self.carry & !taken & self.business).count_ones())
+    }
+}
+
+/// The assignment of rows to columns with the highest sum (Hungarian method, shortest paths). Ties are broken
+/// deterministically.
+fn assignment(rows: usize, columns: usize, bits: impl Fn(usize, usize) -> u32) -> Vec<(usize, usize)> {
+    if rows == 0 || columns == 0 {
+        return Vec::new();
+    }
+    let turned = rows > columns;
+    let (n, m) = if turned { (columns, rows) } else { (rows, columns) };
+    let cost = |row: usize, column: usize| -i64::from(if turned { bits(column, row) } else { bits(row, column) });
+    let (mut of_row, mut of_column) = (vec![0i64; n + 1], vec![0i64; m + 1]);
+    let mut row_of = vec![0usize; m + 1];
+    for row in 1..=n {
+        row_of[0] = row;
+        let (mut least, mut used, mut way) = (vec![i64::MAX; m + 1], vec![false; m + 1], vec![0usize; m + 1]);
+        let mut column = 0;
+        loop {
+            used[column] = true;
+            let (from, mut delta, mut next) = (row_of[column], i64::MAX, 0);
+            for other in 1..=m {
+                if used[other] {
+                    continue;
+                }
+                let reduced = cost(from - 1, other - 1) - of_row[from] - of_column[other];
+                if reduced < least[other] {
+                    (least[other], way[other]) = (reduced, column);
+                }
+                if least[other] < delta {
+                    (delta, next) = (least[other], other);
+                }
+            }
+            for other in 0..=m {
+                if used[other] {
+                    of_row[row_of[other]] += delta;
+                    of_column[other] -= delta;
+                } else if least[other] != i64::MAX {
+                    least[other] -= delta;
+                }
+            }
+            column = next;
+            if row_of[column] == 0 {
+                break;
+            }
+        }
+        while column != 0 {
+            let before = way[column];
+            row_of[column] = row_of[before];
+            column = before;
+        }
+    }
+    let pairs = (1..=m).filter(|column| row_of[*column] != 0).map(|column| (row_of[column] - 1, column - 1));
+    pairs.map(|(row, column)| if turned { (column, row) } else { (row, column) }).collect()
+}
+
+/// Whether a token is significant in its name. If none is, all count as significant.
+pub(crate) fn carries(tokens: &[Token], token: &Token) -> bool {
+    token.carries || !tokens.iter().any(|token| token.carries)
+}
+
+/// The position of the first significant token, and whether there is another.
+pub(crate) fn first(tokens: &[Token]) -> (usize, bool) {
+    let mut places = (0..tokens.len()).filter(|at| carries(tokens, &tokens[*at]));
+    (places.next().unwrap_or(0), places.next().is_some())
+}
+
+/// The position of the last significant token.
+pub(crate) fn last(tokens: &[Token]) -> usize {
+    tokens.iter().rposition(|token| carries(tokens, token)).unwrap_or(0)
+}
+
+/// Pairs initials with unmatched words.
+fn add_initials<T: Borrow<Token>>(met: &mut Vec<Met>, asked: &[Token], held: &[T]) {
+    let initial = |one: &Token, other: &Token| {
+        one.class == Class::Initial && other.class.carries() && other.text.starts_with(&*one.text)
+    };
+    for (at, token) in asked.iter().enumerate() {
+        let taken = Taken::by(met);
+        let fits = |other: &Token| is_open(taken.asked, at) && (initial(token, other) || initial(other, token));
+        if let Some(other) = (0..held.len()).find(|other| is_open(taken.held, *other) && fits(held[*other].borrow())) {
+            let likeness = Likeness { bits: INITIAL, how: How::Initial, cost: 0 };
+            met.push(Met { asked: (at, 1), held: (other, 1), likeness });
+        }
+    }
+    met.sort_by_key(|met| met.asked);
+}
+
+/// Adds initials, then counts unmatched words and changes of order.
+fn finish<T: Borrow<Token>>(mut met: Vec<Met>, tokens: &[Token], listed_tokens: &[T], family: u32) -> Alignment {
+    let (asked, held) = (Roles::of(tokens), Roles::of(listed_tokens));
+    if asked.initials | held.initials != 0 {
+        add_initials(&mut met, tokens, listed_tokens);
+    }
+    let (taken, family) = (Taken::by(&met), u64::from(family) & held.carry);
+    let ((asked_first, asked_last), (held_first, held_last)) = (asked.ends(), held.ends());
+    let mut alignment = Alignment {
+        total: total(&met),
+        family_left: family != 0 && family & taken.held == 0,
+        asked_first_left: is_open(taken.asked, asked_first),
+        held_first_left: is_open(taken.held, held_first),
+        asked_last_left: is_open(taken.asked, asked_last),
+        held_last_left: family == 0 && is_open(taken.held, held_last),
+        company: held.has_legal_form != asked.has_legal_form,
+        ..Alignment::default()
+    };
+    (alignment.asked_left, alignment.asked_business) = asked.left(taken.asked);
+    (alignment.held_left, alignment.held_business) = held.left(taken.held);
+    alignment.held_other_initial = asked.initials & !taken.asked != 0 && alignment.held_left > alignment.held_business;
+    alignment.asked_other_initial = !alignment.held_other_initial
+        && held.initials & !taken.held != 0
+        && alignment.asked_left > alignment.asked_business;
+    let (mut before, mut crosses) = (0, false);
+    for pair in &met {
+        let (is_initial, own) = (pair.likeness.how == How::Initial, &tokens[pair.asked.0..][..pair.asked.1]);
+        alignment.initials += u32::from(is_initial);
+        alignment.asked_initials += u32::from(is_initial && own[0].class == Class::Initial);
+        alignment.loose_joins += u32::from(pair.is_loose_join());
+        if Taken::by(&[*pair]).asked & asked.carry == 0 {
+            continue;
+        }
+        alignment.turns += u32::from(pair.held.0 < std::mem::replace(&mut before, pair.held.0));
+        alignment.cost += pair.likeness.cost;
+        if !is_initial {
+            alignment.words += pair.asked.1.max(pair.held.1) as u32;
+            alignment.letters += own.iter().map(Token::letters).sum::<u32>();
+            crosses |= (pair.asked.0 == asked_first) != (pair.held.0 == held_first);
+        }
+    }
+    alignment.crossed = alignment.words == 1 && asked_first < asked_last && held_first < held_last && crosses;
+    alignment.whole = (alignment.words > 0 && alignment.initials + alignment.asked_left + alignment.held_left == 0)
+        .then_some(alignment.cost);
+    alignment.met = met;
+    alignment
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn best(rows: usize, columns: usize, bits: &[Vec<u32>], used: &mut Vec<bool>) -> u32 {
+        if rows == 0 {
+            return 0;
+        }
+        let skipped = best(rows - 1, columns, bits, used);
+        let mut most = skipped;
+        for column in 0..columns {
+            if !used[column] {
+                used[column] = true;
+                most = most.max(bits[rows - 1][column] + best(rows - 1, columns, bits, used));
+                used[column] = false;
+            }
+        }
+        most
+    }
+
+    proptest! {
+        #[test]
+        fn no_assignment_says_more(rows in 1usize..5, columns in 1usize..5, numbers in proptest::collection::vec(0u32..20, 16)) {
+            let bits: Vec<Vec<u32>> = numbers.chunks(4).map(<[u32]>::to_vec).collect();
+            let found = assignment(rows, columns, |row, column| bits[row][column]);
+            let sum: u32 = found.iter().map(|(row, column)| bits[*row][*column]).sum();
+            prop_assert_eq!(sum, best(rows, columns, &bits, &mut vec![false; columns]));
+        }
+    }
+}

@@ -1,0 +1,349 @@
+//! Compares names as letter sequences, ignoring word boundaries. The query is a copy of a listed name if it has the
+//! same letters, starting at any word, with at most one typo or two likely ones. This matters because a typo can change
+//! how a name is tokenised (`Adbul Jabbar`, `CORPOATION`, `Timhauck`), which defeats matching by words.
+//!
+//! Copies are found by [`Fingerprint`], a sum over the letters that ignores order and spaces. One typo changes it in a
+//! few hundred ways and two in a few thousand, which the query enumerates. So the index stores one key per name and no
+//! neighbourhood.
+
+use crate::compare::distance::Pattern;
+use crate::tables::channel::are_adjacent_keys;
+
+/// The fewest letters for matching with one typo and with two, and the most letters compared.
+const ONE_TYPO_FROM: usize = 5;
+const TWO_TYPOS_FROM: usize = 7;
+const LETTERS_MAX: usize = 128;
+const ALPHABET: std::ops::RangeInclusive<u8> = b'a'..=b'z';
+/// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
+const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
+
+/// The typos by which a copy differs, likeliest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Slip {
+    /// At most spaces and punctuation differ.
+    None,
+    /// A transposition, a doubled or missing letter, an adjacent key or a misread digit.
+    Likely,
+    /// Two likely typos.
+    Two,
+    /// Any other substituted or inserted letter.
+    Unlikely,
+}
+
+/// The letters and digits of a name in Latin letters.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Letters {
+    pub row: Box<[u8]>,
+    /// A bit for each position where a word begins.
+    pub begins: u128,
+    pub fingerprint: Fingerprint,
+}
+
+/// What an index keeps of a name's letters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Fingerprint {
+    /// The sum of the letters' hashes.
+    pub sum: u32,
+    /// A hashed bit for each pair of consecutive letters, wrapping around at the end.
+    pairs: u32,
+}
+
+impl Fingerprint {
+    pub fn pack(self) -> u64 {
+        u64::from(self.sum) << 32 | u64::from(self.pairs)
+    }
+
+    pub fn unpack(number: u64) -> Self {
+        Self { sum: (number >> 32) as u32, pairs: number as u32 }
+    }
+}
+
+impl Letters {
+    /// The words must consist of `a` to `z` and digits. `None` if there are no letters or more than [`LETTERS_MAX`].
+    pub fn of(words: &[String]) -> Option<Self> {
+        let row: Box<[u8]> = words.iter().flat_map(|word| word.bytes()).collect();
+        if !(1..=LETTERS_MAX).contains(&row.len()) {
+            return None;
+        }
+        let places = words.iter().scan(0, |at, word| Some(std::mem::replace(at, *at + word.len())));
+        let begins = places.filter(|at| *at < row.len()).fold(0, |bits, at| bits | 1 << at);
+        let sum = row.iter().fold(0u32, |sum, letter| sum.wrapping_add(number(*letter)));
+        let pair = |(one, next): (&u8, &u8)| 1 << (mixed(u32::from(*one) << 8 | u32::from(*next)) >> 27);
+        let pairs = row.iter().zip(row.iter().cycle().skip(1)).map(pair).fold(0, |bits, bit| bits | bit);
+        Some(Self { row, begins, fingerprint: Fingerprint { sum, pairs } })
+    }
+
+    pub fn count(&self) -> u32 {
+        self.row.len() as u32
+    }
+
+    /// The longest common subsequence, as a percentage of the mean length.
+    pub fn in_common(&self, other: &Self) -> u32 {
+        Pattern::of(&self.row).in_common(&other.row)
+    }
+
+    /// The sorted sums of all names within one typo of this one, each with the likeliest typo that gives it.
+    fn sums(&self) -> Vec<(u32, Slip)> {
+        let own = self.fingerprint.sum;
+        let instead = |written: u8, meant: u8| own.wrapping_sub(number(written)).wrapping_add(number(meant));
+        let mut sums = vec![(own, Slip::None)];
+        if self.row.len() >= ONE_TYPO_FROM {
+            sums.extend(ALPHABET.map(|left_out| (own.wrapping_add(number(left_out)), Slip::Likely)));
+            for written in ALPHABET.filter(|letter| self.row.contains(letter)) {
+                sums.push((own.wrapping_sub(number(written)), Slip::Likely));
+                let typo = |meant| if are_adjacent_keys(written, meant) { Slip::Likely } else { Slip::Unlikely };
+                sums.extend(ALPHABET.map(|meant| (instead(written, meant), typo(meant))));
+            }
+            let misread = MISREAD.into_iter().flat_map(|(digit, letter)| [(digit, letter), (letter, digit)]);
+            let here = misread.filter(|(written, _)| self.row.contains(written));
+            sums.extend(here.map(|(written, meant)| (instead(written, meant), Slip::Likely)));
+        }
+        sums.sort_unstable();
+        sums.dedup_by_key(|(sum, _)| *sum);
+        sums
+    }
+
+    /// The rotations that start at each word, the unrotated one first.
+    fn turns(&self) -> impl Iterator<Item = (usize, Vec<u8>)> {
+        let places = (0..self.row.len()).filter(|at| self.begins >> at & 1 == 1);
+        places.map(|at| (at, [&self.row[at..], &self.row[..at]].concat()))
+    }
+}
+
+/// The letters of a query, with the sums of the names that it may be a copy of.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Originals {
+    pub letters: Letters,
+    /// See [`Letters::sums`].
+    sums: Vec<(u32, Slip)>,
+    /// How each likely typo changes the sum, sorted, starting with 0. Empty if two typos are not considered.
+    steps: Vec<u32>,
+}
+
+impl Originals {
+    /// `has_unattested`: the name has an unattested word, as it nearly always does after two typos.
+    pub fn of(letters: Letters, has_unattested: bool) -> Self {
+        let (sums, with_two) = (letters.sums(), has_unattested && letters.row.len() >= TWO_TYPOS_FROM);
+        let likely = sums.iter().filter(|(_, typo)| with_two && *typo <= Slip::Likely);
+        let mut steps: Vec<u32> = likely.map(|(sum, _)| sum.wrapping_sub(letters.fingerprint.sum)).collect();
+        steps.sort_unstable();
+        Self { letters, sums, steps }
+    }
+
+    /// The sums for all wanted typos, possibly repeated. Wanting a typo implies wanting all likelier ones.
+    pub fn sums(&self, is_wanted: impl Fn(Slip) -> bool) -> Vec<u32> {
+        let worst = [Slip::Unlikely, Slip::Two, Slip::Likely, Slip::None].into_iter().find(|typo| is_wanted(*typo));
+        let mut sums: Vec<u32> =
+            self.sums.iter().filter(|(_, typo)| Some(*typo) <= worst).map(|(sum, _)| *sum).collect();
+        for (at, one) in self.steps.iter().enumerate().skip(1).filter(|_| Some(Slip::Two) <= worst) {
+            let after_one = self.letters.fingerprint.sum.wrapping_add(*one);
+            sums.extend(self.steps[at..].iter().map(|other| after_one.wrapping_add(*other)));
+        }
+        sums
+    }
+
+    /// The likeliest typo that could turn a name with this fingerprint into the query; `None` rules it out. A typo
+    /// breaks two letter pairs. A transposition breaks three and leaves the sum unchanged.
+    pub fn may_have(&self, original: Fingerprint) -> Option<Slip> {
+        let own = self.letters.fingerprint;
+        let broken = (own.pairs & !original.pairs).count_ones().max((original.pairs & !own.pairs).count_ones());
+        if broken > 6 {
+            return None;
+        }
+        let by_one = self.sums.binary_search_by_key(&original.sum, |(sum, _)| *sum).ok().map(|at| self.sums[at].1);
+        let rest = |one: &u32| original.sum.wrapping_sub(own.sum).wrapping_sub(*one);
+        match (broken, by_one) {
+            (0, Some(Slip::None)) => Some(Slip::None),
+            (..=3, Some(Slip::None)) | (..=2, Some(Slip::Likely)) => Some(Slip::Likely),
+            (..=6, Some(Slip::None)) | (..=5, Some(Slip::Likely)) if !self.steps.is_empty() => Some(Slip::Two),
+            (..=4, _) if self.steps.iter().any(|one| self.steps.binary_search(&rest(one)).is_ok()) => Some(Slip::Two),
+            (..=2, by_one) => by_one,
+            _ => None,
+        }
+    }
+
+    /// If the query is a copy of a listed name: the typo, and whether it starts at another word.
+    pub fn typo_from(&self, original: &Letters) -> Option<(Slip, bool)> {
+        // What the fingerprint rules out is never looked up, so it must not be scored either.
+        let likeliest = self.may_have(original.fingerprint)?;
+        self.typos_from(original).filter(|(typo, _)| *typo >= likeliest).min()
+    }
+
+    /// Every way in which the query is a copy, ignoring fingerprints.
+    fn typos_from(&self, original: &Letters) -> impl Iterator<Item = (Slip, bool)> {
+        let own = &self.letters;
+        let typos = |written: &[u8], meant: &[u8]| {
+            let two = || (!self.steps.is_empty() && likely_typos(written, meant).is_some()).then_some(Slip::Two);
+            typo(written, meant).or_else(two)
+        };
+        let asked = own.turns().map(move |(at, row)| (typos(&row, &original.row), at > 0));
+        let listed = original.turns().skip(1).map(move |(_, row)| (typos(&own.row, &row), true));
+        let copies = asked.chain(listed).filter_map(|(typo, turned)| Some((typo?, turned)));
+        copies.filter(|(typo, _)| *typo == Slip::None || own.row.len() >= ONE_TYPO_FROM)
+    }
+}
+
+/// The single typo that turns `meant` into `written`, if there is one.
+fn typo(written: &[u8], meant: &[u8]) -> Option<Slip> {
+    let same = written.iter().zip(meant).take_while(|(a, b)| a == b).count();
+    let rest = (&written[same..], &meant[same..]);
+    let end = rest.0.iter().rev().zip(rest.1.iter().rev()).take_while(|(a, b)| a == b).count();
+    let letter = u8::is_ascii_lowercase;
+    let likely = match (&rest.0[..rest.0.len() - end], &rest.1[..rest.1.len() - end]) {
+        ([], []) => return Some(Slip::None),
+        ([], [left_out]) if letter(left_out) => true,
+        ([added], []) if letter(added) => {
+            let around = [same.checked_sub(1), Some(same)].into_iter().filter_map(|at| meant.get(at?));
+            around.into_iter().any(|other| other == added || are_adjacent_keys(*other, *added))
+        }
+        ([a], [b]) if letter(a) && letter(b) => are_adjacent_keys(*a, *b),
+        ([a], [b]) if MISREAD.contains(&(*a, *b)) || MISREAD.contains(&(*b, *a)) => true,
+        ([a, b], [c, d]) if a == d && b == c && letter(a) && letter(b) => true,
+        _ => return None,
+    };
+    Some(if likely { Slip::Likely } else { Slip::Unlikely })
+}
+
+/// The number of likely typos that turn `meant` into `written`, if it is one or two.
+pub(crate) fn likely_typos(written: &[u8], meant: &[u8]) -> Option<u32> {
+    if written.len().abs_diff(meant.len()) > 2 {
+        return None;
+    }
+    let is_likely = |written: &[u8], meant: &[u8]| typo(written, meant) == Some(Slip::Likely);
+    if is_likely(written, meant) {
+        return Some(1);
+    }
+    // On both sides, the first typo ends within two letters of the first difference.
+    let same = written.iter().zip(meant).take_while(|(a, b)| a == b).count();
+    let from = same.saturating_sub(1);
+    let parts =
+        |(one, other): (usize, usize)| written.split_at_checked(same + one).zip(meant.split_at_checked(same + other));
+    let mut parted = [(1, 1), (1, 0), (0, 1), (2, 1), (2, 2)].into_iter().filter_map(parts);
+    parted.any(|(one, other)| is_likely(&one.0[from..], &other.0[from..]) && is_likely(one.1, other.1)).then_some(2)
+}
+
+/// A letter's term in the sum.
+fn number(letter: u8) -> u32 {
+    mixed(letter.into())
+}
+
+/// The finaliser of MurmurHash3.
+pub(crate) fn mixed(number: u32) -> u32 {
+    let number = (number ^ number >> 16).wrapping_mul(0x85eb_ca6b);
+    let number = (number ^ number >> 13).wrapping_mul(0xc2b2_ae35);
+    number ^ number >> 16
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn letters(name: &str) -> Letters {
+        Letters::of(&name.split(' ').map(String::from).collect::<Vec<_>>()).expect("letters")
+    }
+
+    #[test]
+    fn a_copy_has_one_slip_at_most_and_begins_at_any_word() {
+        for (asked, original, copy) in [
+            ("timhauck", "tim hauck", Some((Slip::None, false))),
+            ("hauck tim", "tim hauck", Some((Slip::None, true))),
+            ("haucktim", "tim hauck", Some((Slip::None, true))),
+            ("adbul jabbar", "abdul jabbar", Some((Slip::Likely, false))),
+            ("jabar abdul", "abdul jabbar", Some((Slip::Likely, true))),
+            ("arizona 5 a", "arizona s a", Some((Slip::Likely, false))),
+            ("smitj", "smith", Some((Slip::Likely, false))),
+            ("smitz", "smith", Some((Slip::Unlikely, false))),
+            ("smiith", "smith", Some((Slip::Likely, false))),
+            ("smiqth", "smith", Some((Slip::Unlikely, false))),
+            ("hacuk tum", "tim hauck", None),
+            ("ucktimha", "tim hauck", None),
+            ("li na", "li ma", None),
+            ("11421 corp", "11420 corp", None),
+            ("11402 corp", "11420 corp", None),
+            ("1142 corp", "11420 corp", None),
+        ] {
+            assert_eq!(
+                Originals::of(letters(asked), false).typo_from(&letters(original)),
+                copy,
+                "{asked} / {original}"
+            );
+        }
+    }
+
+    #[test]
+    fn two_slips_are_a_copy_where_both_are_likely_and_the_name_is_long_enough() {
+        for (asked, original, copy) in [
+            ("hacuk tum", "tim hauck", Some((Slip::Two, true))),
+            ("yalibqn", "taliban", Some((Slip::Two, false))),
+            ("orimsar lrda", "orimar ltda", Some((Slip::Two, false))),
+            ("malibqn", "taliban", None),
+            ("li minf", "li jing", None),
+        ] {
+            assert_eq!(Originals::of(letters(asked), true).typo_from(&letters(original)), copy, "{asked} / {original}");
+        }
+    }
+
+    #[test]
+    fn slips_of_a_word_are_counted_where_each_is_likely() {
+        for (written, typos) in [
+            ("hammid", Some(1)),
+            ("hamnyud", Some(2)),
+            ("ahmmdu", Some(2)),
+            ("hammad", None),
+            ("jammad", None),
+            ("jsmmid", None),
+        ] {
+            assert_eq!(likely_typos(written.as_bytes(), b"hammud"), typos, "{written}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn any_two_likely_slips_are_found(
+            name in Just(b"qwertasdfgzxcv".to_vec()).prop_shuffle(), typos in [(7usize..13, 0u8..4), (0usize..4, 0u8..4)],
+        ) {
+            let mut row = name.clone();
+            for (at, edit) in typos {
+                match edit {
+                    0 => drop(row.remove(at)),
+                    1 => row.insert(at, row[at]),
+                    2 => row.swap(at, at + 1),
+                    _ => row[at] = ALPHABET.into_iter().find(|key| are_adjacent_keys(row[at], *key)).expect("a key beside"),
+                }
+            }
+            let [asked, original] = [row, name].map(|row| letters(&String::from_utf8(row).expect("ascii")));
+            let asked = Originals::of(asked, true);
+            prop_assert_eq!(asked.typo_from(&original), Some((Slip::Two, false)));
+            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two).contains(&original.fingerprint.sum));
+        }
+
+        #[test]
+        fn each_copy_is_found_by_its_print(
+            words in proptest::collection::vec("[a-z]{3,8}|[ab5s]{3,5}", 2..4), turn in 0usize..2,
+            (at, edit, letter) in (0usize..30, 0u8..5, proptest::sample::select(&b"abqsxz5"[..])),
+        ) {
+            let original = Letters::of(&words).expect("letters");
+            let mut row = [&words[turn..], &words[..turn]].concat().concat().into_bytes();
+            let at = at % (row.len() - 1);
+            let of_letters = [row[at], row[at + 1], letter].iter().all(u8::is_ascii_lowercase);
+            match edit {
+                0 => drop(row.remove(at)),
+                1 => row.insert(at, letter),
+                2 => row.swap(at, at + 1),
+                3 => row[at] = letter,
+                _ => {}
+            }
+            let asked = Originals::of(letters(&String::from_utf8(row).expect("ascii")), turn == 0);
+            prop_assert!(asked.typo_from(&original).is_some() || !of_letters);
+            if let Some((typo, _)) = asked.typos_from(&original).filter(|(typo, _)| *typo != Slip::Two).min() {
+                prop_assert!(asked.may_have(original.fingerprint).is_some_and(|likeliest| likeliest <= typo), "{:?}", typo);
+            }
+            if let Some((typo, _)) = asked.typo_from(&original) {
+                prop_assert!(asked.sums(|wanted| wanted <= typo).contains(&original.fingerprint.sum), "{:?}", typo);
+            }
+            prop_assert_eq!(Fingerprint::unpack(original.fingerprint.pack()), original.fingerprint);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Bit-parallel edit distances from one word or name to many others (Hyyrö's algorithms), one machine word per column.
+//! Assumes `a` to `z`; a digit counts as the letter with the same low five bits.
+
+/// The most letters compared; no token has more.
+const LETTERS_MAX: usize = u64::BITS as usize;
+
+/// A sequence of letters, prepared for comparison.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pattern {
+    /// For each letter, a bit for each position where it occurs.
+    places: [u64; 32],
+    length: usize,
+}
+
+impl Pattern {
+    /// Uses the first [`LETTERS_MAX`] letters.
+    pub fn of(row: &[u8]) -> Self {
+        let (mut places, length) = ([0; 32], row.len().min(LETTERS_MAX));
+        row[..length].iter().enumerate().for_each(|(at, letter)| places[usize::from(letter & 31)] |= 1 << at);
+        Self { places, length }
+    }
+
+    /// Whether the optimal string alignment distance (insertions, deletions, substitutions, transpositions) is at most
+    /// `edits`.
+    pub fn is_within(&self, other: &str, edits: usize) -> bool {
+        let Some(last) = self.length.checked_sub(1) else { return other.len() <= edits };
+        if self.length.abs_diff(other.len()) > edits {
+            return false;
+        }
+        let (mut distance, mut up, mut down, mut diagonal, mut before) = (self.length as u64, u64::MAX, 0, 0u64, 0);
+        for letter in other.bytes() {
+            let same = self.places[usize::from(letter & 31)];
+            let swapped = (!diagonal & same) << 1 & before;
+            diagonal = ((same & up).wrapping_add(up) ^ up) | same | down | swapped;
+            let (more, less) = (down | !(diagonal | up), diagonal & up);
+            distance = distance + (more >> last & 1) - (less >> last & 1);
+            let more = more << 1 | 1;
+            (up, down, before) = (less << 1 | !(diagonal | more), more & diagonal, same);
+        }
+        distance as usize <= edits
+    }
+
+    /// The longest common subsequence, as a percentage of the mean length.
+    pub fn in_common(&self, other: &[u8]) -> u32 {
+        let other = &other[..other.len().min(LETTERS_MAX)];
+        let open = other.iter().fold(u64::MAX, |open, letter| {
+            let met = open & self.places[usize::from(letter & 31)];
+            open.wrapping_add(met) | (open - met)
+        });
+        200 * open.count_zeros() / (self.length + other.len()).max(1) as u32
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn longest(a: &[u8], b: &[u8]) -> usize {
+        match (a, b) {
+            ([one, a @ ..], [other, b @ ..]) if one == other => 1 + longest(a, b),
+            ([_, rest @ ..], [_, others @ ..]) => longest(rest, b).max(longest(a, others)),
+            _ => 0,
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn few_edits_are_told_as_the_whole_distance_tells_them(a in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", b in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", edits in 0usize..3) {
+            prop_assert_eq!(Pattern::of(a.as_bytes()).is_within(&b, edits), strsim::osa_distance(&a, &b) <= edits);
+        }
+
+        #[test]
+        fn letters_in_common_are_the_longest_common_subsequence(a in "[a-d]{1,8}", b in "[a-d]{0,8}") {
+            let (a, b) = (a.as_bytes(), b.as_bytes());
+            prop_assert_eq!(Pattern::of(a).in_common(b) as usize, 200 * longest(a, b) / (a.len() + b.len()));
+        }
+    }
+}

@@ -1,0 +1,426 @@
+//! The weight of a match between two words: the evidence, in hundredths of a bit, that they are the same name and not a
+//! chance resemblance. A misspelt rare word can weigh more than an exact frequent one.
+//!
+//! The weight is the likelihood ratio of the learned channel to the word's frequency, discounted for words that any
+//! list contains: `-log2( P(query) / P(query | listed) + P(listed) )`. Only words that are [`near`] are compared. The
+//! keys of `index::keys` find all of those, which a property test checks.
+
+use crate::compare::copy;
+use crate::compare::distance::Pattern;
+use crate::normalise::script::Script;
+use crate::normalise::skeleton;
+use crate::normalise::sound::{self, Marks};
+use crate::normalise::tokens::{Derived, Token};
+use crate::tables::channel::Target;
+use crate::tables::frozen::{Class, Tables};
+
+/// The cost of the same spelling, and of another one on top of the channel's cost: nine in ten spellings are the same.
+const SAME: u32 = 30;
+const VARIANT: u32 = 150;
+/// The least cost of a known variant: a person may be known only by the listed form.
+const VARIANT_MIN: u32 = 100;
+/// The cost of one typo in a non-Latin script, which has no channel to itself.
+const NATIVE_TYPO: u32 = 900;
+/// The cost of a correct transliteration, which still drops vowels and merges letters.
+const SCRIPT_USUAL: u32 = 450;
+/// The least weight of a word with a typo, so that it does not count as unmatched. It applies from [`TYPO_FROM`]
+/// letters, where the resemblance is rarely chance.
+const TYPO: u32 = 10;
+const TYPO_FROM: usize = 4;
+/// How far beyond its limit the cost of such a word is assumed to be.
+const TYPO_BEYOND: u32 = 300;
+/// The fewest letters of a truncated word.
+pub const CUT_FROM: usize = 5;
+/// The penalty when one word is a prefix of the other, taken from the weight of the more frequent one.
+const CUT: u32 = 500;
+/// Up to this channel cost a word counts as another spelling, beyond it as a typo. That part of the cost is discounted
+/// by [`SPELLING_DOUBT`] percent, because people use more spellings than the channel knows.
+const SPELLING_MAX: u32 = 950;
+const SPELLING_DOUBT: u32 = 25;
+const DOUBT_MAX: u32 = SPELLING_MAX * SPELLING_DOUBT / 100;
+/// Words up to this length cost extra if their folded forms differ. They are near too many others: readings of Han in
+/// different languages turn `Kim` into `Jin`.
+const SHORT: usize = 4;
+const SHORT_COST: u32 = 150;
+/// The percentage of a word's rarity above the cap that counts. It is discounted because chance matches are real names,
+/// which lie close together.
+const LETTERS: u32 = 75;
+/// The highest cost of a spelling with the same folded form.
+const HABIT: u32 = 400;
+/// Words that sound alike match whatever the channel says. Each sound weighs [`SOUND`], up to the words' rarity and
+/// less [`SOUND_LOSS`]; the cost is at most [`SOUND_COST`].
+const SOUND: u32 = 200;
+const SOUND_LOSS: u32 = 400;
+const SOUND_COST: u32 = 800;
+
+/// The cost of the same word in another romanisation scheme (`tables::schemes`).
+const SCHEME: u32 = 500;
+/// An unattested word is probably a misspelling. These cap its cost: if folding or a scheme explains it, and for each
+/// likely typo that does.
+const UNATTESTED_HABIT: u32 = 100;
+const UNATTESTED_TYPO: u32 = 250;
+
+/// The highest weight of a Latin word that is not close ([`QueryWord::is_close_to`]). As one of two words it just
+/// misses the default threshold, so most such words are never compared (`lookup::near`).
+pub const FAR_MAX: u32 = 1_600;
+
+/// How two words agree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum How {
+    Same,
+    Variant,
+    /// Written in another script.
+    Script,
+    Spelt,
+    Joined,
+    Cut,
+    Initial,
+}
+
+/// The result of comparing two words.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Likeness {
+    /// The weight, in hundredths of a bit.
+    pub bits: u32,
+    pub how: How,
+    /// How unlikely this spelling of the listed word is, in hundredths of a bit.
+    pub cost: u32,
+}
+
+/// A query word, prepared for comparison.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct QueryWord {
+    pub token: Token,
+    /// Lazy, because most joined words are near no word and never need it.
+    target: Derived<Option<Target>>,
+    /// Whether it was joined from adjacent words. Then a prefix does not match it.
+    joined: bool,
+    /// Whether it is an unattested Latin name that was not joined.
+    pub unattested: bool,
+    /// Its folded forms in other schemes.
+    pub respelt: Vec<String>,
+    /// For its text, its folded form and its skeleton.
+    patterns: Box<[Pattern; 3]>,
+    sounds: [Vec<u8>; 2],
+}
+
+impl QueryWord {
+    pub fn new(token: Token, joined: bool, tables: &Tables) -> Self {
+        let target = Derived::default();
+        let is_name = token.script == Script::Latin && token.class == Class::Name && !joined;
+        let unattested = is_name && !tables.is_attested(&token.text);
+        let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Vec::new() };
+        let Shape { text, folded, bones, .. } = Shape::of(&token);
+        let patterns = Box::new([text, folded, bones].map(|form| Pattern::of(form.as_bytes())));
+        Self { sounds: sound::sounds(text), token, target, joined, unattested, respelt, patterns }
+    }
+
+    fn target(&self, tables: &Tables) -> Option<&Target> {
+        self.target.0.get_or_init(|| tables.channel(self.token.script).map(|it| it.target(&self.token.text))).as_ref()
+    }
+
+    /// Whether a Latin word is this one in another scheme.
+    pub fn is_respelt_as(&self, listed: Shape<'_>) -> bool {
+        self.respelt.iter().any(|form| equal(form, listed.folded))
+    }
+
+    /// Whether a Latin word differs from this one only by a few edits or by OCR errors.
+    pub fn is_spelt_like(&self, listed: Shape<'_>) -> bool {
+        let (own, [text, folded, _]) = (Shape::of(&self.token), &*self.patterns);
+        let edits = edits(own).min(edits(listed));
+        folded.is_within(listed.folded, edits)
+            || text.is_within(listed.text, edits.min(1))
+            || equal(own.ocr_folded, listed.ocr_folded)
+    }
+
+    /// Whether a Latin word is within one edit of this one when folded, or is this one in another scheme.
+    pub fn is_close_to(&self, listed: Shape<'_>) -> bool {
+        let [_, folded, _] = &*self.patterns;
+        folded.is_within(listed.folded, 1) || self.is_respelt_as(listed)
+    }
+
+    fn has_similar_skeleton(&self, listed: Shape<'_>) -> bool {
+        let (own, [.., bones]) = (Shape::of(&self.token), &*self.patterns);
+        own.folded.len().abs_diff(listed.folded.len()) <= VOWELS_MORE
+            && match own.bones.len().min(listed.bones.len()) {
+                ..SKELETON_FROM => false,
+                SKELETON_FROM => {
+                    equal(own.bones, listed.bones) && own.folded.as_bytes()[0] == listed.folded.as_bytes()[0]
+                }
+                SKELETON_EDIT_FROM.. => bones.is_within(listed.bones, 1),
+                _ => equal(own.bones, listed.bones),
+            }
+    }
+}
+
+/// The likeness of a query word and a listed word.
+pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Likeness> {
+    let token = &query.token;
+    if token.text == listed.text {
+        return same(token, listed.rarity);
+    }
+    if token.script == Script::Latin && listed.script == Script::Latin {
+        let compared = token.class.compared() && listed.class.compared();
+        return if compared { likeness_in_latin(query, Shape::of(listed), tables) } else { None };
+    }
+    if token.script == listed.script {
+        let bits = evidence(token.rarity.into(), NATIVE_TYPO, listed.rarity).filter(|_| near(query, listed, tables))?;
+        return Some(Likeness { bits, how: How::Spelt, cost: NATIVE_TYPO });
+    }
+    // Try the channel first, because the skeletons of another script are slowest.
+    let (source, script, rarity, other) = match (token.script, listed.script) {
+        (script, Script::Latin) => (listed, script, token.rarity, listed.rarity),
+        (Script::Latin, script) => (token, script, listed.rarity, token.rarity),
+        _ => return None,
+    };
+    let channel = tables.channel(script)?;
+    let rarity = u32::from(rarity);
+    let (source, limit) = (channel.source(&source.text), rarity.saturating_sub(VARIANT) + DOUBT_MAX);
+    let cost = match (token.script == script).then(|| query.target(tables)).flatten() {
+        Some(target) => channel.cost(&source, target, limit),
+        _ => channel.cost(&source, &channel.target(&listed.text), limit),
+    };
+    let cost = cost.filter(|_| near(query, listed, tables));
+    let cost = VARIANT + doubted(cheaper(cost, variant(token, Shape::of(listed), tables))?);
+    let bits = evidence(rarity, cost, other)?;
+    Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
+}
+
+/// The likeness of two equal words.
+fn same(token: &Token, listed: u16) -> Option<Likeness> {
+    let bits = evidence(token.rarity.into(), SAME, listed)?;
+    Some(Likeness { bits, how: How::Same, cost: 0 })
+}
+
+/// The ways in which two different Latin words are near.
+struct Nearness {
+    /// Spelt alike.
+    alike: bool,
+    /// One is a prefix of the other.
+    cut: bool,
+    /// The same in another scheme.
+    respelt: bool,
+    /// The cost of one as a known variant of the other.
+    variant: Option<u32>,
+    /// How many sounds they have, if they sound alike.
+    sounds: Option<usize>,
+}
+
+/// Defines nearness for Latin words. Both must be of a class that is compared.
+fn nearness(query: &QueryWord, listed: Shape<'_>, tables: &Tables) -> Option<Nearness> {
+    let token = &query.token;
+    let (alike, cut, respelt) =
+        (query.is_spelt_like(listed), begins(&token.text, listed.text), query.is_respelt_as(listed));
+    let variant = variant(token, listed, tables);
+    let sounds = token.sounds.may_be_alike(listed.sounds).then(|| sound::alike(&query.sounds, listed.text)).flatten();
+    let near = alike || cut || respelt || variant.is_some() || sounds.is_some();
+    let near = near || query.has_similar_skeleton(listed) || consonants_meet(&token.text, listed.text);
+    near.then_some(Nearness { alike, cut, respelt, variant, sounds })
+}
+
+/// The likeness of two different Latin words. Both must be of a class that is compared.
+pub fn likeness_in_latin(query: &QueryWord, listed: Shape<'_>, tables: &Tables) -> Option<Likeness> {
+    let token = &query.token;
+    let Nearness { alike, cut, respelt, variant, sounds } = nearness(query, listed, tables)?;
+    let channel = tables.channel(Script::Latin)?;
+    let believed = u32::from(token.rarity);
+    let rarity = believed + u32::from(token.letters_rarity).saturating_sub(believed) * LETTERS / 100;
+    let limit = rarity.saturating_sub(VARIANT);
+    let cost = channel.cost_in_latin(listed.text, query.target(tables)?, limit + DOUBT_MAX);
+    let one_sound = equal(&token.folded, listed.folded);
+    let short = token.text.len().min(listed.text.len()) <= SHORT && !one_sound;
+    let short = if short { SHORT_COST } else { 0 };
+    // Another spelling of the same sound is always cheap, however rare it was in training.
+    let cost = cheaper(cost, one_sound.then_some(HABIT).or(respelt.then_some(SCHEME)));
+    let cost = cheaper(cost, variant).map(|cost| doubted(cost) + short).filter(|cost| *cost <= limit);
+    let cut = Some(CUT + rarity.saturating_sub(believed.min(listed.rarity.into()))).filter(|_| cut && !query.joined);
+    let (cost, how) = match (cost, cut) {
+        (Some(cost), Some(cut)) if cut < cost => (cut, How::Cut),
+        (None, Some(cut)) => (cut, How::Cut),
+        (Some(cost), _) if cost <= doubted(SPELLING_MAX) + short => (cost, How::Variant),
+        (Some(cost), _) => (cost, How::Spelt),
+        (None, None) => (limit + TYPO_BEYOND, How::Spelt),
+    };
+    let typo = alike && token.text.len().min(listed.text.len()) >= TYPO_FROM;
+    let least = if typo { TYPO } else { 0 };
+    // No other word weighs more than the identical word would.
+    let most = same(token, token.rarity).map_or(0, |likeness| likeness.bits);
+    let bits = evidence(rarity, VARIANT + cost, listed.rarity).unwrap_or_default().min(most).max(least);
+    let mut likeness = Likeness { bits, how, cost: VARIANT + cost };
+    if let Some(sounds) = sounds {
+        let bits = (sounds as u32 * SOUND).min(believed).min(listed.rarity.into()).saturating_sub(SOUND_LOSS).min(most);
+        let how = if likeness.cost > SOUND_COST && !alike && how == How::Spelt { How::Variant } else { how };
+        likeness = Likeness { bits: bits.max(likeness.bits), how, cost: likeness.cost.min(SOUND_COST) };
+    }
+    if likeness.bits > FAR_MAX && !query.is_close_to(listed) {
+        likeness.bits = FAR_MAX;
+    }
+    if query.unattested {
+        let slips = || alike.then(|| copy::likely_typos(token.text.as_bytes(), listed.text.as_bytes()))?;
+        let explained = (one_sound || respelt).then_some(UNATTESTED_HABIT).or_else(|| Some(slips()? * UNATTESTED_TYPO));
+        likeness.cost = likeness.cost.min(explained.unwrap_or(u32::MAX));
+    }
+    Some(likeness).filter(|likeness| likeness.bits > 0)
+}
+
+/// The lower of the channel's cost and that of a known variant.
+fn cheaper(cost: Option<u32>, variant: Option<u32>) -> Option<u32> {
+    cost.into_iter().chain(variant.map(|variant| variant.max(VARIANT_MIN))).min()
+}
+
+/// A spelling's cost after the discount; see [`SPELLING_MAX`].
+fn doubted(cost: u32) -> u32 {
+    cost - cost.min(SPELLING_MAX) * SPELLING_DOUBT / 100
+}
+
+fn evidence(rarity: u32, cost: u32, listed: u16) -> Option<u32> {
+    let ratio = rarity.checked_sub(cost)?;
+    Some(ratio.min(u32::from(listed)).saturating_sub(one_more(ratio.abs_diff(u32::from(listed)))))
+        .filter(|bits| *bits > 0)
+}
+
+/// `100 log2(1 + 2^-d/100)`: how much a sum of two probabilities exceeds the larger one, given their log distance.
+fn one_more(apart: u32) -> u32 {
+    const STEPS: [u8; 65] = [
+        100, 94, 88, 82, 77, 72, 67, 63, 58, 54, 51, 47, 44, 41, 38, 35, 32, 30, 28, 25, 23, 22, 20, 18, 17, 16, 14,
+        13, 12, 11, 10, 10, 9, 8, 7, 7, 6, 6, 5, 5, 4, 4, 4, 3, 3, 3, 3, 2, 2, 2, 2, 2, 2, 1, 1, 1, 1, 1, 1, 1, 1, 1,
+        1, 1, 1,
+    ];
+    STEPS.get(apart as usize * 2 / 25).copied().unwrap_or(0).into()
+}
+
+/// The query word's cost in a variant class that both words belong to, if there is one.
+pub(crate) fn variant(query: &Token, listed: Shape<'_>, tables: &Tables) -> Option<u32> {
+    if query.variants.is_empty() || !listed.has_variants {
+        return None;
+    }
+    let listed = listed.text;
+    let of_class =
+        |class| query.variants.iter().filter(move |(own, _)| *own == class).map(|(_, cost)| u32::from(*cost));
+    tables.variants(listed).flat_map(|(class, _)| of_class(class)).min()
+}
+
+/// The forms of a listed Latin word.
+#[derive(Clone, Copy)]
+pub struct Shape<'a> {
+    pub text: &'a str,
+    pub folded: &'a str,
+    pub ocr_folded: &'a str,
+    pub bones: &'a str,
+    pub rarity: u16,
+    pub has_variants: bool,
+    pub sounds: Marks,
+}
+
+impl<'a> Shape<'a> {
+    pub fn of(token: &'a Token) -> Self {
+        let (ocr_folded, has_variants) = (token.ocr_folded(), !token.variants.is_empty());
+        Self {
+            text: &token.text,
+            folded: &token.folded,
+            ocr_folded,
+            bones: token.latin_skeleton(),
+            rarity: token.rarity,
+            has_variants,
+            sounds: token.sounds,
+        }
+    }
+}
+
+/// The edits tolerated in a Latin word; the lower value of the two words applies. Two edits need six letters, also when
+/// folded: with five they would match half a list.
+pub fn edits(word: Shape<'_>) -> usize {
+    match (word.folded.len(), word.text.len()) {
+        (..=2, _) => 0,
+        (..=5, _) | (_, ..=5) => 1,
+        _ => 2,
+    }
+}
+
+/// Whether two different words are compared at all.
+pub fn near(query: &QueryWord, b: &Token, tables: &Tables) -> bool {
+    let a = &query.token;
+    if !a.class.compared() || !b.class.compared() {
+        return false;
+    }
+    match (a.script, b.script) {
+        (Script::Latin, Script::Latin) => nearness(query, Shape::of(b), tables).is_some(),
+        (one, other) if one == other => spelt_alike_natively(&a.text, &b.text),
+        _ if variant(a, Shape::of(b), tables).is_some() => true,
+        (Script::Latin, Script::Han) => b.bones(tables).contains(&a.text),
+        (Script::Han, Script::Latin) => a.bones(tables).contains(&b.text),
+        (Script::Latin, _) => stands_for(b, a, tables),
+        (_, Script::Latin) => stands_for(a, b, tables),
+        _ => false,
+    }
+}
+
+/// Whether two non-Latin words of at least four letters are within one edit.
+fn spelt_alike_natively(a: &str, b: &str) -> bool {
+    let letters = a.chars().count().min(b.chars().count());
+    letters >= NATIVE_EDIT_FROM && strsim::osa_distance(a, b) <= 1
+}
+
+/// The fewest letters at which a non-Latin word tolerates one edit.
+pub const NATIVE_EDIT_FROM: usize = 4;
+/// The shortest skeletons that match when equal, and that match with one edit.
+pub const SKELETON_FROM: usize = 2;
+pub const SKELETON_EDIT_FROM: usize = 5;
+/// The fewest consonants at which words with the same consonants are near.
+pub const CONSONANTS_FROM: usize = 3;
+/// The most that two words with the same skeleton may differ in length.
+const VOWELS_MORE: usize = 3;
+
+/// Whether a word of another script may stand for a Latin one.
+fn stands_for(native: &Token, latin: &Token, tables: &Tables) -> bool {
+    latin.bones(tables).first().is_some_and(|bones| native.bones(tables).contains(bones))
+}
+
+fn consonants_meet(a: &str, b: &str) -> bool {
+    a.len().abs_diff(b.len()) <= VOWELS_MORE && skeleton::same_consonants(a, b, CONSONANTS_FROM)
+}
+
+/// Whether one Latin word is a prefix of the other.
+fn begins(a: &str, b: &str) -> bool {
+    a.len().min(b.len()) >= CUT_FROM && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
+}
+
+/// Faster than `==`, which calls a function tuned for long texts and took a twentieth of a lookup. Words differ early.
+pub(crate) fn equal(a: &str, b: &str) -> bool {
+    a.len() == b.len() && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::normalise::tokens::normalise;
+    use proptest::prelude::*;
+
+    fn bits(a: &str, b: &str) -> u32 {
+        let tables = Tables::shared();
+        let (a, b) = (normalise(a, tables).swap_remove(0), normalise(b, tables).swap_remove(0));
+        likeness(&QueryWord::new(a, false, tables), &b, tables).map_or(0, |likeness| likeness.bits)
+    }
+
+    #[test]
+    fn words_say_more_the_rarer_and_the_closer_they_are() {
+        assert!(bits("zawahiri", "zawahiri") > bits("smith", "smith"));
+        assert!(bits("mohamed", "muhammad") > 400);
+        assert!(bits("smyth", "smith") > 0);
+        assert!(bits("zawahiri", "zawahri") > bits("zawahiri", "zwahrai"));
+        assert!(bits("الظواهري", "zawahiri") > 500, "vowels unwritten");
+        assert!(bits("Гончаренко", "honcharenko") > 900);
+        assert!(bits("王", "wang") > 300);
+        assert!(bits("김", "kim") > 200);
+        assert_eq!(bits("bush", "habbash"), 0);
+        assert_eq!(bits("11420", "11421"), 0);
+        assert_eq!(bits("hassan", "peter"), 0);
+    }
+
+    proptest! {
+        #[test]
+        fn a_word_says_most_when_it_is_the_same(a in "[a-z]{2,12}", b in "[a-z]{2,12}") {
+            prop_assert!(bits(&a, &b) <= bits(&a, &a));
+        }
+    }
+}

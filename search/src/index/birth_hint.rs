@@ -1,0 +1,144 @@
+//! A record's birth dates in four bytes, kept in every posting, so that most records are ruled out without being read.
+
+use model::base::date::BirthDate;
+use model::identity::birth_date::is_doubtful_in_record;
+
+use crate::compare::birth;
+
+const FIRST_YEAR: i32 = 1850;
+/// From this distance, one date may be the other in another century.
+const CENTURY: u8 = 99;
+
+/// The years that the dates span, and the month and day if exactly one of them is complete.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Hint {
+    first: u8,
+    last: u8,
+    /// May include the flags [`VAGUE`] and [`MISSING`].
+    month: u8,
+    day: u8,
+}
+
+/// One of the dates is not complete.
+const VAGUE: u8 = 0x10;
+const MISSING: u8 = 0x20;
+
+impl Hint {
+    pub const NO_DATE: Self = Self { month: MISSING, ..Self::ANY };
+    const ANY: Self = Self { first: 0, last: u8::MAX, month: VAGUE, day: 0 };
+
+    pub fn of(dates: impl Iterator<Item = BirthDate>) -> Self {
+        dates.map(Self::of_one).reduce(Self::or).unwrap_or(Self::NO_DATE)
+    }
+
+    fn of_one(date: BirthDate) -> Self {
+        if is_doubtful_in_record(date) {
+            return Self::ANY;
+        }
+        let ((from, ..), (to, ..)) = birth::span(date);
+        let (month, day) = birth::day(date.from).filter(|_| date.to.is_none() && !date.circa).unwrap_or((VAGUE, 0));
+        match (u8::try_from(from - FIRST_YEAR), u8::try_from(to - FIRST_YEAR)) {
+            (Ok(first), Ok(last)) if first <= last => Self { first, last, month, day },
+            _ => Self::ANY,
+        }
+    }
+
+    fn or(self, other: Self) -> Self {
+        if self.day != 0 && other.day != 0 {
+            return Self::ANY;
+        }
+        let (first, last) = (self.first.min(other.first), self.last.max(other.last));
+        Self { first, last, month: self.month | other.month, day: self.day | other.day }
+    }
+
+    /// Years between the two spans.
+    #[inline]
+    fn gap(self, other: Self) -> u8 {
+        self.first.max(other.first).saturating_sub(self.last.min(other.last))
+    }
+
+    #[inline]
+    fn has_birthday_of(self, other: Self) -> bool {
+        self.day != 0 && self.day == other.day && (self.month ^ other.month) & 15 == 0
+    }
+
+    /// Ethiopian years begin in September, and count seven or eight less.
+    #[inline]
+    fn may_be_ethiopian(self, other: Self) -> bool {
+        self.gap(other) <= 8
+            && self.last.max(other.last) - self.first.min(other.first) >= 7
+            && self.day.min(other.day) != 0
+            && matches!((self.month & 15).abs_diff(other.month & 15), 3 | 4 | 8 | 9)
+    }
+
+    /// If `false`, certainly no pair of the dates supports a match.
+    #[inline]
+    pub fn may_gain(self, other: Self) -> bool {
+        match self.gap(other) {
+            _ if self.may_be_ethiopian(other) => true,
+            2.. => self.has_birthday_of(other),
+            1 => self.day != 0 && self.day == other.day,
+            0 if (self.month | other.month) >= VAGUE => (self.month | other.month) & MISSING == 0,
+            0 => self.month == other.month || self.day % 10 == other.day % 10 || self.month == other.day,
+        }
+    }
+
+    /// If `true`, every pair of the dates is certainly a [`birth::CONFLICT`], and none is graded as a typo.
+    #[inline]
+    pub fn conflicts(self, other: Self) -> bool {
+        self.gap(other) >= 2
+            && !self.has_birthday_of(other)
+            && !self.may_be_ethiopian(other)
+            && self.last.max(other.last) - self.first.min(other.first) < CENTURY
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::score::grade::Dates;
+
+    const DATE: &str = "(circa )?(18|19|19|19|20)(01|02|10|11|12)(-(01|02|10|11|12)(-(01|02|10|11|12|21))?)?(/1913)?";
+
+    proptest! {
+        #[test]
+        fn a_hint_never_contradicts_the_dates(
+            texts in proptest::collection::vec(prop_oneof![DATE, "19(01|10|11)-(01|02|10|11|12)(-[012][012])?"], 60),
+        ) {
+            let dates: Vec<BirthDate> = texts.iter().filter_map(|text| text.parse().ok()).collect();
+            let queries = dates.windows(1).chain(dates.chunks(2));
+            for (query, listed) in queries.flat_map(|query| (1..4).flat_map(|n| dates.windows(n)).map(move |listed| (query, listed))) {
+                let (one, other) = (Hint::of(query.iter().copied()), Hint::of(listed.iter().copied()));
+                let gain = query.iter().filter_map(|query| birth::best(*query, listed)).map(|it| it.1.gain).max().expect("a date");
+                prop_assert!(gain <= 0 || one.may_gain(other), "{:?} {:?}", query, listed);
+                let differ = gain == birth::CONFLICT.gain && Dates::best(query, listed.iter().copied()) == Dates::Different;
+                prop_assert!(differ || !one.conflicts(other), "{:?} {:?}", query, listed);
+            }
+        }
+    }
+
+    #[test]
+    fn no_hint_rules_out_an_ethiopian_date() {
+        let year =
+            |year| (1..=12).flat_map(move |month| (1..=31).map(move |day| format!("{year}-{month:02}-{day:02}")));
+        let dates = |years: [u16; 2]| years.into_iter().flat_map(year).filter_map(|text| text.parse().ok());
+        let (gregorian, mut pairs): (Vec<BirthDate>, _) = (dates([1987, 1988]).collect(), 0);
+        for (one, other) in dates([1979, 1980]).flat_map(|one| gregorian.iter().map(move |other| (one, *other))) {
+            if birth::compare(one, other).note.contains("Ethiopian") {
+                let [one, other] = [one, other].map(|date| Hint::of([date].into_iter()));
+                assert!(one.may_gain(other) && other.may_gain(one) && !one.conflicts(other), "{one:?}");
+                pairs += 1;
+            }
+        }
+        assert!(pairs > 500, "{pairs}");
+    }
+
+    #[test]
+    fn distant_dates_conflict_and_a_missing_one_does_not() {
+        let [query, listed] = ["1970-03-04", "circa 1990"].map(|text| Hint::of(text.parse().into_iter()));
+        assert!(query.conflicts(listed) && !query.may_gain(listed));
+        assert!(!query.conflicts(Hint::NO_DATE) && !query.may_gain(Hint::NO_DATE));
+    }
+}

@@ -1,0 +1,296 @@
+//! Hidden records change nothing: order, bounds and the end of scoring equal those of an index with only the visible
+//! records.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use model::access::grants::{Grants, visible};
+use model::access::labels::Labels;
+use model::base::ids::RecordId;
+use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score};
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::test_runner::{TestCaseError, TestRunner};
+
+use super::*;
+use crate::query::prepared::PreparedRecord;
+use crate::score::candidate;
+use crate::testing;
+
+fn tables() -> Arc<Tables> {
+    static TABLES: LazyLock<Arc<Tables>> = LazyLock::new(|| Arc::new(Tables::standard()));
+    TABLES.clone()
+}
+
+fn memory() -> Compartments {
+    Compartments::open(Place::Memory, tables()).expect("opens")
+}
+
+/// A person with a name and an optional passport number.
+fn person((name, number): &(String, Option<String>)) -> Arc<PreparedRecord> {
+    let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
+    lookout.names.push(Name { kind: NameKind::Primary, full: name.clone(), family: None, given: None, original: None });
+    lookout.documents.extend(number.clone().map(|number| Document {
+        kind: DocumentKind::Passport,
+        number,
+        country: None,
+        state: None,
+    }));
+    Arc::new(PreparedRecord::new(&lookout, &tables()))
+}
+
+fn id(n: u8) -> RecordId {
+    RecordId([n; 16])
+}
+
+/// Frequent, rare and misspelt words, and words that few records have.
+fn name() -> impl Strategy<Value = String> {
+    const WORDS: [&str; 12] = [
+        "mohammed",
+        "muhamed",
+        "ali",
+        "john",
+        "jon",
+        "smith",
+        "smyth",
+        "zawahiri",
+        "zawahri",
+        "putin",
+        "путин",
+        "abdurrahman",
+    ];
+    proptest::collection::vec(select(&WORDS[..]), 1..4).prop_map(|words| words.join(" "))
+}
+
+fn number() -> impl Strategy<Value = Option<String>> {
+    proptest::option::of("[AB8][0O]{4}")
+}
+
+type Content = (String, Option<String>);
+
+#[derive(Debug, Clone)]
+enum Step {
+    /// The labels may differ from before, which moves the record.
+    Put(u8, Content, Labels),
+    Delete(u8),
+    Take,
+    Commit,
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    prop_oneof![
+        6 => (0u8..24, (name(), number()), testing::labels()).prop_map(|(n, content, labels)| Step::Put(n, content, labels)),
+        1 => (0u8..24).prop_map(Step::Delete),
+        1 => Just(Step::Take),
+        1 => Just(Step::Commit),
+    ]
+}
+
+type Question = (Option<String>, Option<String>, u32);
+
+fn question() -> impl Strategy<Value = Question> {
+    (proptest::option::weighted(0.9, name()), number(), select(&[0, 50, 70, 90][..]))
+}
+
+fn prepared((name, document, threshold): &Question) -> PreparedQuery {
+    let threshold = Score::from_parts(threshold * 10_000);
+    let query = Query { name: name.clone(), document: document.clone(), threshold, ..Query::default() };
+    PreparedQuery::new(&query, &tables())
+}
+
+/// The candidates that the predicate gives if only these records exist.
+fn expected<'a>(
+    world: impl Iterator<Item = (&'a RecordId, &'a (Arc<PreparedRecord>, Labels))>,
+    query: &PreparedQuery,
+) -> Vec<Candidate> {
+    let found = |(id, (record, _)): (&RecordId, &(Arc<PreparedRecord>, Labels))| {
+        Some(Candidate { id: *id, most: candidate::most(query, record, &tables())? })
+    };
+    let mut expected: Vec<Candidate> = world.filter_map(found).collect();
+    expected.sort_by_key(|candidate| (Reverse(candidate.most), candidate.id));
+    expected
+}
+
+fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), TestCaseError> {
+    let both = memory();
+    let (mut world, mut staged) = (BTreeMap::new(), Vec::new());
+    for step in [Step::Commit].into_iter().chain(steps).chain([Step::Take]) {
+        match step {
+            Step::Put(n, content, labels) => {
+                let record = person(&content);
+                world.insert(id(n), (record.clone(), labels.clone()));
+                staged.push(IndexChange::Put(id(n), record, labels));
+            }
+            Step::Delete(n) => {
+                world.remove(&id(n));
+                staged.push(IndexChange::Delete(id(n)));
+            }
+            Step::Take => both.take(&std::mem::take(&mut staged), 1).expect("takes"),
+            Step::Commit => both.write(&std::mem::take(&mut staged), 1).expect("writes"),
+        }
+    }
+    let views = both.views();
+    for (question, grants) in asked {
+        let query = prepared(&question);
+        let all = views.met(&query, Sought::All, &|| true).expect("answers");
+        prop_assert_eq!(all, Met { shown: expected(world.iter(), &query), hidden: Vec::new() });
+        let (shown, hidden): (Vec<_>, Vec<_>) = world.iter().partition(|(_, (_, labels))| visible(&grants, labels));
+        let met = views.met(&query, Sought::Of(&grants), &|| true).expect("answers");
+        prop_assert_eq!(met.shown, expected(shown.into_iter(), &query));
+        // All the rest is hidden, and nothing hidden is shown.
+        let of_level_4 = views.hidden_of_level_4(&query, Sought::Of(&grants), &|| true).expect("answers");
+        let level_4 = |candidate: &Candidate| is_named(&world[&candidate.id].1.visibility);
+        prop_assert!(of_level_4.iter().all(level_4) && !met.hidden.iter().any(level_4));
+        prop_assert_eq!(in_order([met.hidden, of_level_4].concat()), expected(hidden.into_iter(), &query));
+    }
+    Ok(())
+}
+
+/// Each case runs twelve queries with different grants on one index, so a tenth of the usual cases is enough.
+#[test]
+fn t04_what_is_hidden_changes_neither_order_nor_bounds_nor_what_is_found() {
+    let cases = ProptestConfig::default().cases.div_ceil(2).clamp(1, 4_000);
+    let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
+    let steps = proptest::collection::vec(step(), 0..60);
+    let asked = proptest::collection::vec((question(), testing::grants()), 12);
+    let outcome = runner.run(&(steps, asked), |(steps, asked)| two_worlds(steps, asked));
+    if let Err(error) = outcome {
+        panic!("{error}");
+    }
+}
+
+fn named(user: &str) -> Labels {
+    let users = [model::base::ids::UserId::new(user).expect("a code")].into();
+    Labels { visibility: Visibility::Users(users), ..testing::level_one() }
+}
+
+fn put(n: u8, name: &str, labels: Labels) -> IndexChange {
+    IndexChange::Put(id(n), person(&(name.to_string(), None)), labels)
+}
+
+#[test]
+fn words_of_level_4_stand_in_an_index_of_their_own_and_a_relabelled_record_moves() {
+    let both = memory();
+    both.write(&[put(1, "Aurelio Zawahiri", testing::level_one()), put(2, "Bertille Okonjo", named("smith"))], 5)
+        .expect("writes");
+    let held = |both: &Compartments| (both.open.view().records(), both.named.view().records());
+    assert_eq!(held(&both), (1, 1));
+    both.write(&[put(1, "Aurelio Zawahiri", named("smith")), put(2, "Bertille Okonjo", testing::level_one())], 6)
+        .expect("writes");
+    assert_eq!(held(&both), (1, 1), "both moved");
+    let query = prepared(&(Some("Aurelio Zawahiri".into()), None, 70));
+    let found = both.named.candidates(&query, Sought::All).expect("answers");
+    assert_eq!(found.iter().map(|candidate| candidate.id).collect::<Vec<_>>(), [id(1)]);
+    both.write(&[IndexChange::Delete(id(1)), IndexChange::Delete(id(2))], 7).expect("writes");
+    assert_eq!((held(&both), both.covered()), ((0, 0), 7));
+}
+
+/// After a crash between the two commits the older one decides the coverage, and a record in both indexes is found
+/// once.
+#[test]
+fn between_the_two_commits_the_older_one_says_what_is_covered() {
+    let both = memory();
+    both.write(&[put(1, "Aurelio Zawahiri", testing::level_one())], 5).expect("writes");
+    both.named.write(&[put(1, "Aurelio Zawahiri", named("smith"))], 6).expect("writes");
+    let views = both.views();
+    assert_eq!((both.covered(), both.reaches(), views.covered(), views.reaches()), (5, 6, 5, 6));
+    let query = prepared(&(Some("Aurelio Zawahiri".into()), None, 70));
+    assert_eq!(views.met(&query, Sought::All, &|| true).expect("answers").shown.len(), 1);
+    // Replayed from the older commit, by a state that has not yet reached the newer one.
+    both.named.write(&[put(1, "Somebody Else", named("smith"))], 8).expect("writes");
+    both.write(&[put(1, "Aurelio Zawahiri", named("smith"))], 7).expect("writes");
+    assert_eq!((both.covered(), both.reaches()), (7, 8), "what is ahead stays as it is");
+    assert!(both.views().met(&query, Sought::All, &|| true).expect("answers").shown.is_empty());
+    both.unchanged_to(9);
+    both.clear().expect("clears");
+    assert_eq!((both.covered(), both.views().counts().map(|(_, count)| count)), (0, [0, 0]));
+}
+
+#[test]
+fn level_4_is_committed_when_it_changes_and_a_restart_knows_how_far_that_holds() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let place = Place::Directory(directory.path().join("records-0"));
+    let open = || Compartments::open(place.clone(), tables()).expect("opens");
+    let ordinary = |n| put(n, "Aurelio Zawahiri", testing::level_one());
+    // Each after a restart: the change, then the last level 4 commit and its records.
+    let steps = [
+        (ordinary(1), 1, 0),
+        (ordinary(2), 1, 0),
+        (put(3, "Bertille Okonjo", named("smith")), 3, 1),
+        (IndexChange::Delete(id(1)), 3, 1),
+        (ordinary(4), 3, 1),
+        (ordinary(3), 6, 0),
+        (ordinary(5), 6, 0),
+    ];
+    for (covered, (change, committed, records)) in (1..).zip(steps) {
+        open().write(&[change], covered).expect("writes");
+        let both = open();
+        let found = (both.covered(), both.named.last_commit().covered, both.named.view().records());
+        assert_eq!(found, (covered, committed, records));
+    }
+    open().named.write(&[], 5).expect("writes");
+    assert_eq!(open().covered(), 5, "another commit than the one that is named covers what it says itself");
+    open().write(&[], 6).expect("writes");
+    assert_eq!(open().covered(), 7, "behind the other one it is committed, since nothing else would say how far it is");
+    std::fs::remove_dir_all(directory.path().join("records-0.level-4")).expect("removes");
+    assert_eq!(open().covered(), 0);
+}
+
+/// The feed is trimmed after a commit, so changes that the commit left out would be lost for good.
+#[test]
+fn a_commit_leaves_nothing_of_level_4_young_even_where_that_is_ahead() {
+    for taken_as in [6, 9] {
+        let directory = tempfile::tempdir().expect("a directory");
+        let open =
+            || Compartments::open(Place::Directory(directory.path().join("records-0")), tables()).expect("opens");
+        let both = open();
+        both.write(&[], 5).expect("writes");
+        both.named.take(&[put(1, "Bertille Okonjo", named("smith"))], taken_as).expect("takes");
+        both.write(&[], 7).expect("writes");
+        drop(both);
+        let both = open();
+        assert_eq!((both.covered(), both.named.view().records()), (7, 1), "{taken_as}");
+    }
+}
+
+/// Directories of an older layout have no labels, so they are emptied and rebuilt from the records.
+#[test]
+fn an_index_of_the_layout_before_is_emptied_whichever_of_the_two_it_is() {
+    use tantivy::schema::{BytesOptions, FAST, Schema};
+    let directory = tempfile::tempdir().expect("a directory");
+    let place = Place::Directory(directory.path().join("records-0"));
+    let path = |place: &Place| match place {
+        Place::Directory(path) => path.clone(),
+        Place::Memory => unreachable!("a directory"),
+    };
+    for old in [place.clone(), place.named()] {
+        {
+            let both = Compartments::open(place.clone(), tables()).expect("opens");
+            both.write(&[put(1, "Aurelio Zawahiri", testing::level_one()), put(2, "Zawahiri", named("smith"))], 42)
+                .expect("writes");
+        }
+        std::fs::remove_dir_all(path(&old)).expect("removes");
+        std::fs::create_dir_all(path(&old)).expect("makes");
+        let mut schema = Schema::builder();
+        let exact = BytesOptions::default().set_indexed();
+        schema.add_bytes_field("id", exact.clone());
+        for column in ["id_high", "id_low", "born", "outline"] {
+            schema.add_u64_field(column, FAST);
+        }
+        let word = schema.add_bytes_field("word", exact);
+        let index = tantivy::Index::create_in_dir(path(&old), schema.build()).expect("makes");
+        let mut writer: tantivy::IndexWriter = index.writer_with_num_threads(1, 20_000_000).expect("writes");
+        let mut document = tantivy::TantivyDocument::default();
+        document.add_bytes(word, b"zawahiri");
+        writer.add_document(document).expect("adds");
+        let mut commit = writer.prepare_commit().expect("prepares");
+        commit.set_payload(&format!("names/6/{} 42", Tables::VERSION));
+        commit.commit().expect("commits");
+        drop(writer);
+        let both = Compartments::open(place.clone(), tables()).expect("opens");
+        assert_eq!(both.covered(), 0, "{old:?}: whoever feeds them begins anew");
+        both.clear().expect("clears");
+    }
+}

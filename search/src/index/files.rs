@@ -1,0 +1,248 @@
+//! The durable copy of an index's rows, in tantivy. It is read only at start; queries never touch it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use model::base::ids::RecordId;
+use tantivy::directory::{Directory, DirectoryLock, INDEX_WRITER_LOCK, MmapDirectory};
+use tantivy::error::DataCorruption;
+use tantivy::index::{SegmentId, SegmentReader};
+use tantivy::indexer::{IndexWriterOptions, NoMergePolicy, UserOperation};
+use tantivy::query::AllQuery;
+use tantivy::schema::{BytesOptions, Field, Schema, Value};
+use tantivy::{IndexSettings, IndexWriter, TantivyDocument, TantivyError, Term};
+
+use crate::index::merging;
+use crate::index::replica::IndexError;
+use crate::index::row::Row;
+use crate::tables::frozen::Tables;
+
+/// Files of another layout are emptied, and the index is rebuilt.
+const LAYOUT_VERSION: u32 = 11;
+const ID: Field = Field::from_field_id(0);
+const ROW: Field = Field::from_field_id(1);
+/// Rows that are loaded at a time.
+const LOAD_BATCH: usize = 50_000;
+
+/// Changes since the last commit.
+#[derive(Default)]
+pub struct Pending {
+    /// Whether all committed rows are deleted first.
+    pub clears: bool,
+    pub rows: BTreeMap<RecordId, PendingRow>,
+}
+
+#[derive(Default)]
+pub struct PendingRow {
+    /// Whether the files may hold an older version. A delete costs a lookup in every segment.
+    pub replaces: bool,
+    pub row: Option<Row>,
+}
+
+/// An open directory.
+pub struct Files {
+    index: tantivy::Index,
+    writer: Mutex<IndexWriter>,
+}
+
+impl Files {
+    /// Opens or creates the files and calls `load`. If they are damaged or of another layout, empties them and calls it
+    /// again.
+    pub fn open<T>(path: &Path, load: impl Fn(Self) -> Result<T, IndexError>) -> Result<T, IndexError> {
+        let failed = |source| IndexError::Directory { path: path.into(), source };
+        std::fs::create_dir_all(path).map_err(failed)?;
+        let map_lock_error = |error| match error {
+            IndexError::Engine(TantivyError::LockFailure(..)) => IndexError::Held { place: path.display().to_string() },
+            other => other,
+        };
+        match Self::verified(path).and_then(&load) {
+            Err(error) if is_unreadable(&error) => {
+                // Files that another process is merging look damaged, so never remove them without its lock.
+                let lock = lock(path).map_err(map_lock_error)?;
+                empty(path).map_err(failed)?;
+                drop(lock);
+                Self::verified(path).and_then(load).map_err(map_lock_error)
+            }
+            opened => opened.map_err(map_lock_error),
+        }
+    }
+
+    fn verified(path: &Path) -> Result<Self, IndexError> {
+        let mut schema = Schema::builder();
+        schema.add_bytes_field("id", BytesOptions::default().set_indexed().set_stored());
+        schema.add_bytes_field("row", BytesOptions::default().set_stored());
+        let settings = IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
+        let directory = MmapDirectory::open(path).map_err(TantivyError::from)?;
+        let index = tantivy::Index::builder().schema(schema.build()).settings(settings).open_or_create(directory)?;
+        // A damaged row would lose a lookout silently.
+        if let Some(file) = index.validate_checksum()?.into_iter().next() {
+            return Err(TantivyError::from(DataCorruption::new(file, "checksum".into())).into());
+        }
+        let writer = index.writer_with_options(IndexWriterOptions::builder().num_merge_threads(1).build())?;
+        writer.set_merge_policy(Box::new(NoMergePolicy));
+        Ok(Self { index, writer: Mutex::new(writer) })
+    }
+
+    /// Passes all rows to `take` in batches, and returns the payload of their commit.
+    pub fn load(
+        &self,
+        mut take: impl FnMut(&[(RecordId, Row)]) -> Result<(), IndexError>,
+    ) -> Result<Payload, IndexError> {
+        let (meta, mut batch) = (self.index.load_metas()?, Vec::new());
+        let Some(payload) = meta.payload.as_deref().and_then(Payload::read) else {
+            return if meta.segments.is_empty() { Ok(Payload::default()) } else { Err(corrupt("another layout")) };
+        };
+        for segment in self.index.searchable_segments()? {
+            let reader = SegmentReader::open(&segment)?;
+            for document in
+                reader.get_store_reader(1).map_err(TantivyError::from)?.iter::<TantivyDocument>(reader.alive_bitset())
+            {
+                let document = document?;
+                let bytes = |field| document.get_first(field)?.as_bytes();
+                let id = bytes(ID).and_then(|id| id.try_into().ok()).map(RecordId);
+                batch.push(id.zip(bytes(ROW).and_then(Row::decode)).ok_or_else(|| corrupt("an unreadable row"))?);
+                if batch.len() == LOAD_BATCH {
+                    take(&std::mem::take(&mut batch))?;
+                }
+            }
+        }
+        take(&batch).map(|()| payload)
+    }
+
+    /// Stores changes atomically. After an error they may or may not be stored.
+    pub fn commit(&self, pending: &Pending, payload: &str) -> Result<(), IndexError> {
+        let mut writer = self.writer();
+        let written = commit(&mut writer, pending, payload);
+        if written.is_err() {
+            writer.rollback()?;
+            writer.set_merge_policy(Box::new(NoMergePolicy));
+        }
+        written
+    }
+
+    /// Merges the segments that are due, concurrently with commits. Returns whether there were any. One merge runs at a
+    /// time.
+    pub fn merge_due(&self) -> Result<bool, IndexError> {
+        let segments = self.index.searchable_segment_metas()?;
+        let Some(due) = merging::to_merge_on_disk(&merging::sizes(&segments)) else { return Ok(false) };
+        let due: Vec<_> = due.into_iter().map(|at| segments[at].id()).collect();
+        // Tantivy keeps a segment's files while its description is in use.
+        drop(segments);
+        self.merge(&due).map(|()| true)
+    }
+
+    fn merge(&self, segments: &[SegmentId]) -> Result<(), IndexError> {
+        let merging = self.writer().merge(segments);
+        Ok(merging.wait().map(drop)?)
+    }
+
+    /// Rewrites the segments that hold deleted rows and removes their files, once for each purge number.
+    pub fn expunge(&self, purge: u64) -> Result<(), IndexError> {
+        // Tantivy's garbage collection skips names that begin with a dot.
+        let (marker, number) = (Path::new(".expunged"), purge.to_be_bytes());
+        if self.index.directory().atomic_read(marker).is_ok_and(|done| done == number) {
+            return Ok(());
+        }
+        let segments = self.index.searchable_segment_metas()?;
+        let stale: Vec<_> = segments.into_iter().filter(|it| it.has_deletes()).map(|it| it.id()).collect();
+        if !stale.is_empty() {
+            self.merge(&stale)?;
+        }
+        let collecting = self.writer().garbage_collect_files();
+        collecting.wait()?;
+        Ok(self.index.directory().atomic_write(marker, &number)?)
+    }
+
+    fn writer(&self) -> MutexGuard<'_, IndexWriter> {
+        self.writer.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn commit(writer: &mut IndexWriter, pending: &Pending, payload: &str) -> Result<(), IndexError> {
+    if pending.clears {
+        // `delete_all_documents` resets tantivy's operation numbers, after which older deletes would remove newer rows.
+        writer.delete_query(Box::new(AllQuery))?;
+    }
+    let mut operations = Vec::with_capacity(pending.rows.len());
+    for (id, PendingRow { replaces, row }) in &pending.rows {
+        if *replaces {
+            operations.push(UserOperation::Delete(Term::from_field_bytes(ID, &id.0)));
+        }
+        if let Some(row) = row.as_ref().map(Row::encode) {
+            let mut document = TantivyDocument::with_capacity(row.len() + 32);
+            document.add_bytes(ID, &id.0);
+            document.add_bytes(ROW, &row);
+            operations.push(UserOperation::Add(document));
+        }
+    }
+    writer.run(operations)?;
+    let mut commit = writer.prepare_commit()?;
+    commit.set_payload(payload);
+    Ok(commit.commit().map(drop)?)
+}
+
+fn corrupt(reason: &str) -> IndexError {
+    TantivyError::from(DataCorruption::comment_only(reason)).into()
+}
+
+fn lock(path: &Path) -> Result<DirectoryLock, IndexError> {
+    let directory = MmapDirectory::open(path).map_err(TantivyError::from)?;
+    Ok(directory.acquire_lock(&INDEX_WRITER_LOCK).map_err(TantivyError::from)?)
+}
+
+/// Whether the files are at fault, so that emptying them helps, as opposed to the machine or another process.
+fn is_unreadable(error: &IndexError) -> bool {
+    let IndexError::Engine(error) = error else { return false };
+    !matches!(error, TantivyError::LockFailure(..) | TantivyError::OpenDirectoryError(_) | TantivyError::SystemError(_))
+}
+
+/// Removes the files of a directory; folders are never ours.
+fn empty(path: &Path) -> std::io::Result<()> {
+    for entry in std::fs::read_dir(path)? {
+        let entry = entry?;
+        if entry.file_type()?.is_file() {
+            std::fs::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
+}
+
+/// The metadata of a commit, besides the versions of the layout and the tables.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Payload {
+    /// The applied index that it covers.
+    pub covered: u64,
+    /// The sibling index's commit that is still current at `covered`, identified by the index that it covers; 0 if
+    /// none.
+    pub beside: u64,
+}
+
+impl Payload {
+    /// The stored form.
+    pub fn text(self) -> String {
+        format!("{} {} {}", version_tag(), self.covered, self.beside)
+    }
+
+    /// `None` if the commit has another version of the layout or the tables.
+    pub fn read(text: &str) -> Option<Self> {
+        let (covered, beside) = text.strip_prefix(&version_tag())?.strip_prefix(' ')?.split_once(' ')?;
+        Some(Self { covered: covered.parse().ok()?, beside: beside.parse().ok()? })
+    }
+}
+
+fn version_tag() -> String {
+    format!("names/{LAYOUT_VERSION}/{}", Tables::VERSION)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_payload_reads_as_it_is_written_and_another_version_does_not() {
+        let payload = Payload { covered: 77, beside: 55 };
+        assert_eq!(Payload::read(&payload.text()), Some(payload));
+        assert_eq!(["names/0/0 77 55", "names/0/0 77", ""].map(Payload::read), [None; 3]);
+    }
+}

@@ -1,0 +1,354 @@
+//! The index of one replica: immutable segments in memory, with a durable copy in tantivy files. It is a cache of the
+//! records: unreadable files are emptied, and its owner replays the changes after `covered()`.
+//!
+//! Results depend only on the records that the caller may see, never on segments. Changes are searchable once they are
+//! applied ([`Index::take`]), and survive a restart once they are committed ([`Index::write`]).
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+
+use model::access::labels::Labels;
+use model::base::ids::RecordId;
+use tantivy::TantivyError;
+
+use crate::index::files::{Files, Payload, Pending};
+use crate::index::labelled::Sought;
+use crate::index::merging;
+use crate::index::row::Row;
+use crate::index::segment::{Entry, Live, Segment};
+use crate::index::vocabulary::Vocabulary;
+use crate::lookup::leads::{Lead, Leads};
+use crate::query::prepared::{PreparedQuery, PreparedRecord};
+use crate::score::candidate::{Candidate, Met, in_order};
+use crate::tables::frozen::Tables;
+
+/// The newest row of each changed record; None deletes it.
+pub(crate) type Rows = BTreeMap<RecordId, Option<Row>>;
+
+/// Where an index lives.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Place {
+    /// A directory owned by the index, which removes any unreadable files in it.
+    Directory(PathBuf),
+    /// Memory, for tests and simulation.
+    Memory,
+}
+
+/// Why an index operation failed.
+#[derive(Debug, thiserror::Error)]
+pub enum IndexError {
+    /// Another index has the directory open.
+    #[error("another process or index holds {place}")]
+    Held { place: String },
+    /// The directory cannot be created, read or emptied.
+    #[error("cannot use {}", path.display())]
+    Directory { path: PathBuf, source: std::io::Error },
+    /// tantivy failed; the last commit is intact.
+    #[error("the index failed")]
+    Engine(#[from] TantivyError),
+    /// The caller cancelled the lookup.
+    #[error("the lookup was given up")]
+    GivenUp,
+    /// A part of the index could not be read.
+    #[error("the index cannot be read")]
+    Read(#[from] std::io::Error),
+}
+
+/// A change of one record.
+#[derive(Debug, Clone)]
+pub enum IndexChange {
+    /// The record's newest version with its labels; replaces what was there.
+    Put(RecordId, Arc<PreparedRecord>, Labels),
+    /// The record is inactive or deleted.
+    Delete(RecordId),
+}
+
+/// A snapshot of an index, with the applied index that it covers.
+#[derive(Clone)]
+pub struct View {
+    pub(crate) tables: Arc<Tables>,
+    pub(crate) vocabulary: Arc<Vocabulary>,
+    pub(crate) segments: Arc<[Live]>,
+    covered: u64,
+}
+
+/// The index of one replica.
+pub struct Index {
+    /// None in memory.
+    files: Option<Files>,
+    /// Locked while the segments of the view change.
+    pending: Mutex<Pending>,
+    /// Locked during a merge, before `pending`.
+    merging: Mutex<()>,
+    view: RwLock<View>,
+    /// The payload of the last commit; empty after a failed commit.
+    committed: Mutex<Payload>,
+}
+
+impl Index {
+    /// Opens or creates an index. If it is unreadable or has another layout or table version, it is emptied and covers
+    /// 0.
+    pub fn open(place: Place, tables: Arc<Tables>) -> Result<Self, IndexError> {
+        Self::open_with(place, tables, Arc::default())
+    }
+
+    pub(crate) fn open_with(
+        place: Place,
+        tables: Arc<Tables>,
+        vocabulary: Arc<Vocabulary>,
+    ) -> Result<Self, IndexError> {
+        let empty = View { tables, vocabulary, segments: Arc::default(), covered: 0 };
+        let new = |files, view, payload| {
+            let (pending, merging) = Default::default();
+            Self { files, pending, merging, view: RwLock::new(view), committed: Mutex::new(payload) }
+        };
+        let Place::Directory(path) = place else { return Ok(new(None, empty, Payload::default())) };
+        Files::open(&path, |files| {
+            let mut segments = Vec::new();
+            let payload = files.load(|rows| {
+                empty.segment_of(rows.iter().map(|(id, row)| (*id, row)).collect()).map(|it| segments.extend(it))
+            })?;
+            Ok(new(Some(files), View { segments: segments.into(), covered: payload.covered, ..empty.clone() }, payload))
+        })
+    }
+
+    /// The applied index that searches cover.
+    pub fn covered(&self) -> u64 {
+        self.view.read().unwrap_or_else(PoisonError::into_inner).covered
+    }
+
+    /// The current snapshot. Take it before reading the queue of changes that it does not cover.
+    pub fn view(&self) -> View {
+        self.view.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The records to score, by descending bound and then by id.
+    pub fn candidates(&self, query: &PreparedQuery, sought: Sought<'_>) -> Result<Vec<Candidate>, IndexError> {
+        self.view().candidates(query, sought, &|| true)
+    }
+
+    /// Applies changes in order, as covering an applied index, and merges what is due. They are held in memory until
+    /// the next [`Self::write`], unless the last commit covers nothing.
+    pub fn take(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        self.take_rows(rows(changes), covered)?;
+        self.merge()
+    }
+
+    /// Like [`Self::take`], and commits everything applied so far.
+    pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        self.write_rows(rows(changes), Payload { covered, beside: 0 })?;
+        self.merge()
+    }
+
+    /// [`Self::take`] without merging.
+    pub(crate) fn take_rows(&self, rows: Rows, covered: u64) -> Result<(), IndexError> {
+        match self.last_commit().covered {
+            0 => self.write_rows(rows, Payload { covered, beside: 0 }),
+            _ => self.apply(&mut lock(&self.pending), rows, covered),
+        }
+    }
+
+    /// [`Self::write`] without merging.
+    pub(crate) fn write_rows(&self, rows: Rows, payload: Payload) -> Result<(), IndexError> {
+        let mut pending = lock(&self.pending);
+        self.apply(&mut pending, rows, payload.covered)?;
+        self.commit(&mut pending, payload)
+    }
+
+    fn apply(&self, pending: &mut Pending, rows: Rows, covered: u64) -> Result<(), IndexError> {
+        let view = self.view();
+        let added = view.segment_of(rows.iter().filter_map(|(id, row)| Some((*id, row.as_ref()?))).collect())?;
+        let mut segments = view.segments.to_vec();
+        for (id, row) in rows {
+            let replaces = segments.iter_mut().any(|live| live.delete(id));
+            if replaces || row.is_some() {
+                let entry = pending.rows.entry(id).or_default();
+                (entry.replaces, entry.row) = (entry.replaces || replaces, row);
+            }
+        }
+        segments.extend(added);
+        self.publish(segments, Some(covered));
+        Ok(())
+    }
+
+    fn commit(&self, pending: &mut Pending, payload: Payload) -> Result<(), IndexError> {
+        *lock(&self.committed) = Payload::default();
+        if let Some(Err(error)) = self.files.as_ref().map(|files| files.commit(pending, &payload.text())) {
+            // The rows may have reached the disk, and the next commit must not double them.
+            pending.rows.values_mut().for_each(|row| row.replaces = true);
+            return Err(error);
+        }
+        *pending = Pending::default();
+        *lock(&self.committed) = payload;
+        Ok(())
+    }
+
+    fn publish(&self, segments: Vec<Live>, covered: Option<u64>) {
+        // Declared first, so that old segments are freed after the lock is released.
+        let mut segments = Arc::from(segments);
+        let mut view = self.view.write().unwrap_or_else(PoisonError::into_inner);
+        std::mem::swap(&mut view.segments, &mut segments);
+        view.covered = covered.unwrap_or(view.covered);
+    }
+
+    /// Merges until nothing is due.
+    pub(crate) fn merge(&self) -> Result<(), IndexError> {
+        while self.merge_due(merging::RATIO)? {}
+        Ok(())
+    }
+
+    /// Runs one round of the merges that are due, and returns whether there were any. Queries and changes go on
+    /// meanwhile.
+    pub(crate) fn merge_due(&self, ratio: u64) -> Result<bool, IndexError> {
+        let _merging = lock(&self.merging);
+        let View { segments, vocabulary, .. } = self.view();
+        let sizes: Vec<_> = segments.iter().map(|live| (live.segment.count(), live.deleted_count)).collect();
+        let due: Vec<_> =
+            merging::to_merge(&sizes, ratio).into_iter().flatten().map(|at| segments[at].clone()).collect();
+        drop(segments);
+        let in_memory = self.merge_segments(due)? | vocabulary.merge_due(ratio);
+        Ok(self.files.as_ref().map_or(Ok(false), Files::merge_due)? || in_memory)
+    }
+
+    /// Replaces earlier snapshots of segments by one merged segment.
+    fn merge_segments(&self, old: Vec<Live>) -> Result<bool, IndexError> {
+        if old.is_empty() {
+            return Ok(false);
+        }
+        let mut merged = Live::new(Segment::new(old.iter().flat_map(Live::entries).collect())?);
+        let _pending = lock(&self.pending);
+        let mut segments = self.view().segments.to_vec();
+        for then in &old {
+            // If it is gone, the index was cleared meanwhile.
+            let Some(at) = segments.iter().position(|now| Arc::ptr_eq(&now.segment, &then.segment)) else {
+                return Ok(true);
+            };
+            for id in segments.remove(at).deleted_since(then) {
+                merged.delete(id);
+            }
+        }
+        segments.extend((merged.segment.count() > 0).then_some(merged));
+        self.publish(segments, None);
+        Ok(true)
+    }
+
+    /// Removes the rows of committed deletions from memory, and from the files once for each purge number.
+    pub(crate) fn expunge(&self, purge: u64) -> Result<(), IndexError> {
+        let _merging = lock(&self.merging);
+        self.merge_segments(self.view().segments.iter().filter(|live| live.deleted_count > 0).cloned().collect())?;
+        self.files.as_ref().map_or(Ok(()), |files| files.expunge(purge))
+    }
+
+    /// The payload of the last commit; empty if there was none, or a write has failed since.
+    pub(crate) fn last_commit(&self) -> Payload {
+        *lock(&self.committed)
+    }
+
+    /// Whether a commit with these changes may differ from the last one: changes are pending, or these put a record or
+    /// delete an indexed one.
+    pub(crate) fn is_touched_by(&self, rows: &Rows) -> bool {
+        let view = self.view();
+        let is_held = |id| view.segments.iter().any(|live| live.find(id).is_some());
+        !lock(&self.pending).rows.is_empty() || rows.iter().any(|(id, row)| row.is_some() || is_held(*id))
+    }
+
+    /// Records that nothing changed up to an applied index. The next commit makes this durable; until then a restart
+    /// sees the older index, which is also correct.
+    pub fn unchanged_to(&self, covered: u64) {
+        let mut view = self.view.write().unwrap_or_else(PoisonError::into_inner);
+        view.covered = view.covered.max(covered);
+    }
+
+    /// Removes every record; nothing is covered then.
+    pub fn clear(&self) -> Result<(), IndexError> {
+        let mut pending = lock(&self.pending);
+        self.publish(Vec::new(), Some(0));
+        *pending = Pending { clears: true, ..Pending::default() };
+        self.commit(&mut pending, Payload::default())
+    }
+}
+
+impl View {
+    /// The applied index that this view covers.
+    pub fn covered(&self) -> u64 {
+        self.covered
+    }
+
+    /// How many records it holds.
+    pub fn records(&self) -> u64 {
+        self.segments.iter().map(|live| u64::from(live.segment.count() - live.deleted_count)).sum()
+    }
+
+    /// The number of segments.
+    pub fn segments(&self) -> usize {
+        self.segments.len()
+    }
+
+    /// The records to score among those sought, by descending bound and then by id. `still_wanted` is polled regularly;
+    /// if it returns `false`, the lookup ends with [`IndexError::GivenUp`].
+    pub fn candidates(
+        &self,
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<Vec<Candidate>, IndexError> {
+        Ok(self.look_up(query, (sought, false), still_wanted)?.shown)
+    }
+
+    /// Like [`Self::candidates`], and also returns the candidates hidden from the caller.
+    pub fn met(
+        &self,
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<Met, IndexError> {
+        self.look_up(query, (sought, true), still_wanted)
+    }
+
+    fn look_up(
+        &self,
+        query: &PreparedQuery,
+        (sought, with_hidden): (Sought<'_>, bool),
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<Met, IndexError> {
+        let mut leads = Leads::default();
+        leads.add([self].into_iter(), query, (sought, with_hidden), still_wanted)?;
+        let candidates = |leads: Vec<Lead>| leads.into_iter().map(Candidate::from).collect();
+        Ok(Met { shown: in_order(candidates(leads.shown)), hidden: candidates(leads.hidden) })
+    }
+
+    /// A segment of rows, if there are any. Their words are added to the dictionary.
+    fn segment_of(&self, rows: Vec<(RecordId, &Row)>) -> Result<Option<Live>, IndexError> {
+        if rows.is_empty() {
+            return Ok(None);
+        }
+        let ids = self.vocabulary.ids(rows.iter().flat_map(|(_, row)| row.words()), &self.tables);
+        let mut rest = &ids[..];
+        let entries = rows.into_iter().map(|(id, row)| {
+            let words = rest.split_off(..row.words().count()).unwrap_or_default();
+            Entry { id, labels: &row.labels, words, body: &row.body }
+        });
+        Ok(Some(Live::new(Segment::new(entries.collect())?)))
+    }
+}
+
+/// The last change of each record wins.
+fn rows(changes: &[IndexChange]) -> Rows {
+    let mut rows = Rows::new();
+    for change in changes {
+        match change {
+            IndexChange::Put(id, record, labels) => rows.insert(*id, Some(Row::of(record, labels))),
+            IndexChange::Delete(id) => rows.insert(*id, None),
+        };
+    }
+    rows
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+#[path = "replica_test.rs"]
+mod tests;

@@ -1,0 +1,238 @@
+//! What an index keeps of a record: its labels, its words, and a compact body with all else that scoring needs.
+//!
+//! The body has the same bytes in memory and on disk. Raise `files::LAYOUT_VERSION` with any change.
+
+use model::access::labels::Labels;
+use model::base::date::{BirthDate, PartialDate};
+use model::records::lookout::{Action, Lookout, NameKind};
+
+use crate::compare::copy::{Fingerprint, Letters};
+use crate::index::keys::{self, Key};
+use crate::index::labelled;
+use crate::normalise::tokens::Token;
+use crate::query::prepared::{PreparedName, PreparedRecord, Traits};
+use crate::score::outline::Outline;
+use crate::tables::frozen::Tables;
+
+/// A record in the form that an index takes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Row {
+    pub(crate) labels: String,
+    /// Distinct and sorted, each followed by a space.
+    words: String,
+    pub(crate) body: Vec<u8>,
+}
+
+impl Row {
+    /// Much faster than preparing the record, because it does not analyse the words.
+    pub fn new(lookout: &Lookout, labels: &Labels, tables: &Tables) -> Self {
+        Self::of(&PreparedRecord::with(lookout, Token::bare, tables), labels)
+    }
+
+    pub(crate) fn of(record: &PreparedRecord, labels: &Labels) -> Self {
+        let (words, mut out) = (record.words(), Writer(Vec::with_capacity(192)));
+        let Traits { action, is_person, number_kinds, countries, spellings } = &record.traits;
+        let is_irregular = record.names.iter().flat_map(|name| &name.tokens).any(|token| !token.follows_from_text());
+        out.number(action.number().into());
+        out.number(u128::from(*number_kinds) << 2 | u128::from(is_irregular) << 1 | u128::from(*is_person));
+        out.list(record.birth_dates.iter().map(|date| pack_date(*date).to_le_bytes()));
+        out.list(countries.iter().map(|(is_own, code)| (code << 1 | u32::from(*is_own)).to_le_bytes()));
+        out.list(spellings.iter().map(|sum| sum.to_le_bytes()));
+        out.list(record.numbers.iter().map(|key| keys::of_number(key).to_le_bytes()));
+        out.list(record.fingerprints().map(|fingerprint| fingerprint.pack().to_le_bytes()));
+        out.number(record.outline().pack().into());
+        for name in &record.names {
+            out.number(u128::from(name.family) << 1 | u128::from(name.kind == NameKind::WeakAlias));
+            out.number(name.tokens.len() as u128);
+            for token in &name.tokens {
+                let word = words.partition_point(|word| word.text < token.text);
+                out.number((word as u128) << 1 | u128::from(token.carries));
+            }
+            out.bytes(name.letters.as_ref().map_or(&[], |letters| &letters.row));
+            out.number(name.letters.as_ref().map_or(0, |letters| letters.begins));
+        }
+        let words = words.iter().flat_map(|word| [&word.text, " "]).collect();
+        Self { labels: labelled::written(labels), words, body: out.0 }
+    }
+
+    pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
+        self.words.split_terminator(' ')
+    }
+
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut out = Writer(Vec::with_capacity(self.labels.len() + self.words.len() + self.body.len() + 4));
+        out.bytes(self.labels.as_bytes());
+        out.bytes(self.words.as_bytes());
+        out.0.extend(&self.body);
+        out.0
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
+        let mut reader = Reader(bytes);
+        let mut text = || String::from_utf8(reader.bytes().to_vec()).ok();
+        let (labels, words) = (text()?, text()?);
+        Some(Self { labels, words, body: reader.0.to_vec() })
+    }
+}
+
+/// A row's body, split into its fields.
+#[derive(Clone, Copy)]
+pub(crate) struct Body<'a> {
+    pub action: Action,
+    pub is_person: bool,
+    /// Whether the dictionary cannot reproduce one of its words, so that only the stored record can be scored.
+    pub is_irregular: bool,
+    pub number_kinds: u8,
+    born: &'a [[u8; 8]],
+    countries: &'a [[u8; 4]],
+    spellings: &'a [[u8; 4]],
+    numbers: &'a [[u8; 8]],
+    fingerprints: &'a [[u8; 8]],
+    pub outline: Outline,
+    names: &'a [u8],
+}
+
+impl<'a> Body<'a> {
+    pub fn read(bytes: &'a [u8]) -> Self {
+        let mut reader = Reader(bytes);
+        let (action, flags) = (Action::from_number(reader.number() as u16), reader.number() as u8);
+        Self {
+            action: action.unwrap_or(Action::ArmedAndDangerous),
+            is_person: flags & 1 != 0,
+            is_irregular: flags & 2 != 0,
+            number_kinds: flags >> 2,
+            born: reader.list(),
+            countries: reader.list(),
+            spellings: reader.list(),
+            numbers: reader.list(),
+            fingerprints: reader.list(),
+            outline: Outline::unpack(reader.number() as u64),
+            names: reader.0,
+        }
+    }
+
+    pub fn born(&self) -> impl Iterator<Item = BirthDate> + use<'a> {
+        self.born.iter().filter_map(|date| unpack_date(u64::from_le_bytes(*date)))
+    }
+
+    /// See [`Traits::countries`].
+    pub fn countries(&self) -> impl Iterator<Item = (bool, u32)> + use<'a> {
+        self.countries.iter().map(|bytes| u32::from_le_bytes(*bytes)).map(|packed| (packed & 1 != 0, packed >> 1))
+    }
+
+    /// See [`Traits::spellings`].
+    pub fn has_spelling(&self, sum: u32) -> bool {
+        self.spellings.contains(&sum.to_le_bytes())
+    }
+
+    pub fn numbers(&self) -> impl Iterator<Item = Key> + use<'a> {
+        self.numbers.iter().map(|key| u64::from_le_bytes(*key))
+    }
+
+    pub fn fingerprints(&self) -> impl Iterator<Item = Fingerprint> + use<'a> {
+        self.fingerprints.iter().map(|fingerprint| Fingerprint::unpack(u64::from_le_bytes(*fingerprint)))
+    }
+
+    /// The names. `token` gets a word's position among the row's words, and whether it is significant.
+    pub fn names<T>(&self, mut token: impl FnMut(usize, bool) -> T) -> Vec<PreparedName<T>> {
+        let (mut reader, mut fingerprints, mut names) = (Reader(self.names), self.fingerprints(), Vec::new());
+        while !reader.0.is_empty() {
+            let (flags, count) = (reader.number(), reader.number() as usize);
+            let tokens = (0..count).map(|_| reader.number() as usize).map(|word| token(word >> 1, word & 1 != 0));
+            let (tokens, row, begins) = (tokens.collect(), reader.bytes(), reader.number());
+            let fingerprint = if row.is_empty() { None } else { fingerprints.next() };
+            names.push(PreparedName {
+                tokens,
+                family: (flags >> 1) as u32,
+                letters: fingerprint.map(|fingerprint| Letters { row: row.into(), begins, fingerprint }),
+                kind: if flags & 1 == 0 { NameKind::Primary } else { NameKind::WeakAlias },
+                name: 0,
+                original: false,
+            });
+        }
+        names
+    }
+}
+
+struct Writer(Vec<u8>);
+
+impl Writer {
+    /// LEB128.
+    fn number(&mut self, mut number: u128) {
+        while number >= 0x80 {
+            self.0.push(number as u8 | 0x80);
+            number >>= 7;
+        }
+        self.0.push(number as u8);
+    }
+
+    fn bytes(&mut self, bytes: &[u8]) {
+        self.number(bytes.len() as u128);
+        self.0.extend(bytes);
+    }
+
+    fn list<const N: usize>(&mut self, items: impl Iterator<Item = [u8; N]>) {
+        self.bytes(items.collect::<Vec<_>>().as_flattened());
+    }
+}
+
+/// Reads what [`Writer`] wrote. The files' checksums are verified before their rows get here.
+struct Reader<'a>(&'a [u8]);
+
+impl<'a> Reader<'a> {
+    #[inline]
+    fn number(&mut self) -> u128 {
+        let (mut number, mut shift) = (0, 0);
+        while let Some(byte) = self.0.split_off_first() {
+            number |= u128::from(byte & 0x7f).wrapping_shl(shift);
+            if *byte < 0x80 {
+                break;
+            }
+            shift += 7;
+        }
+        number
+    }
+
+    #[inline]
+    fn bytes(&mut self) -> &'a [u8] {
+        let length = self.number() as usize;
+        self.0.split_off(..length).unwrap_or_default()
+    }
+
+    #[inline]
+    fn list<const N: usize>(&mut self) -> &'a [[u8; N]] {
+        self.bytes().as_chunks().0
+    }
+}
+
+/// Packs a birth date: from, to, whether it has a `to`, and whether it is approximate.
+fn pack_date(date: BirthDate) -> u64 {
+    let pack = |date: PartialDate| {
+        (date.year().unsigned_abs() as u64) << 9
+            | u64::from(date.month().unwrap_or(0)) << 5
+            | u64::from(date.day().unwrap_or(0))
+    };
+    pack(date.from) << 25 | date.to.map_or(0, |to| pack(to) << 2 | 2) | u64::from(date.circa)
+}
+
+fn unpack_date(number: u64) -> Option<BirthDate> {
+    let unpack = |number: u64| {
+        let some = |part: u64| Some(part as u8).filter(|part| *part > 0);
+        PartialDate::new((number >> 9 & 0x3fff) as i16, some(number >> 5 & 15), some(number & 31)).ok()
+    };
+    let to = if number & 2 == 2 { Some(unpack(number >> 2 & 0x7f_ffff)?) } else { None };
+    Some(BirthDate { from: unpack(number >> 25)?, to, circa: number & 1 == 1 })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_date_survives_its_column() {
+        for date in ["1970", "1970-01", "0001-12-31", "9999-12-31", "circa 1960", "1950/1955", "1950-03-04/1951-12"] {
+            let date: BirthDate = date.parse().expect("a date");
+            assert_eq!(unpack_date(pack_date(date)), Some(date));
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! An immutable batch of an index's records in memory: columns in id order, and inverted lists by word, fingerprint and
+//! number.
+
+use std::sync::Arc;
+
+use model::base::ids::RecordId;
+use rustc_hash::FxHashMap;
+use tantivy::DocId;
+
+use crate::index::birth_hint::Hint;
+use crate::index::dictionary::WordId;
+use crate::index::fingerprints::Fingerprints;
+use crate::index::key_table::KeyTable;
+use crate::index::keys::Key;
+use crate::index::labelled::Labelled;
+use crate::index::lists::Lists;
+use crate::index::replica::IndexError;
+use crate::index::row::Body;
+use crate::score::outline::Outline;
+
+/// The most other words of a record that a posting holds.
+const OTHER_WORDS_MAX: usize = 8;
+
+/// A 16-bit hash of a word id.
+pub type Mark = u16;
+/// Fills the unused slots of a posting.
+const NO_WORD: Mark = 0;
+/// In the first slot, marks a record with more words than slots.
+pub const MANY_WORDS: Mark = 1;
+
+/// The mark of a word.
+pub fn mark(word: WordId) -> Mark {
+    (word as Mark).saturating_add(MANY_WORDS + 1)
+}
+
+/// An entry of a word's posting list. It summarises the rest of the record, so that nearly all entries can be rejected
+/// during the scan, without reading another list.
+#[derive(Debug, Clone, Copy)]
+pub struct Posting {
+    pub record: DocId,
+    pub other_words: [Mark; OTHER_WORDS_MAX],
+    pub born: Hint,
+}
+
+/// Where a record's words and body start.
+#[derive(Debug, Clone, Copy)]
+struct Head {
+    words: usize,
+    body: usize,
+    outline: Outline,
+}
+
+/// A record to be added to a segment.
+pub struct Entry<'a> {
+    pub id: RecordId,
+    pub labels: &'a str,
+    pub words: &'a [WordId],
+    pub body: &'a [u8],
+}
+
+pub struct Segment {
+    ids: Vec<RecordId>,
+    /// One more than there are records.
+    heads: Vec<Head>,
+    words: Vec<WordId>,
+    bodies: Vec<u8>,
+    /// Where each word's list lies in `postings`.
+    lists: Lists,
+    postings: Vec<Posting>,
+    numbers: KeyTable,
+    pub fingerprints: Fingerprints,
+    pub labelled: Labelled,
+}
+
+impl Segment {
+    /// The entries must have distinct ids.
+    pub fn new(mut entries: Vec<Entry<'_>>) -> Result<Self, IndexError> {
+        entries.sort_by_key(|entry| u128::from_be_bytes(entry.id.0));
+        let mut words = Vec::with_capacity(entries.iter().map(|entry| entry.words.len()).sum());
+        let mut bodies = Vec::with_capacity(entries.iter().map(|entry| entry.body.len()).sum());
+        let (mut heads, mut born) = (Vec::with_capacity(entries.len() + 1), Vec::with_capacity(entries.len()));
+        let (mut fingerprints, mut numbers) = (Vec::new(), Vec::new());
+        for (entry, record) in entries.iter().zip(0..) {
+            let body = Body::read(entry.body);
+            heads.push(Head { words: words.len(), body: bodies.len(), outline: body.outline });
+            words.extend_from_slice(entry.words);
+            bodies.extend_from_slice(entry.body);
+            born.push(Hint::of(body.born()));
+            fingerprints.extend(body.fingerprints().map(|fingerprint| (fingerprint, record)));
+            numbers.extend(body.numbers().map(|key| (key, record)));
+        }
+        heads.push(Head { words: words.len(), body: bodies.len(), outline: Outline::default() });
+        let (ids, labelled) = (entries.iter().map(|entry| entry.id).collect(), labels(&entries)?);
+        drop(entries);
+        let (fingerprints, numbers) = (Fingerprints::of(fingerprints.into_iter()), KeyTable::new(numbers.into_iter()));
+        let (lists, postings) = invert(&heads, &words, &born);
+        Ok(Self { ids, heads, words, bodies, lists, postings, numbers, fingerprints, labelled })
+    }
+
+    /// How many records it holds, including deleted ones.
+    pub fn count(&self) -> DocId {
+        self.ids.len() as DocId
+    }
+
+    pub fn id(&self, record: DocId) -> RecordId {
+        self.ids[record as usize]
+    }
+
+    /// The records that hold a word, in their order.
+    #[inline]
+    pub fn postings(&self, word: WordId) -> &[Posting] {
+        &self.postings[self.lists.place(word)]
+    }
+
+    /// A record's distinct words, in the order that its body refers to.
+    pub fn words(&self, record: DocId) -> &[WordId] {
+        &self.words[self.heads[record as usize].words..self.heads[record as usize + 1].words]
+    }
+
+    fn bytes(&self, record: DocId) -> &[u8] {
+        &self.bodies[self.heads[record as usize].body..self.heads[record as usize + 1].body]
+    }
+
+    pub fn body(&self, record: DocId) -> Body<'_> {
+        Body::read(self.bytes(record))
+    }
+
+    pub fn outline(&self, record: DocId) -> Outline {
+        self.heads[record as usize].outline
+    }
+
+    /// Touches the words and bodies of records, so that their cache misses overlap.
+    pub fn prefetch(&self, records: &[DocId]) {
+        std::hint::black_box(records.iter().fold(0, |all, record| all ^ self.heads[*record as usize].words));
+        let first = |record: &DocId| Some(self.words(*record).first()? ^ u32::from(*self.bytes(*record).first()?));
+        std::hint::black_box(records.iter().filter_map(first).fold(0, |all, first| all ^ first));
+    }
+
+    /// The records that hold a number.
+    pub fn of_number(&self, key: Key) -> impl Iterator<Item = DocId> {
+        self.numbers.get(key).filter(move |record| self.body(*record).numbers().any(|held| held == key))
+    }
+}
+
+fn labels(entries: &[Entry<'_>]) -> Result<Labelled, IndexError> {
+    let (mut texts, mut known) = (Vec::new(), FxHashMap::default());
+    let column = entries.iter().map(|entry| {
+        *known.entry(entry.labels).or_insert_with(|| {
+            texts.push(entry.labels.to_string());
+            texts.len() as u32 - 1
+        })
+    });
+    let column = column.collect();
+    Ok(Labelled::new(texts, column)?)
+}
+
+/// Builds the list of each word by a counting sort.
+fn invert(heads: &[Head], words: &[WordId], born: &[Hint]) -> (Lists, Vec<Posting>) {
+    let mut left = vec![0u32; words.iter().max().map_or(0, |last| *last as usize + 1)];
+    words.iter().for_each(|word| left[*word as usize] += 1);
+    let lists = Lists::of((0..).zip(left.iter().map(|count| *count as usize)).filter(|(_, count)| *count > 0));
+    let mut postings =
+        vec![Posting { record: 0, other_words: [NO_WORD; OTHER_WORDS_MAX], born: Hint::NO_DATE }; words.len()];
+    for ((ends, born), record) in heads.windows(2).zip(born).zip(0..) {
+        let own = &words[ends[0].words..ends[1].words];
+        for word in own {
+            let mut other_words = [NO_WORD; OTHER_WORDS_MAX];
+            if own.len() > OTHER_WORDS_MAX + 1 {
+                other_words[0] = MANY_WORDS;
+            } else {
+                let others = own.iter().filter(|other| *other != word);
+                other_words.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
+            }
+            postings[lists.place(*word).end - left[*word as usize] as usize] =
+                Posting { record, other_words, born: *born };
+            left[*word as usize] -= 1;
+        }
+    }
+    (lists, postings)
+}
+
+/// A segment without the records that were deleted or replaced since. A clone is a snapshot.
+#[derive(Clone)]
+pub struct Live {
+    pub segment: Arc<Segment>,
+    /// A bit for each record; empty if none is deleted.
+    deleted: Arc<Vec<u64>>,
+    pub deleted_count: u32,
+}
+
+impl Live {
+    pub fn new(segment: Segment) -> Self {
+        Self { segment: Arc::new(segment), deleted: Arc::default(), deleted_count: 0 }
+    }
+
+    pub fn has(&self, record: DocId) -> bool {
+        self.deleted.get(record as usize / 64).is_none_or(|bits| bits >> (record % 64) & 1 == 0)
+    }
+
+    pub fn find(&self, id: RecordId) -> Option<DocId> {
+        let at = self.segment.ids.binary_search_by_key(&u128::from_be_bytes(id.0), |id| u128::from_be_bytes(id.0));
+        at.ok().map(|at| at as DocId).filter(|record| self.has(*record))
+    }
+
+    /// Returns whether the record was here.
+    pub fn delete(&mut self, id: RecordId) -> bool {
+        let Some(record) = self.find(id) else { return false };
+        let deleted = Arc::make_mut(&mut self.deleted);
+        deleted.resize(self.segment.ids.len().div_ceil(64), 0);
+        deleted[record as usize / 64] |= 1 << (record % 64);
+        self.deleted_count += 1;
+        true
+    }
+
+    /// The records that an earlier snapshot of this segment still has.
+    pub fn deleted_since(&self, earlier: &Self) -> impl Iterator<Item = RecordId> {
+        let count = if self.deleted_count == earlier.deleted_count { 0 } else { self.segment.count() };
+        (0..count).filter(|record| !self.has(*record) && earlier.has(*record)).map(|record| self.segment.id(record))
+    }
+
+    pub fn entries(&self) -> impl Iterator<Item = Entry<'_>> {
+        let segment = &*self.segment;
+        (0..segment.count()).filter(|record| self.has(*record)).map(|record| Entry {
+            id: segment.id(record),
+            labels: segment.labelled.text(record),
+            words: segment.words(record),
+            body: segment.bytes(record),
+        })
+    }
+}

@@ -1,0 +1,120 @@
+//! A dictionary that several indexes share and extend. Queries read snapshots, so they never wait for a writer.
+
+use std::collections::hash_map::Entry;
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
+
+use rustc_hash::FxHashMap;
+
+use crate::index::dictionary::{Dictionary, WordId};
+use crate::tables::frozen::Tables;
+
+#[derive(Default)]
+pub struct Vocabulary {
+    current: RwLock<Arc<Dictionary>>,
+    writing: Mutex<()>,
+    merging: Mutex<()>,
+}
+
+impl Vocabulary {
+    /// Holds the words of every segment that was built before.
+    pub fn snapshot(&self) -> Arc<Dictionary> {
+        self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The id of each word; unknown words are added.
+    pub fn ids<'a>(&self, texts: impl Iterator<Item = &'a str>, tables: &Tables) -> Vec<WordId> {
+        self.change(|dictionary| {
+            let (mut ids, mut new) = (FxHashMap::default(), Vec::new());
+            let id = |text| match ids.entry(text) {
+                Entry::Occupied(known) => *known.get(),
+                Entry::Vacant(place) => *place.insert(dictionary.number(text).unwrap_or_else(|| {
+                    new.push(text);
+                    dictionary.count() + new.len() as WordId - 1
+                })),
+            };
+            let ids = texts.map(id).collect();
+            if !new.is_empty() {
+                Arc::make_mut(dictionary).add(&new, tables);
+            }
+            ids
+        })
+    }
+
+    /// Merges the key tables that are due, concurrently with readers and writers. Returns whether there were any.
+    pub fn merge_due(&self, ratio: u64) -> bool {
+        let _merging = self.merging.lock().unwrap_or_else(PoisonError::into_inner);
+        let merge = self.snapshot().merge_due(ratio);
+        merge.map(|merge| self.change(|dictionary| Arc::make_mut(dictionary).finish(merge))).is_some()
+    }
+
+    fn change<T>(&self, change: impl FnOnce(&mut Arc<Dictionary>) -> T) -> T {
+        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut dictionary = self.snapshot();
+        let result = change(&mut dictionary);
+        // The old one is freed after the lock is released.
+        std::mem::swap(&mut dictionary, &mut self.current.write().unwrap_or_else(PoisonError::into_inner));
+        result
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::compare::pair::QueryWord;
+    use crate::index::keys;
+    use crate::normalise::tokens::{TOKEN_CHARS_MAX, Token, normalise};
+
+    /// Compounds grow with every word that belongs to them: a letter has up to four bytes.
+    #[test]
+    fn the_longest_word_is_kept_whole() {
+        let (tables, words) = (Tables::shared(), Vocabulary::default());
+        for name in ["нур ".to_string() + &"дин ".repeat(31), "𐐀".repeat(256), "nur ".to_string() + &"din ".repeat(31)]
+        {
+            for token in normalise(&name, tables) {
+                assert!(token.text.chars().count() <= TOKEN_CHARS_MAX);
+                let id = words.ids([&*token.text].into_iter(), tables)[0];
+                assert_eq!(words.snapshot().token(id, tables), &token);
+                assert_eq!(words.snapshot().number(&token.text), Some(id));
+            }
+        }
+    }
+
+    #[test]
+    fn words_are_found_in_every_page_and_a_snapshot_stays_as_it_is() {
+        let (tables, words) = (Tables::shared(), Vocabulary::default());
+        let letter = |digit: u8| char::from(digit - b'0' + b'a');
+        let texts: Vec<String> =
+            (0..5_100).map(|n| format!("{n:04}").bytes().map(letter).collect::<String>() + "stein").collect();
+        words.ids(texts[..5_000].iter().map(String::as_str), tables);
+        let before = words.snapshot();
+        assert!(words.ids(texts.iter().map(String::as_str), tables).into_iter().eq(0..5_100));
+        assert_eq!(before.number(&texts[5_000]), None);
+        for (text, id) in texts.iter().zip(0..) {
+            let misspelt = QueryWord::new(Token::of(&format!("{text}x"), tables), false, tables);
+            assert!(words.snapshot().found(&keys::of_query(&misspelt, tables)).contains(&id), "{text}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(30))]
+
+        #[test]
+        fn merged_or_not_the_same_words_are_found(texts in proptest::collection::btree_set("[a-d]{1,8}", 1..60), asked in "[a-d]{1,8}") {
+            let (tables, apart, merged) = (Tables::shared(), Vocabulary::default(), Vocabulary::default());
+            for (text, id) in texts.iter().zip(0..) {
+                for words in [&apart, &merged] {
+                    prop_assert_eq!(words.ids([&**text; 2].into_iter(), tables), [id; 2]);
+                }
+                merged.merge_due(crate::index::merging::RATIO);
+            }
+            let (keys, merged) = (keys::of_query(&QueryWord::new(Token::of(&asked, tables), false, tables), tables), merged.snapshot());
+            prop_assert_eq!(apart.snapshot().found(&keys), merged.found(&keys));
+            for (text, id) in texts.iter().zip(0..) {
+                prop_assert_eq!(merged.number(text), Some(id));
+                prop_assert_eq!(merged.token(id, tables), &Token::of(text, tables));
+            }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+//! One search over the indexes of all groups. It finds leads, which are candidates with an upper bound, and scores them
+//! from memory on request. The caller then reads only the records that can enter the answer.
+
+use std::borrow::Borrow;
+use std::sync::Arc;
+
+use model::access::labels::Labels;
+use model::base::ids::RecordId;
+use model::records::lookout::Action;
+use model::screening::calibration::ListSize;
+use model::screening::screen::Score;
+use tantivy::DocId;
+
+use crate::index::compartments::Views;
+use crate::index::dictionary::{Dictionary, WordId};
+use crate::index::labelled::Sought;
+use crate::index::replica::{IndexError, View};
+use crate::index::segment::Live;
+use crate::lookup::near::Matches;
+use crate::lookup::segments::{Admitted, Lookup};
+use crate::normalise::tokens::Token;
+use crate::query::prepared::{PreparedQuery, letter_sum};
+use crate::score::candidate::Candidate;
+use crate::score::grade::{Dates, Grade, Grader, Issued, NameFacts};
+use crate::score::scorer::Scorer;
+
+/// A candidate, with its best possible outcome.
+#[derive(Debug, Clone, Copy)]
+pub struct Lead {
+    pub id: RecordId,
+    /// The position of its group among the views.
+    pub group: usize,
+    pub action: Action,
+    /// An upper bound on its score.
+    pub most: Score,
+    /// If not, it is at best a possible match.
+    pub may_hit: bool,
+    /// Whether it may hold a number of the query. Only the stored record tells what that means.
+    pub by_number: bool,
+    source: u32,
+    segment: u32,
+    record: DocId,
+}
+
+impl From<Lead> for Candidate {
+    fn from(Lead { id, most, .. }: Lead) -> Self {
+        Self { id, most }
+    }
+}
+
+/// Indexes that share a dictionary, and the matches of the query's words in it.
+struct Source<'a> {
+    dictionary: Arc<Dictionary>,
+    segments: Vec<&'a Live>,
+    /// By reading and word.
+    matches: Vec<Vec<Matches>>,
+}
+
+/// The leads of one search, in no order.
+#[derive(Default)]
+pub struct Leads<'a> {
+    pub shown: Vec<Lead>,
+    /// Hidden from the caller, without those of level 4: only for the audit.
+    pub hidden: Vec<Lead>,
+    sources: Vec<Source<'a>>,
+}
+
+/// A word of an indexed name.
+struct Listed<'a> {
+    id: WordId,
+    shared: &'a Token,
+    /// Set if the word's significance in this name differs from the dictionary's, as for a particle used as a family
+    /// name.
+    own: Option<Box<Token>>,
+}
+
+impl Borrow<Token> for Listed<'_> {
+    fn borrow(&self) -> &Token {
+        self.own.as_deref().unwrap_or(self.shared)
+    }
+}
+
+impl<'a> Leads<'a> {
+    /// Searches all groups. `still_wanted` is as for [`View::candidates`].
+    pub fn find(
+        groups: &'a [Views],
+        query: &PreparedQuery,
+        sought: Sought<'_>,
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<Self, IndexError> {
+        let mut leads = Self::default();
+        leads.add(groups.iter().map(|views| &views.open), query, (sought, true), still_wanted)?;
+        leads.add(groups.iter().map(|views| &views.named), query, (sought, false), still_wanted)?;
+        Ok(leads)
+    }
+
+    /// Searches one index of each group.
+    pub(crate) fn add(
+        &mut self,
+        views: impl Iterator<Item = &'a View>,
+        query: &PreparedQuery,
+        (sought, with_hidden): (Sought<'_>, bool),
+        still_wanted: &dyn Fn() -> bool,
+    ) -> Result<(), IndexError> {
+        let views: Vec<_> = views.enumerate().filter(|(_, view)| !view.segments.is_empty()).collect();
+        for sharing in views.chunk_by(|one, next| Arc::ptr_eq(&one.1.vocabulary, &next.1.vocabulary)) {
+            let (dictionary, tables) = (sharing[0].1.vocabulary.snapshot(), &sharing[0].1.tables);
+            let all = sharing.iter().flat_map(|(group, view)| view.segments.iter().map(|live| (*group, live)));
+            let (groups, segments): (Vec<usize>, Vec<&Live>) = all.unzip();
+            let source = self.sources.len() as u32;
+            let mut add = |at: usize, Admitted { record, most, by_number }, is_shown| {
+                let segment = &segments[at].segment;
+                let (id, body) = (segment.id(record), segment.body(record));
+                let may_hit = !query.is_graded || Dates::best(&query.birth_dates, body.born()) != Dates::Different;
+                let (group, segment, may_hit) = (groups[at], at as u32, may_hit || by_number);
+                let lead = Lead { id, group, action: body.action, most, may_hit, by_number, source, segment, record };
+                if is_shown { self.shown.push(lead) } else { self.hidden.push(lead) }
+            };
+            let lookup = Lookup { query, dictionary: &dictionary, tables, still_wanted };
+            let matches = lookup.run(&segments, (sought, with_hidden), &mut add)?;
+            self.sources.push(Source { dictionary, segments, matches });
+        }
+        Ok(())
+    }
+
+    /// The labels that a lead was indexed with.
+    pub fn labels(&self, lead: &Lead) -> &Labels {
+        self.sources[lead.source as usize].segments[lead.segment as usize].segment.labelled.labels(lead.record)
+    }
+
+    /// Scores a lead from memory. None if it is certainly no match; otherwise the result errs only in its favour.
+    ///
+    /// `scorer` must be that of the query. `list_size` is set if the default policy may apply.
+    pub fn score(&self, lead: Lead, scorer: &mut Scorer<'_>, list_size: Option<ListSize>) -> Option<Lead> {
+        let Source { dictionary, segments, matches } = &self.sources[lead.source as usize];
+        let (segment, query, tables) = (&segments[lead.segment as usize].segment, scorer.prepared, scorer.tables);
+        let (body, words) = (segment.body(lead.record), segment.words(lead.record));
+        if lead.by_number || body.is_irregular {
+            return Some(lead);
+        }
+        let names = body.names(|word, carries| {
+            let (id, shared) = (words[word], dictionary.token(words[word], tables));
+            Listed { id, shared, own: (carries != shared.carries).then(|| Box::new(shared.carrying(carries))) }
+        });
+        let compare = |reading: usize, word: usize, held: &Listed<'_>| {
+            let known = matches[reading][word].likeness(held.id);
+            known.unwrap_or_else(|| query.readings[reading].words[word].likeness(held.shared, tables))
+        };
+        let (score, name, is_compatriot) = scorer.score_row(&body, &names, compare)?;
+        let grade = list_size.map_or(Grade::Nothing, |list_size| {
+            let dates = Dates::best(&query.birth_dates, body.born());
+            let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
+            let is_within = &|edits| edits > 0 || is_anagram();
+            let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
+            let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
+            grader.by_any_date(&name, &names[name.prepared].tokens, facts, || body.born())
+        });
+        let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
+        (may_hit || grade != Grade::Nothing).then_some(Lead { most: score, may_hit, ..lead })
+    }
+}

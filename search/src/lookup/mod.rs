@@ -1,0 +1,7 @@
+//! Finds the candidates of a query in the indexes.
+
+pub(crate) mod leads;
+pub(crate) mod near;
+pub(crate) mod plan;
+pub(crate) mod segments;
+pub(crate) mod sieve;

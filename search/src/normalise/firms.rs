@@ -1,0 +1,29 @@
+//! Canonical forms for the words of company names: legal forms of one or more words, and business words that differ
+//! only by language (`BANCO`, `bank`). A legal form in one name may be a family name in another: `PAO, Yu Liang`.
+
+use crate::normalise::tokens::Word;
+use crate::tables::frozen::{Class, Tables};
+
+/// Canonicalises the legal forms and business words in one comma-separated part of a name. `alone` means that a name
+/// follows the comma. `marked` words have diacritics, which no legal form has.
+pub(crate) fn canonical_words(words: Vec<Word>, alone: bool, marked: &[String], tables: &Tables) -> Vec<Word> {
+    let mut made: Vec<Word> = Vec::with_capacity(words.len());
+    let alone = alone && words.len() == 1;
+    let mut at = 0;
+    while at < words.len() {
+        let (text, script) = &words[at];
+        let (form, taken) = match tables.legal_phrase(&words[at..]) {
+            Some((form, taken)) => (Some(form), taken),
+            None if tables.may_be_name(text) && (alone || marked.contains(text)) => (None, 1),
+            None => (tables.legal_form(text).or_else(|| tables.business(text)), 1),
+        };
+        made.push((form.unwrap_or(text).to_string(), *script));
+        at += taken;
+    }
+    made
+}
+
+/// Whether a part of a name consists only of legal forms.
+pub(crate) fn forms_alone(words: &[Word], tables: &Tables) -> bool {
+    words.iter().all(|(word, _)| tables.class(word) == Class::LegalForm || tables.legal_form(word).is_some())
+}

@@ -1,0 +1,14 @@
+//! Turns the text of a name into tokens, and derives its alternative spellings and comparison forms.
+
+pub(crate) mod compounds;
+pub(crate) mod firms;
+pub(crate) mod placeholders;
+pub(crate) mod repair;
+pub(crate) mod rewrite;
+pub mod script;
+pub(crate) mod skeleton;
+pub(crate) mod sound;
+pub(crate) mod spellings;
+pub(crate) mod tokens;
+
+pub use tokens::{READINGS_MAX, TOKEN_CHARS_MAX, TOKENS_MAX, Token, normalise, readings};

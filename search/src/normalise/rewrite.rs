@@ -1,0 +1,161 @@
+//! Alternative spellings of a name that undo the conventions of airlines, passports and shipping documents. They are
+//! tried in addition to the name as written, so a wrong guess loses no match.
+
+use model::base::limits::NAME_CHARS_MAX;
+
+use crate::tables::frozen::Tables;
+
+/// Titles that reservation systems join to the given name. No ordinary name ends in one of the first four.
+const TITLES: [&str; 16] = [
+    "MSTR", "MISS", "MRS", "MR", "MASTER", "PROF", "CAPT", "MLLE", "CHD", "INF", "MME", "REV", "SIR", "DR", "MS", "MX",
+];
+const UNMISTAKABLE_TITLES: usize = 4;
+const GENERATIONS: [&str; 7] = ["III", "II", "IV", "JNR", "SNR", "JR", "SR"];
+const VESSEL_PREFIXES: [&str; 19] = [
+    "mv", "mt", "my", "ms", "fv", "mfv", "rv", "ss", "sv", "sy", "lng", "lpg", "motor", "fishing", "sailing", "vessel",
+    "tanker", "yacht", "tug",
+];
+const NUMERALS: [&str; 10] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
+const NUMBER_WORDS: [&str; 10] = ["one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
+/// ICAO Doc 9303 part 3, section 6 C, longest first.
+const ARABIC: [(&str, char); 42] = [
+    ("XAA", 'آ'),
+    ("XAE", 'أ'),
+    ("XAH", 'ة'),
+    ("XAY", 'ى'),
+    ("XDH", 'ذ'),
+    ("XDZ", 'ض'),
+    ("XGG", 'گ'),
+    ("XKH", 'خ'),
+    ("XKK", 'ک'),
+    ("XSH", 'ش'),
+    ("XSS", 'ص'),
+    ("XTA", 'ة'),
+    ("XTH", 'ث'),
+    ("XTT", 'ط'),
+    ("XYA", 'ی'),
+    ("XZZ", 'ظ'),
+    ("XC", 'چ'),
+    ("XE", 'ء'),
+    ("XH", 'ح'),
+    ("XI", 'ئ'),
+    ("XJ", 'ژ'),
+    ("A", 'ا'),
+    ("B", 'ب'),
+    ("D", 'د'),
+    ("E", 'ع'),
+    ("F", 'ف'),
+    ("G", 'غ'),
+    ("H", 'ه'),
+    ("I", 'إ'),
+    ("J", 'ج'),
+    ("K", 'ك'),
+    ("L", 'ل'),
+    ("M", 'م'),
+    ("N", 'ن'),
+    ("P", 'پ'),
+    ("Q", 'ق'),
+    ("R", 'ر'),
+    ("S", 'س'),
+    ("T", 'ت'),
+    ("W", 'و'),
+    ("Y", 'ي'),
+    ("Z", 'ز'),
+];
+
+/// Further spellings of a person's name: at most six.
+pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
+    let name = name.trim().chars().take(NAME_CHARS_MAX).collect::<String>().to_uppercase();
+    let mut all = airline(&name);
+    if name.contains("NXX") || name.contains("UXX") {
+        all.push(name.replace("NXX", "N").replace("UXX", "U"));
+    }
+    all.extend(arabic(&name));
+    if ["LV", "NV", "YU", "AB"].iter().any(|part| name.contains(part)) {
+        let words = name.split_inclusive(|c: char| !c.is_alphabetic()).map(|word| respelt(word, tables));
+        all.extend(Some(words.collect::<String>()).filter(|other| *other != name));
+    }
+    all
+}
+
+/// `LV` and `LYU` are Lü, which loses its dots like any ü. `ABOURACHID` is `ABU RACHID`, unless the whole word is an
+/// attested name.
+fn respelt(piece: &str, tables: &Tables) -> String {
+    let (word, sign) = piece.split_at(piece.trim_end_matches(|c: char| !c.is_alphabetic()).len());
+    let kunya = ["ABOU", "ABU"].iter().find_map(|prefix| word.strip_prefix(prefix)).filter(|rest| rest.len() >= 4);
+    match (word, kunya) {
+        ("LV" | "LYU", _) => format!("LU{sign}"),
+        ("NV" | "NYU", _) => format!("NU{sign}"),
+        (_, Some(rest)) if !tables.is_attested(&word.to_lowercase()) => format!("ABU {rest}{sign}"),
+        _ => piece.to_string(),
+    }
+}
+
+fn without<'a>(text: &'a str, suffix: &str) -> Option<&'a str> {
+    text.strip_suffix(suffix).map(str::trim_end).filter(|rest| rest.len() >= 2)
+}
+
+/// `MOOREJR/KEVINMR` is `MOORE, KEVIN`.
+fn airline(name: &str) -> Vec<String> {
+    let Some((family, given)) = name.split_once('/').filter(|(family, _)| family.len() >= 2) else {
+        let last = name.rsplit(' ').next().unwrap_or_default();
+        let title = TITLES[..UNMISTAKABLE_TITLES].iter().find(|title| without(last, title).is_some());
+        return title.and_then(|title| without(name, title)).map(str::to_string).into_iter().collect();
+    };
+    let given = TITLES.iter().find_map(|title| without(given, title)).unwrap_or(given);
+    let given = without(given, "JR").unwrap_or(given);
+    let families = GENERATIONS.iter().filter_map(|suffix| without(family.trim(), suffix));
+    std::iter::once(family).chain(families).map(|family| format!("{family}, {given}")).collect()
+}
+
+/// `MXHMD` is `محمد`. None unless the name has an escape and all of it can be read so.
+fn arabic(name: &str) -> Option<String> {
+    let (mut rest, mut letters) = (Some(name).filter(|name| name.contains('X'))?, Vec::new());
+    while !rest.is_empty() {
+        let mut table = ARABIC.iter().chain(&[("U", 'ؤ'), (" ", ' '), (",", ',')]);
+        let (after, letter) = table.find_map(|(latin, letter)| Some((rest.strip_prefix(latin)?, *letter)))?;
+        letters.push(letter);
+        rest = after;
+    }
+    // A doubled letter stands for a shadda.
+    letters.dedup();
+    Some(letters.into_iter().collect::<String>().replace("اله", "الله"))
+}
+
+/// Further spellings of the name of a firm or vessel: at most two.
+pub(crate) fn of_thing(name: &str, tables: &Tables) -> Vec<String> {
+    let name = name.chars().take(NAME_CHARS_MAX).collect::<String>().to_lowercase().replace(['\'', '’'], "");
+    let words: Vec<&str> = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let expanded: Vec<&str> = words.iter().map(|word| tables.expanded(word).unwrap_or(word)).collect();
+    let written = words.join(" ");
+    [expanded.join(" "), vessel(&words)].into_iter().filter(|other| *other != written).collect()
+}
+
+/// `M/V SALINA NO. VII` is `salina 7`.
+fn vessel(mut words: &[&str]) -> String {
+    loop {
+        words = match words {
+            [one, two, _, ..] if one.len() == 1 && VESSEL_PREFIXES.contains(&&*format!("{one}{two}")) => &words[2..],
+            [first, _, ..] if VESSEL_PREFIXES.contains(first) => &words[1..],
+            _ => break,
+        };
+    }
+    let (name, last) = match words {
+        [name @ .., "no" | "nr" | "nº" | "number", last] | ["no", last, name @ ..] | [name @ .., last] => {
+            (name, *last)
+        }
+        [] => return String::new(),
+    };
+    match numeral(last).filter(|_| !name.is_empty()) {
+        Some(number) => format!("{} {number}", name.join(" ")),
+        None => words.join(" "),
+    }
+}
+
+/// The value of digits, of a number word up to ten, or of a Roman numeral below forty.
+fn numeral(word: &str) -> Option<usize> {
+    let units = word.trim_start_matches('x');
+    let roman = || Some(10 * (word.len() - units.len()) + NUMERALS.iter().position(|numeral| *numeral == units)?);
+    let spelt = || Some(1 + NUMBER_WORDS.iter().position(|number| *number == word)?);
+    word.trim_start_matches("no").parse().ok().or_else(roman).or_else(spelt)
+}

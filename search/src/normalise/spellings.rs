@@ -1,0 +1,98 @@
+//! Alternative spellings of any name: repaired, in a single script, in simplified Chinese, or split into the several
+//! names that it contains. Queries and records both get them, in addition to the name as written.
+
+use model::base::limits::NAME_CHARS_MAX;
+
+use crate::normalise::repair;
+use crate::normalise::script::{self, Script};
+use crate::tables::frozen::Tables;
+
+/// The most names taken from one text.
+const PARTS_MAX: usize = 8;
+/// Words that separate two names of one person.
+const BETWEEN_NAMES: [&str; 10] = ["aka", "a.k.a", "a/k/a", "fka", "f.k.a", "f/k/a", "alias", "or", "/", "@"];
+/// Latin letters, and those of two other scripts that they are typed for.
+const CYRILLIC: [&str; 2] = ["abcehijkmopstxyïë", "авсеніјкморѕтхуїё"];
+const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυνχυζάέίό"];
+
+/// The further spellings of a name.
+pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
+    let name = name.char_indices().nth(NAME_CHARS_MAX).map_or(name, |(end, _)| &name[..end]);
+    if name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b' ') && name.split(' ').count() < 4 {
+        return Vec::new();
+    }
+    let repaired = repair::repaired(name).or_else(|| repair::guessed(name));
+    let meant = repaired.as_deref().unwrap_or(name);
+    let mut all = parts(meant);
+    if !meant.is_ascii() {
+        all.extend(in_one_script(meant));
+        all.extend(Some(meant.chars().map(|c| tables.simplified(c)).collect::<String>()).filter(|it| it != meant));
+    }
+    all.extend(repaired);
+    all
+}
+
+/// The names in `A / B`, `A aka B` or `A, B, C`. A single word is taken for a part of one name.
+fn parts(text: &str) -> Vec<String> {
+    let mut separators = vec![';', '|', '(', ')', '\n'];
+    // A single comma or slash separates family and given names.
+    separators.extend([',', '/'].into_iter().filter(|sign| text.matches(*sign).count() > 1 && !text.contains("/k/")));
+    let is_between =
+        |word: &&str| BETWEEN_NAMES.iter().any(|it| it.eq_ignore_ascii_case(word.trim_end_matches(['.', ':'])));
+    let mut parts = Vec::new();
+    for piece in text.split(&separators[..]) {
+        let words: Vec<&str> = piece.split_whitespace().collect();
+        parts.extend(words.split(is_between).filter(|name| !name.is_empty()).map(|name| name.join(" ")));
+    }
+    let is_list = parts.len() > 1;
+    parts.retain(|part| is_list && part.split(' ').filter(|word| word.chars().count() > 1).count() > 1);
+    parts.truncate(PARTS_MAX);
+    parts
+}
+
+/// Two spellings of a name whose words mix Latin with Cyrillic or Greek letters: one by their shapes, one by their
+/// sounds.
+fn in_one_script(name: &str) -> Vec<String> {
+    let table_of = |word: &str| {
+        let other = word.chars().map(Script::of).find(|script| matches!(script, Script::Cyrillic | Script::Greek))?;
+        let is_mixed = word.chars().any(|c| c.is_alphabetic() && Script::of(c) == Script::Latin);
+        is_mixed.then_some(if other == Script::Greek { GREEK } else { CYRILLIC })
+    };
+    let name = name.to_lowercase();
+    let words = || name.split_inclusive(|c: char| c.is_whitespace() || c == '-' || c == ',');
+    if words().all(|word| table_of(word).is_none()) {
+        return Vec::new();
+    }
+    let (mut by_looks, mut by_sounds) = (String::new(), String::new());
+    for word in words() {
+        let table = table_of(word);
+        for c in word.chars() {
+            let look_alike = table.and_then(|[latin, other]| latin.chars().zip(other.chars()).find(|it| it.0 == c));
+            by_looks.push(look_alike.map_or(c, |it| it.1));
+            if table.is_some() && c.is_alphabetic() { script::latin(c, &mut by_sounds) } else { by_sounds.push(c) }
+        }
+    }
+    vec![by_looks, by_sounds]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_gives_the_names_that_it_may_stand_for() {
+        for (text, expected) in [
+            ("Ali Omar / Ali Umar / Said Nur", "Ali Omar|Ali Umar|Said Nur"),
+            ("Ann Lee a.k.a. Ann Roe (Annie)", "Ann Lee|Ann Roe"),
+            ("Mark Dunn, Paul Reed, Ian Shaw", "Mark Dunn|Paul Reed|Ian Shaw"),
+            ("GARCIA LOPEZ, Maria Jose", ""),
+            ("GARCIA LOPEZ/MARIA JOSE", ""),
+            ("John / Smith", ""),
+            ("Cергей Нeрсесов", "сергей нерсесов|cergey nersesov"),
+            ("陳國華", "陈国华"),
+            ("陈国华", ""),
+        ] {
+            assert_eq!(of(text, Tables::shared()).join("|"), expected, "{text}");
+        }
+    }
+}

@@ -1,0 +1,604 @@
+//! Turns a name into tokens. It applies NFKC, removes diacritics and invisible characters, folds case, splits words,
+//! drops titles, canonicalises legal forms, joins Arabic compounds (`Abd al-Rahman`) and moves the part after a comma
+//! first (`PUTIN, Vladimir`). A word stays in its own script, with letter variants folded; the learned tables match
+//! across scripts.
+//!
+//! Any text gives at most [`READINGS_MAX`] readings of at most [`TOKENS_MAX`] tokens of at most [`TOKEN_CHARS_MAX`]
+//! letters, in linear time. Text beyond [`NAME_CHARS_MAX`] is ignored, so callers must check that limit and tell the
+//! user.
+
+use std::borrow::{Borrow, Cow};
+use std::sync::OnceLock;
+
+use model::base::limits::NAME_CHARS_MAX;
+use unicode_normalization::UnicodeNormalization;
+
+use crate::compare::copy::Letters;
+use crate::compare::pair::equal;
+use crate::normalise::compounds;
+use crate::normalise::firms;
+use crate::normalise::placeholders;
+use crate::normalise::script::{self, Role, Script};
+use crate::normalise::skeleton;
+use crate::normalise::sound::Marks;
+use crate::tables::frozen::{Class, Tables};
+use crate::tables::learned::Variant;
+
+/// The most tokens in one name.
+pub const TOKENS_MAX: usize = 32;
+/// The most letters in one token.
+pub const TOKEN_CHARS_MAX: usize = 48;
+/// The most readings of one text. A Han name does not show where the family name ends.
+pub const READINGS_MAX: usize = 3;
+
+/// One word of a name.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Token {
+    /// The word in its script: lower-case Latin letters and digits, or the folded letters of another script.
+    pub text: Box<str>,
+    pub script: Script,
+    pub class: Class,
+    /// Whether it is significant in this name. `Lê` is, although `le` is a particle elsewhere.
+    pub carries: bool,
+    /// Its rarity in hundredths of a bit, which is about the weight of an exact match.
+    pub rarity: u16,
+    /// Its uncapped rarity. A misspelt common name is far rarer than the cap allows.
+    pub letters_rarity: u16,
+    /// The folded form of a Latin word (`skeleton.rs`); otherwise the text.
+    pub folded: Box<str>,
+    /// The folded form with OCR errors undone, if a Latin word has letters that OCR confuses.
+    pub print: Option<Box<str>>,
+    /// Hashes of a Latin word's phonetic codes.
+    pub(crate) sounds: Marks,
+    /// See [`Token::bones`].
+    bones: Derived<Box<[Box<str>]>>,
+    /// The classes of equivalent names that the word belongs to.
+    pub variants: Box<[Variant]>,
+}
+
+/// A value computed lazily from a word's text. It is ignored in comparisons.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Derived<T>(pub OnceLock<T>);
+
+impl<T> PartialEq for Derived<T> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<T> Eq for Derived<T> {}
+
+impl Token {
+    /// The consonant skeleton of a Latin word. For another script, the skeletons of the Latin words it may stand for;
+    /// for Han, those words themselves. Computed lazily, because that takes a thousand times longer than the rest of a
+    /// token.
+    pub fn bones(&self, tables: &Tables) -> &[Box<str>] {
+        self.bones.0.get_or_init(|| {
+            let bones = match (self.script, tables.channel(self.script)) {
+                (_, None) => Vec::new(),
+                (Script::Han, Some(channel)) => channel.spellings(&self.text, |latin| latin.to_string()),
+                (_, Some(channel)) => channel.spellings(&self.text, |latin| skeleton::bones(&skeleton::fold(latin))),
+            };
+            bones.into_iter().map(String::into_boxed_str).collect()
+        })
+    }
+
+    /// The skeleton of a Latin word; empty for other scripts.
+    pub(crate) fn latin_skeleton(&self) -> &str {
+        let bones = self.bones.0.get().filter(|_| self.script == Script::Latin);
+        bones.and_then(|bones| bones.first()).map_or("", |bones| bones)
+    }
+
+    /// The token of a word that is already normalised.
+    pub(crate) fn of(text: &str, tables: &Tables) -> Self {
+        Self::new(text.to_string(), script_of(text), tables)
+    }
+
+    /// A token with only what an index row needs. It must never be compared with a query.
+    pub(crate) fn bare(text: String, script: Script, tables: &Tables) -> Self {
+        let class = tables.class(&text);
+        let (text, carries) = (text.into(), class.carries());
+        let (rarity, letters_rarity, folded, print, sounds, bones, variants) = Default::default();
+        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
+    }
+
+    /// Whether [`Token::of`] recovers its script from its text.
+    pub(crate) fn follows_from_text(&self) -> bool {
+        self.script == script_of(&self.text)
+    }
+
+    pub(crate) fn carrying(&self, carries: bool) -> Self {
+        Self { carries, ..self.clone() }
+    }
+
+    pub(crate) fn new(text: String, script: Script, tables: &Tables) -> Self {
+        let class = tables.class(&text);
+        let rarity = tables.rarity(&text, class);
+        Self::known(text.into(), script, class, rarity, tables)
+    }
+
+    /// The token of a word whose class and rarities are known.
+    pub(crate) fn known(
+        text: Box<str>,
+        script: Script,
+        class: Class,
+        (letters_rarity, rarity): (u16, u16),
+        tables: &Tables,
+    ) -> Self {
+        let (folded, print, bones) = match script {
+            Script::Latin => {
+                let folded = skeleton::fold(&text);
+                let bones = [skeleton::bones(&folded).into_boxed_str()];
+                let confused = ["rn", "cl", "vv"].iter().any(|two| text.contains(two));
+                let print = confused.then(|| skeleton::fold_ocr(&text).into_boxed_str());
+                (folded.into(), print, Derived(OnceLock::from(Box::from(bones))))
+            }
+            _ => (text.clone(), None, Derived::default()),
+        };
+        let variants = if class == Class::Name { tables.variants(&text).collect() } else { Box::default() };
+        let carries = class.carries();
+        let sounds = if script == Script::Latin { Marks::of(&text) } else { Marks::default() };
+        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
+    }
+
+    /// Sets skeletons that were computed before.
+    pub(crate) fn with_skeletons(self, bones: Box<[Box<str>]>) -> Self {
+        Self { bones: Derived(OnceLock::from(bones)), ..self }
+    }
+
+    /// The folded form with OCR errors undone.
+    pub(crate) fn ocr_folded(&self) -> &str {
+        self.print.as_deref().unwrap_or(&self.folded)
+    }
+
+    pub(crate) fn letters(&self) -> u32 {
+        self.text.chars().count() as u32
+    }
+
+    /// Whether it is a Latin name with this folded form.
+    pub(crate) fn folds_to(&self, folded: &str) -> bool {
+        self.script == Script::Latin && self.class.compared() && equal(&self.folded, folded)
+    }
+
+    /// Joins adjacent words into one.
+    pub(crate) fn joined<T: Borrow<Self>>(parts: &[T], tables: &Tables) -> Self {
+        let text: String = parts.iter().map(|part| &*part.borrow().text).collect();
+        let text = tables.business(&text).map_or(text, str::to_string);
+        Self::new(text, parts[0].borrow().script, tables)
+    }
+}
+
+/// The tokens of a name's likeliest reading.
+pub fn normalise(name: &str, tables: &Tables) -> Vec<Token> {
+    readings(name, tables).swap_remove(0)
+}
+
+/// The ways in which a name may be read, the likeliest first; at least one.
+pub fn readings(name: &str, tables: &Tables) -> Vec<Vec<Token>> {
+    readings_with(name, Token::new, tables)
+}
+
+/// Makes the token of a word.
+pub(crate) type MakeToken = fn(String, Script, &Tables) -> Token;
+
+pub(crate) fn readings_with(name: &str, make: MakeToken, tables: &Tables) -> Vec<Vec<Token>> {
+    let (text, marked) = (plain(name), marked(name, tables));
+    let reading = |split| of_particles_alone(reading(&text, &marked, tables, split, make), tables);
+    let mut all = vec![reading(split_first as Split)];
+    if text.chars().any(script::syllabic) {
+        for split in [split_second, split_all] {
+            let other = reading(split);
+            if !all.contains(&other) {
+                all.push(other);
+            }
+        }
+    }
+    all
+}
+
+/// The prefix of a token made only of particles. It occurs in no name.
+pub(crate) const OF_PARTICLES: &str = "_";
+
+/// Whether a new word begins at syllable `at` of a Han or Hangul word.
+type Split = fn(at: usize, syllables: usize, han: bool, whole: bool) -> bool;
+
+/// A whole name in one word: the family name has one syllable, or two of four Han.
+fn split_first(at: usize, syllables: usize, han: bool, whole: bool) -> bool {
+    whole
+        && match (syllables, han) {
+            (2 | 3, _) | (4, false) => at == 1,
+            (4, true) => at == 2,
+            _ => false,
+        }
+}
+
+fn split_second(at: usize, syllables: usize, han: bool, whole: bool) -> bool {
+    whole
+        && match (syllables, han) {
+            (3, _) | (4, false) | (5, true) => at == 2,
+            (4, true) => at == 1,
+            _ => false,
+        }
+}
+
+/// Splits every syllable, as romanised names often do: `Tsai Ing-wen`, `Kim Jong Un`.
+fn split_all(_: usize, syllables: usize, _: bool, _: bool) -> bool {
+    (2..=4).contains(&syllables)
+}
+
+fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: MakeToken) -> Vec<Token> {
+    let whole = text.split([' ', ',']).filter(|word| word.chars().any(script::syllabic)).count() == 1;
+    let mut parts: Vec<Vec<Word>> = Vec::new();
+    for part in text.split(',').filter(|part| !part.trim().is_empty()) {
+        let mut words = Vec::new();
+        for word in part.split_whitespace() {
+            read_word(word, tables, split, whole, &mut words);
+        }
+        parts.push(words);
+    }
+    let turned = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
+    let mut parts: Vec<Vec<Word>> = (parts.into_iter().zip(0..))
+        .map(|(words, at)| firms::canonical_words(words, turned && at == 0, marked, tables))
+        .collect();
+    let family_alone = turned && parts[0].len() == 1;
+    if turned {
+        parts.swap(0, 1);
+    }
+    // Join after reordering: the compound in `REHMAN, Abdur` is `Abdur Rehman`.
+    let mut words = compounds::joined(parts.into_iter().flatten().collect());
+    for (text, _) in &mut words {
+        if let Some((end, _)) = text.char_indices().nth(TOKEN_CHARS_MAX) {
+            text.truncate(end);
+        }
+    }
+    let mut tokens: Vec<Token> = words.into_iter().map(|(text, script)| make(text, script, tables)).collect();
+    let is_title = |token: &Token| tables.is_dropped(&token.text);
+    // A name of titles alone is still a name.
+    if !tokens.iter().all(is_title) {
+        tokens.retain(|token| !is_title(token));
+    }
+    tokens.truncate(TOKENS_MAX);
+    let names = particles_that_are_names(&tokens, (turned, family_alone), marked, tables);
+    // All occurrences of a word must agree.
+    for at in names {
+        let name = tokens[at].text.clone();
+        tokens.iter_mut().filter(|token| token.text == name).for_each(|token| token.carries = true);
+    }
+    tokens
+}
+
+/// The letters of an all-Latin name as written, including titles, legal forms and compounds. The part after the first
+/// comma comes first.
+pub(crate) fn letters(name: &str) -> Option<Letters> {
+    let text = plain(name);
+    let (family, given) = text.split_once(',').unwrap_or((&text, ""));
+    let mut words = Vec::new();
+    for word in [given, family].into_iter().flat_map(|part| part.split([' ', '.', '/', ','])) {
+        if word.chars().any(|c| Script::of(c) != Script::Latin) {
+            return None;
+        }
+        let mut latin = String::new();
+        word.chars().for_each(|c| script::latin(c, &mut latin));
+        words.push(latin);
+    }
+    Letters::of(&words)
+}
+
+/// The bare tokens of a piece of a name, which need not be a name by itself.
+pub(crate) fn piece(text: &str, tables: &Tables) -> Vec<Token> {
+    reading(&plain(text), &marked(text, tables), tables, split_first, Token::bare)
+}
+
+/// A name made only of particles and legal forms (`Du Bin`) becomes one token that occurs in no other name. So the name
+/// finds itself, and `bin` does not find every name that contains it.
+fn of_particles_alone(tokens: Vec<Token>, tables: &Tables) -> Vec<Token> {
+    let says_nothing = |token: &Token| !token.carries && matches!(token.class, Class::Particle | Class::LegalForm);
+    if tokens.is_empty() || !tokens.iter().all(says_nothing) {
+        return tokens;
+    }
+    let mut text = String::from(OF_PARTICLES);
+    tokens.iter().for_each(|token| text.push_str(&token.text));
+    if let Some((end, _)) = text.char_indices().nth(TOKEN_CHARS_MAX) {
+        text.truncate(end);
+    }
+    vec![Token::of(&text, tables)]
+}
+
+/// The positions of particles that serve as a family name: those with diacritics (`Lê`), the last word, or the first of
+/// three or more words without a comma. Also a title that is the whole family name (`SHEIKH, Muhammad Naeem`).
+fn particles_that_are_names(
+    tokens: &[Token],
+    (turned, family_alone): (bool, bool),
+    marked: &[String],
+    tables: &Tables,
+) -> Vec<usize> {
+    let last = tokens.len().saturating_sub(1);
+    let stands = |at: usize, token: &Token| match token.class {
+        Class::Title => family_alone && last > 0 && at == last,
+        Class::Particle if tables.may_be_name(&token.text) => {
+            let first = at == 0 && !turned && last >= 2 && tokens[1].class == Class::Name;
+            last > 0 && (at == last || first) || marked.iter().any(|word| **word == *token.text)
+        }
+        _ => false,
+    };
+    tokens.iter().enumerate().filter(|(at, token)| stands(*at, token)).map(|(at, _)| at).collect()
+}
+
+/// The words with diacritics that, without them, can be either a name or a particle or legal form.
+fn marked(name: &str, tables: &Tables) -> Vec<String> {
+    if name.is_ascii() {
+        return Vec::new();
+    }
+    let words = name.split(|c: char| !c.is_alphanumeric() && !script::mark(c));
+    let words = words.filter(|word| word.chars().nfd().any(script::mark));
+    words.map(|word| plain(word).trim().to_string()).filter(|word| tables.may_be_name(word)).collect()
+}
+
+/// The text in lower case, without diacritics, placeholders and invisible characters. Separators become spaces, except
+/// `.`, `/` and `,`, which later steps need.
+fn plain(name: &str) -> String {
+    let name = letters_by_case(name);
+    if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
+        return placeholders::without(name.to_ascii_lowercase());
+    }
+    let visible = name.chars().take(NAME_CHARS_MAX).filter(|c| !script::apostrophe(*c));
+    let unmarked: String = if name.is_ascii() { visible.collect() } else { unmarked(visible) };
+    let mut text = String::with_capacity(unmarked.len());
+    for c in unmarked.chars().flat_map(char::to_lowercase) {
+        match script::role(c) {
+            Role::Letter => text.push(c),
+            Role::Dropped => {}
+            Role::Break if matches!(c, '.' | '/' | ',') => text.push(c),
+            Role::Break => text.push(' '),
+        }
+    }
+    placeholders::without(text)
+}
+
+/// The text in NFKC, without the diacritics that are optional in its script.
+fn unmarked(text: impl Iterator<Item = char>) -> String {
+    let mut base = ' ';
+    let stays = |c: &char| {
+        let mark = script::mark(*c) || matches!(c, '\u{3099}' | '\u{309a}');
+        base = if mark { base } else { *c };
+        !mark || script::keeps_marks(base)
+    };
+    text.nfkc().nfd().take(4 * NAME_CHARS_MAX).filter(stays).nfc().collect()
+}
+
+/// The script of a word that is already normalised.
+fn script_of(text: &str) -> Script {
+    match text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit()) {
+        true => Script::Latin,
+        false => text.chars().map(Script::of).find(|script| *script != Script::Latin).unwrap_or(Script::Other),
+    }
+}
+
+/// A word and its script.
+pub(crate) type Word = (String, Script);
+
+/// Reads one word without spaces: `L.L.C.` and `A/S` are one token when they are a legal form, else they split.
+fn read_word(word: &str, tables: &Tables, split: Split, whole: bool, words: &mut Vec<Word>) {
+    if word.contains(['.', '/']) {
+        let joined: String = word.chars().filter(|c| !matches!(c, '.' | '/')).collect();
+        if tables.legal_form(&joined).is_some() {
+            push(&joined, words);
+            return;
+        }
+    }
+    for part in word.split(['.', '/', ',']) {
+        let syllables = if part.chars().all(script::syllabic) { part.chars().count() } else { 0 };
+        let han = part.chars().any(script::han);
+        let mut from = 0;
+        for (count, (at, _)) in part.char_indices().enumerate().skip(1) {
+            if syllables > 0 && split(count, syllables, han, whole) {
+                push(&part[from..at], words);
+                from = at;
+            }
+        }
+        push(&part[from..], words);
+    }
+}
+
+fn push(word: &str, words: &mut Vec<Word>) {
+    if word.is_empty() || words.len() > 2 * TOKENS_MAX {
+        return;
+    }
+    let letters = word.chars().take(TOKEN_CHARS_MAX);
+    let mixed = letters.clone().any(|c| c.is_ascii_alphabetic());
+    let mut latin = String::new();
+    for c in letters.clone() {
+        match script::looks_latin(c).filter(|_| mixed) {
+            Some(letter) => latin.push(letter),
+            None => script::latin(c, &mut latin),
+        }
+        if latin.len() >= TOKEN_CHARS_MAX {
+            latin.truncate(TOKEN_CHARS_MAX);
+            break;
+        }
+    }
+    if mixed {
+        letters_for_digits(&mut latin);
+    }
+    let script = letters.clone().map(Script::of).find(|script| *script != Script::Latin).filter(|_| !mixed);
+    match script {
+        // Letters without a transliteration are kept as they are.
+        None if latin.is_empty() => words.push((letters.collect(), Script::Other)),
+        None => words.push((compounds::in_one_word(&latin).unwrap_or(latin), Script::Latin)),
+        // The script has no learned table, so use the transliteration.
+        Some(Script::Other) if !latin.is_empty() => words.push((latin, Script::Latin)),
+        Some(script) => {
+            let mut text = String::new();
+            letters.clone().for_each(|c| script::folded(c, &mut text));
+            if text.is_empty() {
+                words.push((letters.collect(), script));
+            } else {
+                // The letter that gave the script may have been dropped (`ー`), and an index stores only the text.
+                let script = script_of(&text);
+                words.push((text, script));
+            }
+        }
+    }
+}
+
+/// Prefixes that a capital may follow: `McIntyre`.
+const BEFORE_CAPITAL: [&str; 12] = ["Mc", "Mac", "De", "Di", "Da", "La", "Le", "Al", "El", "Fitz", "Van", "Ben"];
+
+/// Fixes a misread `I` among small letters and `l` among capitals: `CaIhoun`, `CORPORATlON`.
+fn letters_by_case(name: &str) -> Cow<'_, str> {
+    let name = name.char_indices().nth(NAME_CHARS_MAX).map_or(name, |(end, _)| &name[..end]);
+    let bytes = name.as_bytes();
+    let at = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
+    let word = |to: usize| &name[bytes[..to].iter().rposition(|b| !b.is_ascii_alphabetic()).map_or(0, |at| at + 1)..to];
+    let misread = |here: usize| match bytes[here] {
+        b'I' if here > 0 && at(here - 1).is_ascii_lowercase() => {
+            !(at(here + 1).is_ascii_lowercase() && BEFORE_CAPITAL.contains(&word(here)))
+        }
+        b'I' => word(here).len() == 1 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_lowercase(),
+        b'l' if here > 0 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_uppercase() => {
+            !(at(here + 2).is_ascii_lowercase() && matches!(word(here), "A" | "E"))
+        }
+        _ => false,
+    };
+    if !(0..bytes.len()).any(misread) {
+        return Cow::Borrowed(name);
+    }
+    let other = |(here, c): (usize, char)| match c {
+        'I' if misread(here) => 'l',
+        'l' if misread(here) => 'I',
+        c => c,
+    };
+    name.char_indices().map(other).collect::<String>().into()
+}
+
+/// Fixes misread digits in a word and letters in a number: `Sm1th`, `0mar`, `29O4977`.
+fn letters_for_digits(word: &mut String) {
+    let digits = word.bytes().filter(u8::is_ascii_digit).count();
+    let letters = word.len() - digits;
+    let pairs = [('o', '0'), ('l', '1'), ('i', '1'), ('s', '5'), ('b', '8'), ('g', '6')];
+    let letter_of = |c: char| pairs.iter().find(|(_, digit)| *digit == c).map(|(letter, _)| *letter);
+    let digit_of = |c: char| pairs[..5].iter().find(|(letter, _)| *letter == c).map(|(_, digit)| *digit);
+    let all = |fits: &dyn Fn(char) -> bool| word.chars().all(fits);
+    if digits > 0 && letters >= 2 && letters > digits && all(&|c| !c.is_ascii_digit() || letter_of(c).is_some()) {
+        let bytes = word.as_bytes();
+        let vowel = |at: Option<usize>| at.and_then(|at| bytes.get(at)).is_some_and(|b| b"aeiouy".contains(b));
+        let read = word.char_indices().map(|(at, c)| match c {
+            // A `1` is an `l` next to a vowel, and an `i` otherwise.
+            '1' if !vowel(at.checked_sub(1)) && !vowel(Some(at + 1)) => 'i',
+            c => letter_of(c).unwrap_or(c),
+        });
+        *word = read.collect();
+    } else if digits >= 3 && (1..=2).contains(&letters) && all(&|c| c.is_ascii_digit() || digit_of(c).is_some()) {
+        *word = word.chars().map(|c| digit_of(c).unwrap_or(c)).collect();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn words(name: &str) -> Vec<String> {
+        normalise(name, Tables::shared()).into_iter().map(|token| token.text.into()).collect()
+    }
+
+    #[test]
+    fn names_become_words() {
+        for (name, expected) in [
+            ("Dr. Jörg MÜLLER-Lüdenscheidt", "jorg muller ludenscheidt"),
+            ("PUTIN, Vladimir", "vladimir putin"),
+            ("Владимир Путин", "владимир путин"),
+            ("O\u{2019}Neill\u{200d}", "oneill"),
+            ("ANGLO-CARIBBEAN CO., L.T.D.", "anglo caribbean company llc"),
+            ("Maersk A/S", "maersk jsc"),
+            ("Adam CaIhoun", "adam calhoun"),
+            ("Sean McIntyre", "sean mcintyre"),
+            ("Mohamed ElBaradei", "mohamed elbaradei"),
+            ("Soe Win", "soe win"),
+            ("Tanya Muchingur1", "tanya muchinguri"),
+            ("29O4977 CANADA", "2904977 canada"),
+            ("REHMAN, Abdur", "abdulrehman"),
+            ("J.R. Smith", "j r smith"),
+            ("11420 CORP.", "11420 corp"),
+            ("ＡＢＣ １２", "abc 12"),
+            ("习近平", "习 近平"),
+            ("الظواهري", "ظواهري"),
+            ("Abd al-Rahman al-Rashid", "abdulrahman al rashid"),
+            ("Abdul Rahman", "abdulrahman"),
+            ("Salah ud-Din", "salahuddin"),
+            (
+                "Abdurrahman Abdelrahman Abdallah Nureddine Nasrallah",
+                "abdulrahman abdulrahman abdullah nuruddin nasrullah",
+            ),
+            ("NASR ALLAH, Hassan", "hassan nasrullah"),
+            ("عبد الرحمن", "عبدالرحمن"),
+            ("ガンダム", "がんだむ"),
+            ("Рaul", "paul"),
+            ("Sm1th 0mar A320 M16", "smith omar a320 m16"),
+            ("a\u{202e}b\u{7}c\td", "abc d"),
+            ("FNU, Deepak", "deepak"),
+            ("Rustam Last Name Unknown", "rustam"),
+            ("No Given Name Sarwendah", "sarwendah"),
+            ("No Tae Woo", "no tae woo"),
+            ("FNU LNU", ""),
+            ("Dr. Mr.", "dr mr"),
+            ("", ""),
+            (" ,.;' ", ""),
+        ] {
+            assert_eq!(words(name).join(" "), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn t25_look_alike_letters_and_hidden_signs_leave_a_name_what_it_reads_as() {
+        let marks = format!("Pa{}ul Petrow", "\u{301}".repeat(100));
+        let cyrillic = ["\u{420}aul Petrow", "P\u{430}ul Petr\u{43e}w"];
+        let hidden = ["Pa\u{202e}ul Petrow", "P\u{200b}a\u{ad}ul Petrow", "Pa\0ul Petrow", "\u{ff30}aul Petrow"];
+        for written in cyrillic.into_iter().chain(hidden).chain([marks.as_str()]) {
+            assert_eq!(words(written), words("Paul Petrow"), "{written:?}");
+        }
+    }
+
+    #[test]
+    fn a_word_of_han_is_read_in_three_ways() {
+        let all: Vec<Vec<String>> = readings("山田太郎", Tables::shared())
+            .into_iter()
+            .map(|tokens| tokens.into_iter().map(|token| token.text.into()).collect())
+            .collect();
+        let words = |all: &[&str]| all.iter().map(|word| word.to_string()).collect::<Vec<_>>();
+        assert_eq!(all, [words(&["山田", "太郎"]), words(&["山", "田太郎"]), words(&["山", "田", "太", "郎"])]);
+        assert_eq!(readings("Müller", Tables::shared()).len(), 1);
+        assert_eq!(readings("習 近平", Tables::shared()).len(), 2, "the blank says where");
+    }
+
+    #[test]
+    fn a_word_that_lost_the_letter_of_its_script_is_what_its_text_alone_is() {
+        let tables = Tables::shared();
+        for name in ["ーȜ", "・ȝ", "ءȝ", "ーa", "ーー", "ءء"] {
+            for token in readings(name, tables).into_iter().flatten() {
+                assert_eq!(token, Token { carries: token.carries, ..Token::of(&token.text, tables) }, "{name}");
+            }
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn t22_any_text_gives_bounded_tokens(text in any::<String>(), wild in proptest::collection::vec(any::<char>(), 0..700), latin in "([a-zé]{1,6}|van|bin|al|du|ltd|Ж|[,.'-]| ){1,8}") {
+            let tables = Tables::shared();
+            for name in [text, wild.into_iter().collect(), latin] {
+                let all = readings(&name, tables);
+                prop_assert!((1..=READINGS_MAX).contains(&all.len()));
+                for tokens in &all {
+                    prop_assert!(tokens.len() <= TOKENS_MAX);
+                    for token in tokens {
+                        prop_assert!(!token.text.is_empty());
+                        prop_assert!(token.script != Script::Latin || token.text.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit()));
+                        // An index stores only the text of a word.
+                        prop_assert_eq!(token, &Token { carries: token.carries, ..Token::of(&token.text, tables) });
+                    }
+                }
+                prop_assert_eq!(&all, &readings(&name, tables));
+            }
+        }
+    }
+}

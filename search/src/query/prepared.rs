@@ -1,0 +1,296 @@
+//! Queries and records prepared once for many comparisons: their tokens, their numbers and the evidence that a hit
+//! needs.
+//!
+//! Everything that is compared must be prepared with the same version of the tables.
+
+use std::borrow::Borrow;
+
+use model::base::date::BirthDate;
+use model::identity::number::{Number, NumberKey};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::Query;
+
+use crate::compare::copy::{Fingerprint, Letters, Originals, mixed};
+use crate::normalise::compounds;
+use crate::normalise::repair;
+use crate::normalise::rewrite;
+use crate::normalise::spellings;
+use crate::normalise::tokens::{MakeToken, TOKENS_MAX, Token, letters, readings, readings_with};
+use crate::query::words::{Kind, Reading};
+use crate::score::numbers;
+use crate::score::scorer;
+use crate::tables::frozen::{Class, Tables};
+
+/// A query, prepared for comparison with records.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PreparedQuery {
+    /// The readings of the name; empty without a name.
+    pub(crate) readings: Vec<Reading>,
+    /// The letters of the name, and of its further spellings as a person's.
+    pub(crate) written: Vec<String>,
+    /// How many of the readings, from the first, apply to people too.
+    pub(crate) personal: usize,
+    /// Whether a record with exactly this name is a candidate whatever its birth date.
+    pub(crate) namesakes: bool,
+    /// Whether the default policy grades every record.
+    pub(crate) is_graded: bool,
+    /// The nationalities, each with its [`scorer::country_key`]. The one that agrees best counts.
+    pub(crate) countries: Vec<(String, u32)>,
+    /// See [`numbers::query_kinds`].
+    pub(crate) number_kinds: u8,
+    /// Set only for a name in Latin letters.
+    pub(crate) originals: Option<Originals>,
+    /// See [`rarity`].
+    pub(crate) rarity: u32,
+    /// The evidence that a hit needs, and the most that the nationality can add, in hundredths of a bit.
+    pub(crate) enough: i32,
+    pub(crate) country_most: i32,
+    /// The one that agrees best counts.
+    pub(crate) birth_dates: Vec<BirthDate>,
+    pub(crate) numbers: Vec<Number>,
+    number_keys: Vec<NumberKey>,
+}
+
+impl PreparedQuery {
+    /// Prepares a query.
+    pub fn new(query: &Query, tables: &Tables) -> Self {
+        let name = query.name.as_deref().unwrap_or_default();
+        let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name, tables));
+        read.retain(|tokens| !tokens.is_empty());
+        add_readings(&mut read, &of_person, Token::new, tables);
+        let meant = spellings::of(name, tables);
+        for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
+            add_new(&mut read, tokens);
+        }
+        let personal = read.len();
+        let without_titles = |tokens: &Vec<Token>| -> String {
+            tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
+        };
+        let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_words(name).concat());
+        let written = spelt.chain(read.iter().map(without_titles)).collect();
+        add_readings(&mut read, &rewrite::of_thing(name, tables), Token::new, tables);
+        let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
+        let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
+        let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
+        let has_unattested = readings[..personal]
+            .iter()
+            .flat_map(|reading| &reading.words)
+            .any(|word| word.kind == Kind::Single && word.asked.unattested);
+        // An airline joins any number of given names, which only the letters can match.
+        let is_airline = name.contains('/') && name.split_whitespace().count() <= 2;
+        let repaired = repair::repaired(name);
+        let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref()).or(query.name.as_ref());
+        let originals = spelt.and_then(|name| letters(name)).map(|letters| Originals::of(letters, has_unattested));
+        let (enough, country_most) =
+            (scorer::enough(query.threshold, originals.is_some()), scorer::country_most(query));
+        let rarity = readings.first().map_or(0, |reading| rarity(&reading.tokens));
+        Self {
+            enough,
+            country_most,
+            birth_dates: Vec::from_iter(query.birth_date),
+            readings,
+            personal,
+            namesakes: false,
+            is_graded: false,
+            countries: query.nationality.iter().map(keyed_country).collect(),
+            number_kinds: numbers::query_kinds(query, &numbers),
+            written,
+            originals,
+            rarity,
+            numbers,
+            number_keys,
+        }
+    }
+
+    /// Also finds records with exactly this name and another birth date; see [`crate::score::grade`].
+    pub fn with_namesakes(self) -> Self {
+        Self { namesakes: true, ..self }
+    }
+
+    /// Declares that [`crate::score::grade`] judges every record, so that a different birth date rules out most
+    /// candidates.
+    pub fn graded(self) -> Self {
+        Self { is_graded: true, ..self }
+    }
+
+    /// Adds alternative birth dates and nationalities, but only for fields that the query already has.
+    pub fn with_alternatives(mut self, birth_dates: &[BirthDate], nationalities: &[String]) -> Self {
+        if let Some(&own) = self.birth_dates.first() {
+            self.birth_dates.extend(birth_dates.iter().filter(|date| **date != own));
+        }
+        if let Some((own, _)) = self.countries.first().cloned() {
+            self.countries.extend(nationalities.iter().filter(|code| **code != own).map(keyed_country));
+        }
+        self
+    }
+
+    /// The keys of the queried numbers, at most `number::KEYS_MAX` per number. Every record with one of them is scored.
+    pub fn number_keys(&self) -> &[NumberKey] {
+        &self.number_keys
+    }
+}
+
+fn keyed_country(code: impl AsRef<str>) -> (String, u32) {
+    (code.as_ref().to_string(), scorer::country_key(code.as_ref()))
+}
+
+/// The words of a name in lower case, otherwise as written.
+pub(crate) fn written_words(name: &str) -> Vec<String> {
+    name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+/// `sunil` for `Sunil Sunil`: forms that need two names make people repeat their only one.
+pub(crate) fn repeated_word(name: &str) -> Option<String> {
+    let [one, other] = <[String; 2]>::try_from(written_words(name)).ok()?;
+    (one == other).then_some(one)
+}
+
+/// A listed name, prepared for comparison.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PreparedName<T = Token> {
+    pub(crate) tokens: Box<[T]>,
+    /// A bit for each token of the family name, where it is known.
+    pub(crate) family: u32,
+    /// Set only for a name in Latin letters that is not an original-script form.
+    pub(crate) letters: Option<Letters>,
+    pub(crate) kind: NameKind,
+    /// The index of the name in the lookout.
+    pub(crate) name: u16,
+    /// Whether it is that name in its original script.
+    pub(crate) original: bool,
+}
+
+/// A record, prepared for comparison with queries.
+#[derive(Debug, Clone)]
+pub struct PreparedRecord {
+    pub(crate) names: Box<[PreparedName]>,
+    /// Sorted.
+    pub(crate) numbers: Box<[NumberKey]>,
+    pub(crate) birth_dates: Box<[BirthDate]>,
+    pub(crate) traits: Traits,
+}
+
+/// What scoring and grading need of a lookout besides its names and dates. A hash collision can only raise an estimate.
+#[derive(Debug, Clone)]
+pub(crate) struct Traits {
+    pub action: Action,
+    pub is_person: bool,
+    /// See [`numbers::listed_kinds`].
+    pub number_kinds: u8,
+    /// Whether each country is a nationality, and its [`scorer::country_key`].
+    pub countries: Box<[(bool, u32)]>,
+    /// The [`letter_sum`] of each name as written.
+    pub spellings: Box<[u32]>,
+}
+
+impl Traits {
+    fn of(lookout: &Lookout) -> Self {
+        let names = lookout.names.iter().flat_map(|name| std::iter::once(&name.full).chain(&name.original));
+        let sum = |name: &String| letter_sum(name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase));
+        let countries =
+            lookout.countries.iter().map(|it| (scorer::is_nationality(it.role), scorer::country_key(&it.code)));
+        Self {
+            action: lookout.action,
+            is_person: lookout.subject == SubjectKind::Person,
+            number_kinds: numbers::listed_kinds(lookout),
+            countries: countries.collect(),
+            spellings: names.map(sum).collect(),
+        }
+    }
+}
+
+/// A hash of lower-case letters that ignores their order.
+pub(crate) fn letter_sum(letters: impl Iterator<Item = char>) -> u32 {
+    // Lower-casing a word and its single letters differ in the final sigma.
+    letters.map(|c| mixed(if c == 'ς' { 'σ' } else { c }.into())).fold(0, u32::wrapping_add)
+}
+
+impl PreparedRecord {
+    /// Prepares a record.
+    pub fn new(lookout: &Lookout, tables: &Tables) -> Self {
+        Self::with(lookout, Token::new, tables)
+    }
+
+    pub(crate) fn with(lookout: &Lookout, make: MakeToken, tables: &Tables) -> Self {
+        let mut names = Vec::with_capacity(lookout.names.len());
+        for (at, name) in lookout.names.iter().enumerate() {
+            let mut add = |tokens: Box<[Token]>, family, original| {
+                let letters = if original { None } else { letters(&name.full) };
+                names.push(PreparedName { tokens, family, letters, kind: name.kind, name: at as u16, original });
+            };
+            let (tokens, mut family) = full_tokens(name, make, tables);
+            let mut read = vec![tokens];
+            let others = match lookout.subject {
+                SubjectKind::Person => {
+                    rewrite::of_person(&name.full, tables).into_iter().chain(repeated_word(&name.full)).collect()
+                }
+                _ => rewrite::of_thing(&name.full, tables),
+            };
+            add_readings(&mut read, &others, make, tables);
+            add_readings(&mut read, &spellings::of(&name.full, tables), make, tables);
+            // The family name is known only in the first reading.
+            read.into_iter().for_each(|tokens| add(tokens.into(), std::mem::take(&mut family), false));
+            let originals = name.original.iter().flat_map(|it| [vec![it.clone()], spellings::of(it, tables)].concat());
+            for original in originals.flat_map(|original| readings_with(&original, make, tables)) {
+                add(original.into(), 0, true);
+            }
+        }
+        names.retain(|name| !name.tokens.is_empty());
+        let birth_dates = lookout.birth_dates.clone().into();
+        Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates, traits: Traits::of(lookout) }
+    }
+
+    /// The same record without its weak aliases.
+    pub(crate) fn without_weak_aliases(&self) -> Self {
+        let names = self.names.iter().filter(|name| name.kind != NameKind::WeakAlias).cloned().collect();
+        Self { names, ..self.clone() }
+    }
+
+    /// The fingerprints of its names.
+    pub(crate) fn fingerprints(&self) -> impl Iterator<Item = Fingerprint> {
+        self.names.iter().filter_map(|name| Some(name.letters.as_ref()?.fingerprint))
+    }
+
+    /// The words of all names, each once, sorted.
+    pub(crate) fn words(&self) -> Vec<&Token> {
+        let mut words: Vec<&Token> = self.names.iter().flat_map(|name| &name.tokens).collect();
+        words.sort_by(|a, b| a.text.cmp(&b.text));
+        words.dedup_by(|a, b| a.text == b.text);
+        words
+    }
+}
+
+/// Adds the spellings that read differently from all before.
+fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], make: MakeToken, tables: &Tables) {
+    spellings.iter().for_each(|name| add_new(read, readings_with(name, make, tables).swap_remove(0)));
+}
+
+fn add_new(read: &mut Vec<Vec<Token>>, tokens: Vec<Token>) {
+    if !tokens.is_empty() && !read.contains(&tokens) {
+        read.push(tokens);
+    }
+}
+
+/// The total uncapped rarity of a name's words, in hundredths of a bit.
+pub(crate) fn rarity<T: Borrow<Token>>(tokens: &[T]) -> u32 {
+    tokens.iter().map(|token| u32::from(token.borrow().letters_rarity)).sum()
+}
+
+/// The tokens of a name, and a bit for each that belongs to the family name. A family name missing from the full name
+/// is appended, because sources differ in what they call full.
+fn full_tokens(name: &Name, make: MakeToken, tables: &Tables) -> (Vec<Token>, u32) {
+    let normalise = |text: &String| readings_with(text, make, tables).swap_remove(0);
+    let mut tokens = normalise(&name.full);
+    let family: Vec<Token> = name.family.iter().flat_map(normalise).collect();
+    // `REHMAN, Abdur` is one word.
+    let holds = |token: &Token, word: &Token| token.text == word.text || compounds::ends_with(&token.text, &word.text);
+    for word in &family {
+        if !tokens.iter().any(|token| holds(token, word)) {
+            tokens.push(word.clone());
+        }
+    }
+    tokens.truncate(TOKENS_MAX);
+    let of_family = |token: &Token| family.iter().any(|word| holds(token, word));
+    let bits = tokens.iter().enumerate().fold(0, |bits, (at, token)| bits | u32::from(of_family(token)) << at);
+    (tokens, bits)
+}

@@ -1,0 +1,330 @@
+//! The default matching policy: whether a scored record is a hit, a possible match or nothing.
+//!
+//! The score measures resemblance. On a long list many innocents resemble somebody, so this policy also weighs what
+//! contradicts a match, and asks for more evidence as the list grows. Missing data contradicts nothing. All weights are
+//! in hundredths of a bit and were chosen on the part *tune* of `bench/matching`.
+
+use std::borrow::Borrow;
+use std::collections::BTreeSet;
+
+use model::base::date::BirthDate;
+use model::identity::country::may_be_one_issuer;
+use model::identity::number::NumberKind;
+use model::records::lookout::{Document, DocumentKind, Lookout, SubjectKind};
+use model::screening::calibration::ListSize;
+use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
+
+use crate::compare::align::{Met, overlap};
+use crate::compare::birth;
+use crate::compare::kinship::Kinship;
+use crate::normalise::tokens::Token;
+use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
+use crate::score::scorer::{NameFound, Scored};
+use crate::tables::frozen::{Class, Tables};
+
+/// The weight that a name needs on the smallest list, by how the birth dates compare.
+const WITH_SAME_DATE: i32 = -250;
+const WITH_MISTYPED_DATE: i32 = 800;
+const WITH_SAME_YEAR: i32 = 550;
+const WITHOUT_DATE: i32 = 770;
+/// The extra weight needed each time the list doubles; more if each name has a word that the other lacks.
+const PER_DOUBLING: i32 = 100;
+const PER_DOUBLING_WITH_OTHER_WORD: i32 = 150;
+/// Each name has a word that the other lacks; and those are the family names.
+const OTHER_WORD: i32 = 100;
+const OTHER_FAMILY_NAME: i32 = 250;
+/// The family names differ, and one given name is all that agrees.
+const ONLY_GIVEN_NAME: i32 = 750;
+const SAME_NATIONALITY: i32 = 150;
+/// In shorter names, such as Chinese and Korean ones, one character makes another person.
+const TYPO_LENGTH_MIN: usize = 5;
+const ROTATIONS_MAX: usize = 8;
+/// The agreement from which a number identifies: a plate of another state has less.
+const NUMBER_AGREES: Score = Score::from_parts(800_000);
+/// A possible match keeps this share of its score, in hundredths, which puts it below every hit.
+const POSSIBLE_SHARE: u32 = 65;
+
+/// What is known about a presented document besides its number.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Issued {
+    pub kind: Option<DocumentKind>,
+    /// The countries that may have issued it; empty if unknown.
+    pub countries: Vec<String>,
+}
+
+impl Issued {
+    fn doubt(&self, held: &Document) -> Option<Doubt> {
+        use DocumentKind as Kind;
+        // A listed number without a kind is stored as a passport, so only the other kinds can contradict.
+        let is_other_kind = match (self.kind, held.kind) {
+            (
+                Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit),
+                Kind::TaxId | Kind::SocialSecurity | Kind::DriverLicence | Kind::FbiNumber | Kind::NcicNumber,
+            ) => true,
+            (Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit | Kind::NationalId), held) => {
+                matches!(held, Kind::CompanyRegistration | Kind::ImporterNumber | Kind::Duns | Kind::Lei)
+            }
+            _ => false,
+        };
+        let is_other = |held: &str| !self.countries.iter().any(|asked| may_be_one_issuer(asked, held));
+        let is_other_issuer = !self.countries.is_empty() && held.country.as_deref().is_some_and(is_other);
+        is_other_kind.then_some(Doubt::OtherKind).or(is_other_issuer.then_some(Doubt::OtherIssuer))
+    }
+}
+
+/// Why a match is only possible.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Doubt {
+    OtherBirthDate,
+    OtherFamilyName,
+    OtherFirm,
+    OtherIssuer,
+    OtherKind,
+    SimilarNumber,
+    WeakName,
+}
+
+impl Doubt {
+    /// The reason as an officer reads it.
+    pub fn text(self) -> &'static str {
+        match self {
+            Self::OtherBirthDate => "different birth date",
+            Self::OtherFamilyName => "different family name",
+            Self::OtherFirm => "the distinctive words differ",
+            Self::OtherIssuer => "different issuing country",
+            Self::OtherKind => "different kind of document",
+            Self::SimilarNumber => "the number only looks alike",
+            Self::WeakName => "too little of the name agrees",
+        }
+    }
+
+    /// Lowers a score and adds this doubt to its evidence.
+    pub fn apply(self, scored: &mut Scored) {
+        let before = scored.score.parts();
+        scored.score = as_possible(scored.score);
+        scored.document_state = None;
+        scored.evidence.push(Evidence {
+            field: DOUBT.to_string(),
+            asked: String::new(),
+            found: String::new(),
+            agreement: Score::default(),
+            weight: scored.score.parts() as i32 - before as i32,
+            note: self.text().to_string(),
+            words: Vec::new(),
+        });
+    }
+}
+
+/// The score of a match that is only possible.
+pub fn as_possible(score: Score) -> Score {
+    Score::from_parts((score.parts() * POSSIBLE_SHARE).div_ceil(100))
+}
+
+/// The default policy's verdict on a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Grade {
+    Hit,
+    Possible(Doubt),
+    Nothing,
+}
+
+/// How two birth dates compare, best first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Dates {
+    Same,
+    /// One of them is incomplete, and what is known agrees.
+    SameYear,
+    Mistyped,
+    Missing,
+    Different,
+}
+
+impl Dates {
+    /// By the pair of dates that agrees best.
+    pub fn best(asked: &[BirthDate], held: impl Iterator<Item = BirthDate>) -> Self {
+        held.flat_map(|held| asked.iter().map(move |asked| Self::of(*asked, held))).min().unwrap_or(Self::Missing)
+    }
+
+    fn of(asked: BirthDate, held: BirthDate) -> Self {
+        let Some(pairs) = birth::readings_if_doubtful(asked, held) else { return Self::as_written(asked, held) };
+        let agreeing = pairs.into_iter().map(|(asked, held)| Self::as_written(asked, held));
+        agreeing.filter(|dates| *dates <= Self::SameYear).min().unwrap_or(Self::Missing)
+    }
+
+    fn as_written(asked: BirthDate, held: BirthDate) -> Self {
+        let full = |date: BirthDate| birth::day(date.from).filter(|_| date.to.is_none() && !date.circa);
+        let (gain, years) = (birth::as_written(asked, held).gain, asked.from.year().abs_diff(held.from.year()));
+        match full(asked).zip(full(held)) {
+            Some(_) if asked == held => Self::Same,
+            Some(_) if gain > 0 => Self::Mistyped,
+            // Off by one across a ten, which changes two digits; or the century that a zone leaves out.
+            Some((one, two)) if years % 100 + u16::from(one.0.abs_diff(two.0) + one.1.abs_diff(two.1)) <= 1 => {
+                Self::Mistyped
+            }
+            None if gain > 0 => Self::SameYear,
+            None if gain > birth::CONFLICT.gain => Self::Mistyped,
+            _ => Self::Different,
+        }
+    }
+}
+
+/// What grading a name needs to know of the rest of the record.
+#[derive(Clone, Copy)]
+pub(crate) struct NameFacts<'a> {
+    pub score: Score,
+    pub dates: Dates,
+    pub is_person: bool,
+    pub is_compatriot: bool,
+    /// See [`Grader::is_within`].
+    pub is_within: &'a dyn Fn(usize) -> bool,
+}
+
+/// Grades records for one query. Prepare the query [`PreparedQuery::with_namesakes`] to find all possible matches.
+pub struct Grader<'a> {
+    pub prepared: &'a PreparedQuery,
+    pub issued: &'a Issued,
+    pub list_size: ListSize,
+    pub tables: &'a Tables,
+}
+
+impl Grader<'_> {
+    /// Grades a record by its score for the same query. A hit always reaches the default threshold.
+    pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
+        let facts = NameFacts {
+            score: scored.score,
+            dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
+            is_person: lookout.subject == SubjectKind::Person,
+            is_compatriot: scored
+                .evidence
+                .iter()
+                .any(|part| part.field == "nationality" && part.agreement == Score::MAX),
+            is_within: &|edits| self.is_within(edits, lookout),
+        };
+        let born = || lookout.birth_dates.iter().copied();
+        let by_name =
+            scored.name.as_ref().map(|name| self.by_any_date(name, &record.names[name.prepared].tokens, facts, born));
+        match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
+            _ if scored.score == Score::default() => Grade::Nothing,
+            (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,
+        }
+    }
+
+    fn by_number(&self, lookout: &Lookout, scored: &Scored) -> Grade {
+        let agrees = |kind: NumberKind| {
+            scored.evidence.iter().any(|part| part.field == kind.code() && part.agreement >= NUMBER_AGREES)
+        };
+        if !agrees(NumberKind::Plate) && !agrees(NumberKind::Registration) {
+            if !agrees(NumberKind::Document) {
+                return Grade::Nothing;
+            }
+            let is_asked = |held: &&Document| {
+                held.readings().any(|held| self.prepared.numbers.iter().any(|it| it.likeness(&held).is_some()))
+            };
+            let doubts: Option<Vec<Doubt>> =
+                lookout.documents.iter().filter(is_asked).map(|held| self.issued.doubt(held)).collect();
+            if let Some(doubt) = doubts.iter().flatten().next() {
+                return Grade::Possible(*doubt);
+            }
+        }
+        if scored.score >= THRESHOLD_DEFAULT { Grade::Hit } else { Grade::Possible(Doubt::SimilarNumber) }
+    }
+
+    /// Grades a name with each of the query's dates, because the best matching date may not be the one that needs the
+    /// least from the name.
+    pub(crate) fn by_any_date<T: Borrow<Token>, I: Iterator<Item = BirthDate>>(
+        &self,
+        name: &NameFound,
+        held: &[T],
+        facts: NameFacts<'_>,
+        born: impl Fn() -> I,
+    ) -> Grade {
+        let (mut grade, asked) = (self.by_name(name, held, facts), &self.prepared.birth_dates);
+        let each = asked.chunks(1).filter(|_| asked.len() > 1).map(|date| Dates::best(date, born()));
+        for dates in BTreeSet::from_iter(each.filter(|dates| ![facts.dates, Dates::Different].contains(dates))) {
+            grade = match (grade, self.by_name(name, held, NameFacts { dates, ..facts })) {
+                (Grade::Nothing, other) | (_, other @ Grade::Hit) | (other, _) => other,
+            };
+        }
+        grade
+    }
+
+    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
+        let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
+        let is_exact =
+            laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::compare::copy::Slip::None);
+        let is_whole = laid.whole.is_some() || name.copy.is_some();
+        let is_similar = score >= THRESHOLD_DEFAULT;
+        if dates == Dates::Different || !is_similar {
+            // `bound::may_be_namesake` depends on this rule.
+            let is_namesake = is_exact || (is_similar && (is_whole || laid.words > 2));
+            let differs = matches!(dates, Dates::Different | Dates::Mistyped);
+            return if is_namesake && differs { Grade::Possible(Doubt::OtherBirthDate) } else { Grade::Nothing };
+        }
+        let both_differ = !is_whole && laid.asked_left > 0 && laid.held_left > 0;
+        if both_differ && !is_person && self.is_another_firm(name, held) {
+            return Grade::Possible(Doubt::OtherFirm);
+        }
+        let other_family =
+            both_differ && is_person && laid.asked_last_left && (laid.family_left || laid.held_last_left);
+        let growth =
+            self.list_size.doublings() as i32 * if both_differ { PER_DOUBLING_WITH_OTHER_WORD } else { PER_DOUBLING };
+        let contradiction = match (other_family, laid.words) {
+            (true, ..=1) => ONLY_GIVEN_NAME,
+            (true, _) => OTHER_FAMILY_NAME,
+            (false, _) => OTHER_WORD * i32::from(both_differ),
+        };
+        let needed = match dates {
+            // However common the name, nothing that is known tells the two apart.
+            Dates::Same if is_whole || is_within(1) => return Grade::Hit,
+            Dates::Mistyped if is_within(0) => return Grade::Hit,
+            Dates::Same => WITH_SAME_DATE + growth + contradiction,
+            Dates::Mistyped => WITH_MISTYPED_DATE + growth + contradiction,
+            Dates::SameYear if is_whole => WITH_SAME_YEAR,
+            Dates::SameYear => WITH_SAME_YEAR + growth + contradiction,
+            Dates::Missing | Dates::Different => {
+                WITHOUT_DATE - SAME_NATIONALITY * i32::from(is_compatriot) + if both_differ { growth } else { 0 }
+            }
+        };
+        // Only a birth date tells a relative or namesake from the listed person, or else another of the listed names.
+        let may_be_relative =
+            matches!((dates, name.kinship), (Dates::Missing, Some(_)) | (Dates::SameYear, Some(Kinship::Patronymic)));
+        match dates {
+            _ if (if may_be_relative { name.bits_without_kinship } else { name.bits }) >= needed => Grade::Hit,
+            Dates::Mistyped if both_differ => Grade::Nothing,
+            Dates::Mistyped => Grade::Possible(Doubt::OtherBirthDate),
+            _ if other_family => Grade::Possible(Doubt::OtherFamilyName),
+            _ => Grade::Possible(Doubt::WeakName),
+        }
+    }
+
+    /// Whether the name as written, starting at any word, is within `edits` edits of a listed name. This finds typos in
+    /// short words of any alphabet.
+    fn is_within(&self, edits: usize, lookout: &Lookout) -> bool {
+        let is_near = |held: &str| {
+            let is_comparable = |asked: &&String| asked.chars().count().abs_diff(held.chars().count()) <= edits;
+            self.prepared.written.iter().filter(is_comparable).any(|asked| strsim::osa_distance(asked, held) <= edits)
+        };
+        lookout.names.iter().flat_map(|name| [Some(&name.full), name.original.as_ref()]).flatten().any(|held| {
+            let mut words = written_words(held);
+            words.concat().chars().count() >= TYPO_LENGTH_MIN
+                && (0..words.len().min(ROTATIONS_MAX)).any(|_| {
+                    let letters = words.concat();
+                    words.rotate_left(1);
+                    is_near(&letters)
+                })
+        })
+    }
+
+    /// Whether the first distinctive word of each name, usually the brand, is missing from the other.
+    fn is_another_firm<T: Borrow<Token>>(&self, name: &NameFound, held: &[T]) -> bool {
+        let is_distinctive = |token: &Token| token.class == Class::Name && !self.tables.is_generic(&token.text);
+        let lacks = |brand, side: fn(&Met) -> (usize, usize)| {
+            !name.alignment.met.iter().any(|met| overlap(side(met), (brand, 1)))
+        };
+        let asked = self.prepared.readings[name.reading].tokens.iter().position(is_distinctive);
+        let asked = asked.map(|brand| lacks(brand, |met| met.asked));
+        let held = held.iter().map(T::borrow).position(is_distinctive).map(|brand| lacks(brand, |met| met.held));
+        // A brand may itself be a common word: `Summit Freight`.
+        held == Some(true) && asked.unwrap_or(name.alignment.asked_first_left)
+    }
+}

@@ -1,0 +1,10 @@
+//! Scores and grades a record for a query, and bounds that score to select candidates.
+
+pub(crate) mod acquaintance;
+pub(crate) mod bound;
+pub(crate) mod candidate;
+pub(crate) mod evidence;
+pub mod grade;
+pub(crate) mod numbers;
+pub(crate) mod outline;
+pub(crate) mod scorer;

@@ -1,0 +1,8 @@
+//! The built-in word lists and learned models that matching depends on.
+
+pub mod channel;
+pub(crate) mod frozen;
+pub(crate) mod learned;
+pub(crate) mod schemes;
+
+pub use frozen::{Class, Tables};

@@ -1,6 +1,5 @@
 //! The hand-over of an island's two spools: every answer that left is in the audit log, once and in order, whatever one
-//! device or the connection does; and what two devices do together is never silent (promises NoUnauditedAnswer and
-//! Available; DESIGN.md, Reads; SECURITY.md 3.7; decision 15).
+//! device or the connection does; and what two devices do together is never silent (promises NoUnauditedAnswer and Available; decision 15).
 //!
 //! Runs the functions of `model::cluster::island`. The port writes an event to both devices, one after the other, and then lets
 //! its answer leave; it may crash between any two steps. Entries are delivered one by one, each at any time, any number

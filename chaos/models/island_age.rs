@@ -1,6 +1,5 @@
 //! When an island is open: never on a copy that is too old, and once it has closed for that it stays closed until a
-//! newer copy comes, whatever is restarted and whatever its clock says (DESIGN.md, Reads; SECURITY.md 3.7; decision
-//! 15).
+//! newer copy comes, whatever is restarted and whatever its clock says (decision 15).
 //!
 //! Runs `model::cluster::island::mode`. What the port remembers over a restart is what its spools hold: the times of its events,
 //! among them the closing of the island. No port can tell a clock that was set back while it was down and nothing was

@@ -1,6 +1,5 @@
 //! The return of a port that was alone: each of its answers is judged by all that it could not know, late hits and
-//! revoked officers alike, and nobody who was revoked gets an answer in the cluster's own mode (promise
-//! NoMissedLookout; DESIGN.md, Writes, *Moved versions*, and Reads; SECURITY.md 3.7; decision 15).
+//! revoked officers alike, and nobody who was revoked gets an answer in the cluster's own mode (promise NoMissedLookout; decision 15).
 //!
 //! Runs `model::cluster::island`: `take`, `judge` and `holds_against`. Centrally, lookouts that match one traveller come, change
 //! and go, and the officer is revoked; the directory's floor reaches the audit group a while later, as a message. The

@@ -1,5 +1,4 @@
-//! Delivery of an outbox: each message takes effect once, in the order of its lane, and is not forgotten before
-//! (DESIGN.md, Groups; promise Durable of events).
+//! Delivery of an outbox: each message takes effect once, in the order of its lane, and is not forgotten before (promise Durable of events).
 //!
 //! Runs `model::command::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox/`
 //! does. A records group has two replicas of which either may believe that it leads and deliver, one of them as far

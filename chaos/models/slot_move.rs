@@ -1,7 +1,7 @@
 //! The move of a slot between two records groups, with writes, retries, messages and questions all the while: one group
 //! at most takes writes, no request takes place twice and none is answered otherwise than before, no message is lost or
 //! doubled in effect, no question misses what was acknowledged, and a move that is called off leaves everything as it
-//! was (promises Durable, Linearizable, NoMissedLookout; DESIGN.md, Groups; decision 16).
+//! was (promises Durable, Linearizable, NoMissedLookout; decision 16).
 //!
 //! Runs `model::cluster::slot_move` for what either group may do, and `model::command::decide` for what it does: `CreateRecord`,
 //! `UpdateRecord`, `Deliver` (to the audit group, and in its place to the slot, with events for messages) and

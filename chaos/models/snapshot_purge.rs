@@ -1,6 +1,6 @@
 //! Log, state, snapshot and purge of a group's replicas over crashes: no entry is purged above what the state has
 //! durably, what was acknowledged is never lost, and a replica that was restored from another's snapshot is what the
-//! log says (promises Durable, SameAnswer; DESIGN.md, Storage; decision 5).
+//! log says (promises Durable, SameAnswer; decision 5).
 //!
 //! The order of steps is that of `raft/src/machine/mod.rs`, `raft/src/log_store.rs` and the engines: appends and purges
 //! of the log are durable in their order, at the latest with the next sync; the state has no log of its own and may be

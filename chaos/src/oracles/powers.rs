@@ -1,7 +1,7 @@
 //! What the directory said of everybody, and when: read once more from the rows that its replicas wrote, so that the gate is not
 //! judged by its own memory.
 //!
-//! A decision stands on a replica of the directory that is two seconds old at most (SECURITY.md 2.2). So a call that was
+//! A decision stands on a replica of the directory that is two seconds old at most. So a call that was
 //! answered must have been allowed by something that the directory held between two seconds before it began and its end.
 
 use std::cell::RefCell;

@@ -153,7 +153,7 @@ impl Files {
         if let Some(path) = self.revoked.first() {
             revoked = crate::revocation::newest_first(&revoked, &authorities).map_err(|reason| bad(path, reason))?;
         }
-        let own = certificate_of(&chain[0]).ok_or_else(|| bad(&self.certificate, "is no certificate".into()))?;
+        let own = certificate_of(&chain[0]).ok_or_else(|| bad(&self.certificate, "is not a certificate".into()))?;
         if own.not_after <= now {
             return Err(FileError::Expired { path: self.certificate.clone(), at: own.not_after });
         }

@@ -1,4 +1,4 @@
-//! What a process keeps secret at its edge: mutual TLS 1.3 over any network (SECURITY.md 2.1): both sides show a certificate of the same authorities, a revoked one is
+//! What a process keeps secret at its edge: mutual TLS 1.3 over any network: both sides show a certificate of the same authorities, a revoked one is
 //! worth nothing from the next look at the lists on, and who connects to a node by name meets no other.
 //!
 //! Assumes that the authorities' files, the own certificate and its key are PEM. Has code in C (aws-lc), so the simulation does

@@ -1,4 +1,4 @@
-//! The root keys of a cluster (SECURITY.md 4), as they lie in a file: the newest in the open, for small sites; or
+//! The root keys of a cluster, as they lie in a file: the newest in the open, for small sites; or
 //! kept by a key service, that is as ciphertext that only the service opens; and those before it, sealed under it. A
 //! service is reached through the plugin that the site runs on the machine, behind which stands a cloud's key
 //! service, Vault, or a PKCS#11 token: it speaks version 2 of the KMS API of Kubernetes.

@@ -83,7 +83,7 @@ pub(crate) type Identity = Vec<(&'static str, MetadataValue<Ascii>)>;
 pub enum ConfigError {
     #[error("no endpoint is given; name at least one node as host:port")]
     NoEndpoints,
-    #[error("`{0}` is no endpoint; use host:port")]
+    #[error("`{0}` is not an endpoint; use host:port")]
     Endpoint(String),
     #[error("a deadline of {0:?} is not between 0 and {DEADLINE_MAX_MS} ms")]
     Deadline(Duration),

@@ -2,6 +2,7 @@
 
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::RequestId;
+use model::base::wording::plain_error;
 use proto::metadata;
 use tonic::{Code, ConnectError, Status};
 
@@ -63,7 +64,7 @@ impl std::error::Error for ClientError {}
 
 impl From<Invalid> for ClientError {
     fn from(error: Invalid) -> Self {
-        Self::invalid(&error.field, error.reason)
+        Self::invalid(&error.field, plain_error(&error.reason))
     }
 }
 

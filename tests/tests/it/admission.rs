@@ -11,7 +11,7 @@ use portcullis_tests::{
 };
 
 const SOON: Duration = Duration::from_secs(30);
-/// By when what was taken away is gone on every node (SECURITY.md 2.2).
+/// By when what was taken away is gone on every node.
 const REVOKED: Duration = Duration::from_secs(2);
 /// One call of the flood: a refusal is held back 100 ms, and its hint is as long, so that each call is one attempt.
 const FLOOD_DEADLINE: Duration = Duration::from_millis(180);

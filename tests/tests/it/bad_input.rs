@@ -180,7 +180,7 @@ fn wrong_flags_are_named_before_anything_is_sent() {
         .fails(2, &["nationality: is not a known country"]);
     cli.run(&["screen", "--name", "Al Bo", "--limit", "101"]).fails(2, &["limit"]);
     cli.run(&["screen", "--name", "Al Bo", "--document", "pasport:AB123"]).fails(2, &["document: expected [KIND:]"]);
-    cli.run(&["screen"]).fails(2, &["a question needs a name"]);
+    cli.run(&["screen"]).fails(2, &["a query needs a name"]);
     let create = |name: &str, dob: &str| {
         cli.run(&["lookout", "create", "--name", name, "--dob", dob, "--action", "refer", "--reason", "r"])
     };
@@ -254,7 +254,7 @@ fn a_context_file_that_says_something_unknown_is_refused_by_name() {
     };
     run("unknown", "colour", json!("red")).fails(2, &["context-unknown.json", "unknown field `colour`"]);
     run("empty", "endpoints", json!([])).fails(2, &["endpoint"]);
-    run("nowhere", "endpoints", json!(["nowhere"])).fails(2, &["`nowhere` is no endpoint; use host:port"]);
+    run("nowhere", "endpoints", json!(["nowhere"])).fails(2, &["`nowhere` is not an endpoint; use host:port"]);
     run("user", "user", json!("two words")).fails(2, &["user"]);
     run("closed", "endpoints", json!(["127.0.0.1:1"])).fails(4, &["127.0.0.1:1", "refused"]);
     portcullis_tests::Cli::new().run(&["screen", "--name", "Al Bo"]).fails(2, &["PORTCULLIS_CONTEXT"]);

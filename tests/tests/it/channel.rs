@@ -133,11 +133,11 @@ fn t15_a_node_runs_with_its_own_certificate_and_nobody_elses() {
     let mut thief = start(&tls("node-2"), "thief.log");
     let status = thief.ended(SOON);
     let said = thief.said();
-    assert!(!status.success() && said.contains("is not that of node 4"), "{said}");
+    assert!(!status.success() && said.contains("does not belong to node 4"), "{said}");
     let mut officer = start(&tls("user-officer"), "officer.log");
     let status = officer.ended(SOON);
     let said = officer.said();
-    assert!(!status.success() && said.contains("is not that of node 4"), "a user is no node: {said}");
+    assert!(!status.success() && said.contains("does not belong to node 4"), "a user is no node: {said}");
     let mixed = [tls("node-2")[0].clone(), tls("node-3")[1].clone(), tls("node-2")[2].clone()];
     ends(start(&mixed, "mixed.log"), &["does not belong to the certificate"]);
 }

@@ -76,7 +76,7 @@ async fn a_hostile_zone_is_refused_and_an_unreadable_one_costs_nobody_the_rest()
     let answer = client.screen(asked).await.unwrap();
     let check = &answer.document_checks[0];
     assert_eq!((check.field.as_str(), check.result.as_str()), ("mrz", "unreadable"));
-    assert!(answer.warnings[0].text.starts_with("is not asked for"), "{answer:?}");
+    assert!(answer.warnings[0].text.starts_with("was not screened"), "{answer:?}");
     // Given by hand and otherwise in the zone: as given, and said.
     let (mrz, name) = (ZONE.to_string(), "Olga Stjernholm".to_string());
     let asked = v1::ScreenRequest { mrz, name, birth_date: "1980".into(), ..question("linearizable") };

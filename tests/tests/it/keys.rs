@@ -144,7 +144,7 @@ fn the_root_key_is_replaced_while_the_cluster_serves_and_the_old_one_is_needed_n
     std::fs::copy(&old, &file).unwrap();
     playground.restart(3);
     wait_for("the node says why it does not start", SOON, || {
-        playground.node_log(3).contains("everything is sealed under root key 2 now").then_some(())
+        playground.node_log(3).contains("all data is encrypted with root key 2 now").then_some(())
     });
     std::fs::copy(&newer, &file).unwrap();
     playground.restart(3);

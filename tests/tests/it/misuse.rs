@@ -29,7 +29,7 @@ fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it(
         found[0]["receipt"], answer["audit"]["receipt"],
         "it names the event that the officer has the receipt of"
     );
-    assert!(found[0]["why"].as_str().unwrap().starts_with("asked about himself"), "{found:?}");
+    assert!(found[0]["why"].as_str().unwrap().starts_with("queried themselves"), "{found:?}");
     assert_eq!(findings(&auditor, &["--resume", &position]), [json!(null); 0], "each is told once");
     assert_eq!(findings(&auditor, &["--user", "officer", "--rule", "relation"]), found[1..]);
 

@@ -79,7 +79,7 @@ fn who_is_told_apart_comes_marked_and_nobody_else_does() {
         (vec!["--name", NAME], "a name alone"),
         (vec!["--name", NAME, "--dob", "1985"], "a year"),
         (vec!["--name", NAME, "--dob", "1985-06-08"], "another traveller of the name"),
-        (vec!["--name", NAME, "--dob", "1970-01-02"], "the one looked for"),
+        (vec!["--name", NAME, "--dob", "1970-01-02"], "the listed person"),
         (vec!["--name", NAME, "--dob", "1985-06-07", "--document", "C01X00T47"], "his document"),
         (vec!["--name", NAME, "--document", "L99Z88777", "--nationality", "RUS"], "another country's number"),
     ] {

@@ -51,7 +51,7 @@ fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_hist
     assert_eq!((&anna["advice"], &anna["refer"], &anna["partial"]), (&json!("refer"), &json!(true), &json!(false)));
     let traveller = &anna["travellers"][0];
     assert_eq!((text(traveller, "who"), text(&traveller["hits"][0], "id")), ("ANNA MARIA ERIKSSON", id.as_str()));
-    assert_eq!(text(&anna, "reason"), "A lookout says to refer");
+    assert_eq!(text(&anna, "reason"), "Lookout match");
     let bertil = inspect(&cli, &["--mrz", BERTIL, "--plate", "TX:ABC1234"]);
     assert_eq!((&bertil["advice"], &bertil["unchecked"]), (&json!("go"), &json!([])), "{bertil}");
     // Together they are one encounter, and one who is looked for is enough, wherever he sits.

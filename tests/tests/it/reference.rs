@@ -69,7 +69,7 @@ fn a_file_with_wrong_rows_changes_nothing_and_names_them_all() {
         2,
         &[
             "4 rows are wrong, and nothing was changed",
-            "row 3: code: `b1` stands there twice",
+            "row 3: code: `b1` is listed twice",
             "row 4: code: is empty",
             "row 5: valid_from: month 13 does not exist",
             "row 6: row: has 1 cells, the header 3",

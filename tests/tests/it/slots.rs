@@ -66,7 +66,7 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     let (before, all, answered) = (known(), listed(&cli), ask(&["--name", SOUGHT]));
     assert!(before[0][0]["overridden"].is_object() && before[2].as_array().unwrap().len() == 2, "{before:?}");
 
-    cli.run(&["slots", "move", "--to", "records-2"]).fails(7, &["no records group of this cluster"]);
+    cli.run(&["slots", "move", "--to", "records-2"]).fails(7, &["not a records group of this cluster"]);
     cli.run(&["slots", "add-group", "records-3"]).fails(7, &["the next group is records-2"]);
     cli.run(&["slots", "move", "--to", "records-1", "--slots", "5-1024"]).fails(2, &["slots"]);
     let load = tokio::spawn(load(playground.client(), &OVER));

@@ -17,7 +17,7 @@ use crate::phases::lane::question;
 use crate::process::cpu_seconds;
 
 const CLIENTS: usize = 64;
-/// Primaries a second (FEATURES.md 3.1).
+/// Primaries a second.
 const DESIGNED_FOR: f64 = 2_000.0;
 /// A node is to be half idle at that rate.
 const RESERVE: f64 = 2.0;

@@ -1,5 +1,5 @@
-//! `day`: the generated border's day, its hours shortened and its calls so many that the busiest hour asks a third of what the machine can answer
-//! (FEATURES.md 3.2 e). Three nodes inland and one at a port serve it, while `faults.rs` does to them what happens in a year.
+//! `day`: the generated border's day, its hours shortened and its calls so many that the busiest hour asks a third of what the machine can answer.
+//! Three nodes inland and one at a port serve it, while `faults.rs` does to them what happens in a year.
 
 mod ceiling;
 mod faults;

@@ -13,7 +13,7 @@ use crate::load::{Latency, latencies};
 use crate::output::{figure, table};
 use crate::phases::overload::by_code;
 
-/// The objective of an answer at a lane (FEATURES.md 3.2).
+/// The objective of an answer at a lane.
 const OBJECTIVE: Duration = Duration::from_millis(150);
 
 /// Whose call it is.

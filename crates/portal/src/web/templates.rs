@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use include_dir::{Dir, include_dir};
 use minijinja::{AutoEscape, Environment, UndefinedBehavior};
+use model::records::kind::{CaseSpec, RecordKind};
 use serde_json::Value;
 
 use super::Error;
@@ -30,6 +31,9 @@ impl Templates {
         environment
             .add_filter("label", |code: Option<&str>| sentence(&code.unwrap_or_default().replace(['-', '_'], " ")));
         environment.add_filter("percent", |score: Option<f64>| format!("{:.0}%", 100.0 * score.unwrap_or_default()));
+        environment.add_global("case_kinds", case_kinds(|_| true));
+        environment.add_global("kinds_with_follow_ups", case_kinds(|spec| spec.has_follow_ups));
+        environment.add_global("follow_up_kinds", case_kinds(|spec| spec.can_follow_up));
         Self { environment, live }
     }
 
@@ -47,6 +51,11 @@ impl Templates {
     }
 }
 
+/// The codes of the case kinds whose specification passes a test, so that templates need no lists of their own.
+fn case_kinds(test: fn(CaseSpec) -> bool) -> Vec<&'static str> {
+    RecordKind::CASES.into_iter().filter(|kind| kind.case_spec().is_some_and(test)).map(RecordKind::code).collect()
+}
+
 /// Capitalises the first letter and leaves the rest.
 fn sentence(text: &str) -> String {
     let mut letters = text.chars();
@@ -56,6 +65,18 @@ fn sentence(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_case_kind_has_a_name_and_a_page() {
+        let environment = Templates::new(None).environment;
+        let source =
+            r#"{% import "cases/codes.html" as codes %}{% for code, _ in codes.kinds %}{{ code }} {% endfor %}"#;
+        let named = environment.render_str(source, ()).expect("renders");
+        for kind in RecordKind::CASES {
+            assert!(named.split(' ').any(|code| code == kind.code()), "cases/codes.html lacks {kind}");
+            assert!(EMBEDDED.contains(format!("cases/kinds/{kind}.html")), "cases/kinds/{kind}.html is missing");
+        }
+    }
 
     #[test]
     fn every_template_compiles_and_has_no_inline_script_or_style() {

@@ -3,6 +3,7 @@
 use client::rpc;
 use model::access::function::Function;
 use model::base::ids::RecordId;
+use model::records::kind::RecordKind;
 use serde_json::{Value, json};
 
 use crate::screens::records::{items, require};
@@ -44,12 +45,13 @@ impl Case {
     /// What the heading of every tab needs.
     pub async fn frame(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
         let case = self.get(cx, version).await?;
+        let kind = case["kind"].as_str().and_then(RecordKind::from_code);
         let may_change =
             case["owner"] == cx.session()?.agency && case["state"] != "void" && cx.may(Function::CaseWrite);
         Ok(json!({
             "here": self.url(), "may_change": may_change, "is_old": version != 0,
             "area": if case["kind"] == "redress" { "redress" } else { cx.area() },
-            "has_images": case["kind"] == "moir" || case["kind"] == "seizure", "case": case,
+            "has_images": kind.is_some_and(|kind| kind.spec().has_images), "case": case,
         }))
     }
 

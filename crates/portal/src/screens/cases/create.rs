@@ -2,6 +2,7 @@
 
 use client::rpc;
 use model::access::function::Function;
+use model::records::kind::RecordKind;
 use serde_json::{Value, json};
 
 use super::{Case, draft};
@@ -12,10 +13,11 @@ const PAGE: &str = "cases/new.html";
 
 /// Checks that the user may create the kind, and returns what its page always needs.
 fn frame(cx: &Cx) -> Result<Value, Error> {
-    let (function, area) = match cx.param("kind") {
-        "redress" => (Function::RedressCase, "redress"),
-        "moir" | "cmir" | "seizure" | "warning" | "i94" | "check" => (Function::CaseWrite, cx.area()),
-        _ => return Err(Error::not_found()),
+    let has_form = |kind: &RecordKind| kind.case_spec().is_some_and(|spec| !spec.is_opened_by_referral);
+    let kind = RecordKind::CASES.into_iter().filter(has_form).find(|kind| kind.code() == cx.param("kind"));
+    let (function, area) = match kind.ok_or_else(Error::not_found)? {
+        RecordKind::Redress => (Function::RedressCase, "redress"),
+        _ => (Function::CaseWrite, cx.area()),
     };
     require(cx, function)?;
     let parent = if cx.param("id").is_empty() { None } else { Some(Case::of(cx)?.url()) };

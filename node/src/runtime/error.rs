@@ -208,7 +208,7 @@ impl ApiError {
         match self {
             Self::Internal(_) => "internal error: see the node's log".to_string(),
             Self::Group(GroupError::Storage(_)) => "the node's storage failed: see its log".to_string(),
-            other => other.to_string(),
+            other => model::base::wording::plain_error(&other.to_string()).into_owned(),
         }
     }
 

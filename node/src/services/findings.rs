@@ -400,7 +400,7 @@ mod tests {
             (r#"{"fishin": null}"#, &[], "unknown field `fishin`"),
             (r#"{"fishing": {"minutes": 0}}"#, &[], "rules.fishing.minutes: is 0, must be 1 to 1440"),
             (r#"{"protected": {"people": [{"names": ["A"], "birth_date": "soon"}]}}"#, &[], "expected YYYY"),
-            (r#"{"hours": {"stations": {"2404": {"from": "5", "to": "06:00"}}}}"#, &[], "`5` is no time of day"),
+            (r#"{"hours": {"stations": {"2404": {"from": "5", "to": "06:00"}}}}"#, &[], "`5` is not a time of day"),
             ("", &["selfie"], "only: `selfie` is not a rule: self, relation"),
         ] {
             let error = asked(rules, only).expect_err(rules);

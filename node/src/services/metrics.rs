@@ -22,7 +22,7 @@ const REFERENCE_HEAD: &str = "\
 
 Written by `portcullis-node metrics`. A node serves them on `/metrics`; `group` is `directory`, `records-N` or `audit-N`. A counter with
 labels appears with its first event, and those of backups only with `--backup-dir`. What to watch is in the
-[operator guide](operator-guide.md#metrics).
+[operator guide](../operate/running-nodes.md#metrics).
 ";
 
 /// All metrics of a node.

@@ -251,7 +251,7 @@ fn a_closed_account_is_purged_unless_held_and_its_id_is_not_reused() {
 
     assert_eq!(ann.purge(), ["1 account purged"]);
     assert_eq!(["gone", "held"].map(|user| sco.try_call("Users/Get", json!({"user": user})).is_ok()), [false, true]);
-    boss.fails("Users/Request", account("gone"), "never given again");
+    boss.fails("Users/Request", account("gone"), "ids cannot be reused");
 }
 
 #[test]

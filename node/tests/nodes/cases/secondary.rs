@@ -93,7 +93,7 @@ fn a_partner_sees_only_the_disposition_and_comment() {
     ] {
         let outcome = &shown["details"]["secondary"]["outcome"];
         assert_eq!(json!([outcome["disposition"], outcome["comment"]]), json!(["refused", "No visa"]));
-        for hidden in ["secret", "WA5550123", "chief", "lookout says", lookout.as_str().unwrap()] {
+        for hidden in ["secret", "WA5550123", "chief", "lookout says", "Lookout match", lookout.as_str().unwrap()] {
             assert!(!shown.to_string().contains(hidden), "{hidden} in {shown}");
         }
     }

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Writes the fixture of a release: a stopped one-node cluster, its backup, and what the release reads from them.
+"""Writes the fixture of a release: a stopped sharded cluster, its backups, and what the release reads from them.
 
 Usage: create.py PROGRAMS OUT, where PROGRAMS holds that release's portcullis and portcullis-node.
 """
 
 import json
+import os
 import shlex
 import signal
 import struct
@@ -19,6 +20,10 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
+# The fewest at which a node lacks a replica of some group.
+NODES = 4
+# The nodes keep their addresses. No other test uses these ports.
+PORTS = "12400-12499"
 # These change with every request.
 VOLATILE = {"audit", "as_of", "last_activity"}
 # Logs, and what a playground or a client writes again.
@@ -30,10 +35,10 @@ def from_now(delta: timedelta) -> str:
 
 
 def wait_until(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + 180
     while not condition():
         if time.monotonic() > deadline:
-            sys.exit("the playground did not answer within a minute")
+            sys.exit("the playground did not answer within three minutes")
         time.sleep(0.2)
 
 
@@ -69,9 +74,8 @@ def write_lookouts(cli: Cli, kinds: dict[str, str]) -> list[str]:
         " --document passport:P1234567:RUS --action refer --reason 'warrant 17'"
     )["id"]
     cli(f"--as supervisor lookout update {wanted} --expected-version 1 --action armed-and-dangerous")
-    cli(
-        f"override record {wanted} --name 'Ivan Petrov' --document BG123456 --reason photo --expires {from_now(timedelta(days=300))}"
-    )
+    expires = from_now(timedelta(days=300))
+    cli(f"override record {wanted} --name 'Ivan Petrov' --document BG123456 --reason photo --expires {expires}")
     vehicle = cli("lookout create --subject vehicle --plate 'AB 1234:TX' --action refer --reason stolen")["id"]
     cli(f"--as supervisor lookout approve {vehicle} --expected-version 1")
     cli(f"lookout hold {vehicle} --matter case-17")
@@ -138,31 +142,80 @@ def write_other_records(cli: Cli, kinds: dict[str, str]) -> list[str]:
     ]
 
 
+def write_cases(cli: Cli, kinds: dict[str, str]) -> list[str]:
+    """Writes a case of every kind and a biometric reference, and returns the commands that read them."""
+    biometric = f"crossing add-biometric {kinds['crossing']} --modality face --system IDENT --reference F-17"
+    kinds["biometric"] = cli(biometric)["id"]
+    case = kinds["secondary"] = cli("secondary list")["cases"][0]["id"]
+    cli(f"secondary take {case}")
+    cli(f"secondary exam {case} --kind baggage --text 'Two suitcases'")
+    who = "--name 'Ann Lee' --dob 1980-03-04 --nationality FRA --document X1234567:FRA"
+    today = from_now(timedelta())[:10]
+    item = "Watches,kind=merchandise,quantity=12"
+    commands = {
+        "moir": f"moir create --parent {case} --category security --narrative 'Photographed the fence'",
+        "cmir": f"cmir create --parent {case} --direction inbound --amount 6000 --amount 4000,currency=EUR,usd=4350",
+        "seizure": f"seizure create --parent {case} --statute '19 USC 1497' --item {item}",
+        "warning": f"warning create --parent {case} --violation 'Undeclared fruit'",
+        "i94": f"i94 create {who} --arrived {today} --class B2 --admit-until {from_now(timedelta(days=90))[:10]}",
+        "redress": f"redress open {who} --request misidentification --route trip --statement 'Stopped on every trip'",
+        "check": f"record-check create {who} --purpose visa --reference V-1042",
+    }
+    kinds |= {kind: cli(command)["id"] for kind, command in commands.items()}
+    reads = [f"{command.split()[0]} show {kinds[kind]}" for kind, command in commands.items()]
+    return [*reads, f"secondary show {case}", f"crossing get {kinds['crossing']}"]
+
+
+def write_manifest(cli: Cli, kinds: dict[str, str]) -> list[str]:
+    """Submits a manifest with one listed passenger, and returns the commands that read it."""
+    (cli.work / "coach.csv").write_text(
+        "name,dob,sex,nationality,document,document_country\n"
+        "Ivan Petrov,1970-01-02,M,RUS,P1234567,RUS\nBo Lind,1990-05-06,M,SWE,S7654321,SWE\n"
+    )
+    cli(f"manifest submit coach.csv --mode bus --number 402 --departure {from_now(timedelta(days=2))[:16]}")
+    flight = kinds["flight"] = cli("manifest flights")["flights"][0]["id"]
+    passengers = [it["id"] for it in cli(f"manifest show {flight}")["passengers"]]
+    kinds["manifest"] = passengers[0]
+    return [f"manifest show {flight}", *(f"manifest passenger {it}" for it in passengers)]
+
+
+def is_backed_up(cli: Cli, time: str) -> bool:
+    status = cli("backup status")
+    return not status["uncovered"] and all((node["complete_until"] or "") > time for node in status["nodes"])
+
+
 def fill(cli: Cli) -> dict[str, Any]:
     kinds: dict[str, str] = {}
     commands = write_lookouts(cli, kinds)
     # What came before is in the backup's tables; what follows is in its log.
     cli("backup now")
-    commands += write_other_records(cli, kinds)
+    for write in [write_other_records, write_cases, write_manifest]:
+        commands += write(cli, kinds)
     reads = [{"command": shlex.split(line), "answer": stable(cli(line))} for line in commands]
     events = cli.lines("audit search")
     written = from_now(timedelta(seconds=1))
-    wait_until(lambda: (cli("backup status")["nodes"][0]["complete_until"] or "") > written)
+    wait_until(lambda: is_backed_up(cli, written))
     return {"clock": from_now(timedelta(minutes=2)), "kinds": kinds, "reads": reads, "events": events}
 
 
 def main(programs: Path, out: Path, work: Path) -> None:
     cli = Cli(programs / "portcullis", work)
-    flags = "playground --nodes 1 --records-groups 2 --backups --data-dir data --ready-file ready.json"
-    with subprocess.Popen([cli.program, *flags.split()], cwd=work) as playground:
+    flags = (
+        f"playground --nodes {NODES} --records-groups 2 --backups --no-portal --data-dir data --ready-file ready.json"
+    )
+    environment = os.environ | {"PORTCULLIS_PLAYGROUND_PORTS": PORTS}
+    with subprocess.Popen([cli.program, *flags.split()], cwd=work, env=environment) as playground:
         try:
             wait_until((work / "ready.json").exists)
             expected = fill(cli)
         finally:
             playground.send_signal(signal.SIGINT)
-    # Out of reach of the node, which starts a new backup when a test runs it.
-    (work / "data/backup-1").rename(work / "backup")
-    out.mkdir(parents=True)
+    # Out of reach of the nodes, which start new backups when a test runs them.
+    (work / "backup").mkdir()
+    for node in range(1, NODES + 1):
+        # Each group has three replicas, so any two nodes hold all of them.
+        (work / f"data/backup-{node}").rename(work / (f"backup/node-{node}" if node <= 2 else f"unused-{node}"))
+    out.mkdir(parents=True, exist_ok=True)
     (out / "expected.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False) + "\n")
     with tarfile.open(out / "cluster.tar.gz", "w:gz") as archive:
         for name in ["data", "backup", "face.png"]:
@@ -172,5 +225,7 @@ def main(programs: Path, out: Path, work: Path) -> None:
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
+    if Path(sys.argv[2], "expected.json").exists():
+        sys.exit("the fixture of a release is never written again")
     with tempfile.TemporaryDirectory() as directory:
         main(Path(sys.argv[1]).resolve(), Path(sys.argv[2]), Path(directory))

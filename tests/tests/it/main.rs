@@ -3,6 +3,11 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 #![allow(clippy::print_stdout, reason = "measurements and seeds, shown with --nocapture and where a test fails")]
 
+// The released clients name these crates by their packages.
+extern crate client as portcullis_client;
+extern crate model as portcullis_model;
+extern crate proto as portcullis_proto;
+
 mod access;
 mod admission;
 mod ailments;
@@ -69,6 +74,7 @@ mod readmit;
 mod reference;
 mod referrals;
 mod released;
+mod released_clients;
 mod reports;
 mod restart;
 mod retention;

@@ -11,8 +11,6 @@ use serde_json::Value;
 use crate::backup::restored;
 use crate::slots::create;
 
-const RELEASE: &str = "formats/released/a6ce4d1";
-
 /// What the release itself answered.
 #[derive(Deserialize)]
 struct Expected {
@@ -31,18 +29,23 @@ struct Read {
     answer: Value,
 }
 
-/// The fixture's node has a fixed address, so its tests take turns.
+/// The node of a6ce4d1 has a fixed address, so its tests take turns.
 pub(crate) fn take_turn() -> MutexGuard<'static, ()> {
     static ADDRESS: Mutex<()> = Mutex::new(());
     ADDRESS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn unpack() -> (Playground, Expected) {
-    let expected = std::fs::read(workspace_root().join(RELEASE).join("expected.json")).unwrap();
+    unpack_release("a6ce4d1", 1)
+}
+
+fn unpack_release(commit: &str, nodes: u64) -> (Playground, Expected) {
+    let release = workspace_root().join("formats/released").join(commit);
+    let expected = std::fs::read(release.join("expected.json")).unwrap();
     let expected: Expected = serde_json::from_slice(&expected).unwrap();
     let clock = Some(MovedClock::at(&expected.clock));
-    let playground = Playground::prepare(PlaygroundOptions { nodes: 1, clock, ..Default::default() });
-    let archive = workspace_root().join(RELEASE).join("cluster.tar.gz");
+    let playground = Playground::prepare(PlaygroundOptions { nodes, clock, ..Default::default() });
+    let archive = release.join("cluster.tar.gz");
     assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(playground.path("")).status().unwrap().success());
     (playground, expected)
 }
@@ -87,18 +90,45 @@ fn assert_whole(playground: &Playground, cli: &Cli, expected: &Expected) {
     assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
 }
 
+fn assert_compares_every_kind(expected: &Expected, kinds: usize) {
+    assert_eq!(expected.kinds.len(), kinds, "the release has {kinds} kinds of record");
+    for (kind, id) in &expected.kinds {
+        assert!(expected.reads.iter().any(|read| read.answer.to_string().contains(id)), "no {kind} is compared");
+    }
+}
+
 #[test]
 fn the_released_data_directory_and_backup_open_with_every_record_and_audit_event() {
     let _turn = take_turn();
     let (mut playground, expected) = unpack();
-    assert_eq!(expected.kinds.len(), 8, "the release has eight kinds of record");
-    for (kind, id) in &expected.kinds {
-        assert!(expected.reads.iter().any(|read| read.answer.to_string().contains(id)), "no {kind} is compared");
-    }
+    assert_compares_every_kind(&expected, 8);
     playground.start_again();
     assert_whole(&playground, &playground.cli(), &expected);
     playground.stop();
 
+    let (_node, cli) = restored(&playground, "--from @backup");
+    assert_whole(&playground, &cli, &expected);
+}
+
+#[test]
+fn the_released_sharded_cluster_and_its_backups_open_with_every_record_and_audit_event() {
+    let (mut playground, mut expected) = unpack_release("297350ac", 4);
+    assert_compares_every_kind(&expected, 19);
+    playground.start_again();
+    assert_eq!(playground.group_at(1, "audit-0")["role"], "mirror");
+    assert_whole(&playground, &playground.cli(), &expected);
+    playground.stop();
+
+    // A restored cluster sends every result but `board` again, as a new version of the passenger.
+    for read in expected.reads.iter_mut().filter(|read| read.command[0] == "manifest") {
+        let passengers = match read.command[1].as_str() {
+            "show" => read.answer["passengers"].as_array_mut().unwrap().as_mut_slice(),
+            _ => std::slice::from_mut(&mut read.answer["passenger"]),
+        };
+        for passenger in passengers.iter_mut().map(|passenger| passenger.as_object_mut().unwrap()) {
+            passenger.retain(|field, _| field != "version" && field != "update_pending");
+        }
+    }
     let (_node, cli) = restored(&playground, "--from @backup");
     assert_whole(&playground, &cli, &expected);
 }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
@@ -63,7 +64,7 @@ impl From<v1::StatusResponse> for Status {
             .collect();
         Self {
             cluster_id,
-            epoch: super::optional(epoch),
+            epoch: optional(epoch),
             node,
             version,
             ready,

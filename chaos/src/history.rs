@@ -86,7 +86,7 @@ pub enum Answer {
 /// A question about somebody, with its answer.
 pub type Asked<'a> = (Cow<'a, v1::ScreenRequest>, Cow<'a, v1::ScreenResponse>);
 
-/// Hits of each who stands at a lane, where nobody says how many he wants (`node/src/services/screening.rs`).
+/// The node's default limit of hits for each traveller at a lane.
 const LANE_HITS: u32 = 10;
 
 /// A call with its end.

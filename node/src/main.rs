@@ -21,7 +21,7 @@ use portcullis_node::{Node, NodeError, backup, reset};
 use rustix::mm::{MlockAllFlags, mlockall};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
-use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::filter::{EnvFilter, LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
 #[global_allocator]
@@ -73,8 +73,15 @@ fn allow_all_descriptors() {
 
 /// Starts logging, with each line tagged by its call, and returns the journal that receives the lines.
 fn listen(traces: Option<&Traces>) -> Journal {
-    let filter = tracing_subscriber::EnvFilter::try_from_env("PORTCULLIS_LOG")
-        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("info,openraft=error,tantivy=warn"));
+    // Filters may name the services of all crates, and the modules of the core, as `portcullis_node::MODULE`.
+    let with_core = |text: String| {
+        let crates = ["records", "cases", "partners", "accounts", "retention", "admin"];
+        let services =
+            crates.map(|name| text.replace("portcullis_node::services=", &format!("portcullis_node_{name}=")));
+        format!("{text},{},{}", text.replace("portcullis_node::", "portcullis_node_core::"), services.join(","))
+    };
+    let filter = std::env::var("PORTCULLIS_LOG").ok().and_then(|text| EnvFilter::try_new(with_core(text)).ok());
+    let filter = filter.unwrap_or_else(|| EnvFilter::new("info,openraft=error,tantivy=warn"));
     let lines = tracing_subscriber::fmt::layer().json().with_current_span(false).with_writer(std::io::stderr);
     let (journal, ours) = (Journal::default(), Targets::new().with_target("portcullis", LevelFilter::INFO));
     tracing_subscriber::registry()

@@ -13,6 +13,8 @@ mod ledger;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use cli_base::error::CliError;
+use cli_base::files::{write_atomically, write_secret};
 use model::base::ids::{ClusterId, from_hex, to_hex};
 use model::base::time::{Entropy, UnixMillis};
 use model::crypto::certificate::{Bearer, CertificateName};
@@ -21,8 +23,6 @@ use rcgen::{
     Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType, SerialNumber,
 };
 use time::OffsetDateTime;
-use cli_base::error::CliError;
-use cli_base::files::{write_atomically, write_secret};
 
 pub use ledger::{Issued, Ledger};
 

@@ -8,10 +8,10 @@ pub mod top;
 
 use std::time::Duration;
 
+use cli_base::system::SystemClock;
 use client::{Client, ClientError, v1};
 use futures_util::future::join_all;
 use model::base::time::Clock;
-use cli_base::system::SystemClock;
 
 pub use samples::Samples;
 

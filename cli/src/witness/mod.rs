@@ -11,14 +11,14 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::{Note, Signature, SignatureKind, SignerKey, VerifierKey};
 use model::audit::witness::{AddCheckpoint, Refused};
 use model::base::ids::to_hex;
 use model::base::time::Entropy;
 use sha2::{Digest, Sha256};
-use cli_base::error::CliError;
-use cli_base::files::write_atomically;
 
 use crate::signing_key;
 

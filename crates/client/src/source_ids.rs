@@ -8,3 +8,8 @@ pub const NOTE: &str = "Source ID";
 pub const CONTINUES: &str = "Continues";
 /// Ends an API key whose results have their source's id as `id`. The key's digest covers it, so it cannot be changed.
 pub const KEY_SUFFIX: &str = "_src";
+
+/// The ids of the further lookouts that an entry may need, in order.
+pub fn further_ids(reference: &str) -> impl Iterator<Item = String> {
+    (2..=32).map(move |part| format!("{reference}~{part}"))
+}

@@ -24,18 +24,24 @@ impl Master {
         let master = |above: &Record, name: &str| {
             let mut cells = vec![String::new(); grid.header.cells.len()];
             let mut put = |kind, text: &str| cells.get_mut(column(kind)?).map(|cell| text.clone_into(cell));
-            let (given, family) = name.rsplit_once(' ')?;
-            put(Kind::Name, name).or_else(|| put(Kind::GivenName, given).and(put(Kind::FamilyName, family)))?;
-            let words = words(name).into_iter().filter(|word| word.chars().count() > 1 && word != "capt").collect();
-            Some(Self { words, row: Record { cells, ..*above } })
+            let (given, family) =
+                name.rsplit_once(' ').filter(|_| column(Kind::GivenName).is_some()).unwrap_or(("", name));
+            // Without a column for it the row stays empty, and is reported as not checked.
+            if put(Kind::Name, name).is_none() {
+                put(Kind::GivenName, given);
+                put(Kind::FamilyName, family);
+            }
+            let words = words(name).into_iter().filter(|word| !among("capt|captain|mr|mrs|ms", word)).collect();
+            Self { words, row: Record { cells, ..*above } }
         };
-        grid.above.iter().filter_map(|row| master(row, name_after_role(row)?)).collect()
+        grid.above.iter().filter_map(|row| Some(master(row, name_after_role(row)?))).collect()
     }
 
-    /// Whether a row has two words of the name, or its only one.
+    /// Whether a row has every word of the name. An initial stands for any word that begins with it.
     pub(crate) fn is_in(&self, row: &Record) -> bool {
         let found = Vec::from_iter(row_words(row));
-        self.words.iter().filter(|word| found.contains(word)).count() >= self.words.len().min(2)
+        let is_found = |word: &String| found.iter().any(|it| it == word || word.len() == 1 && it.starts_with(word));
+        self.words.iter().all(is_found)
     }
 }
 
@@ -43,9 +49,11 @@ fn row_words(row: &Record) -> impl Iterator<Item = String> {
     row.cells.iter().flat_map(|text| words(text))
 }
 
-/// The name in the cell after `Master:` or `Name of master`.
+/// The name after `Master:` or `Name of master`, in the same cell or the next.
 fn name_after_role(row: &Record) -> Option<&str> {
-    let cells = Vec::from_iter(row.cells.iter().map(|text| cell::trim(text)).filter(|text| !text.is_empty()));
+    let cells = Vec::from_iter(
+        row.cells.iter().flat_map(|text| text.split(':')).map(cell::trim).filter(|text| !text.is_empty()),
+    );
     let is_role = |label: &str| {
         let label = words(crate::phrase::unnumbered(label));
         label.iter().any(|word| among(ROLES, word))

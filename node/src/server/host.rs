@@ -9,27 +9,27 @@ use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
 use raft::remote::{Handler, Host};
 
-use crate::audit::archive::Objects;
-use crate::cluster::scale::Replicas;
-use crate::records::Records;
-use crate::runtime::env::{BoxFuture, Work};
+use node_core::audit::archive::Objects;
+use node_core::cluster::scale::Replicas;
+use node_core::records::Records;
+use node_core::runtime::env::{BoxFuture, Work};
 
 /// Every query that a peer may send.
 const QUERIES: &[&[Handler]] = &[
-    crate::services::audit_reads::QUERIES,
-    crate::cluster::scale::MOVE_QUERIES,
-    crate::cluster::scale::REMOVAL_QUERIES,
-    crate::records::lane_queries::QUERIES,
-    crate::backup::shards::QUERIES,
-    crate::cluster::retention::destroy::QUERIES,
-    crate::cluster::retention::manifests::QUERIES,
-    crate::records::survey_reads::QUERIES,
-    crate::services::retention::status::QUERIES,
-    crate::records::batches::QUERIES,
-    crate::records::changes::QUERIES,
-    crate::records::entries::QUERIES,
-    crate::records::notices::QUERIES,
-    crate::records::sharded::QUERIES,
+    node_core::services::audit_log::reads::QUERIES,
+    node_core::cluster::scale::MOVE_QUERIES,
+    node_core::cluster::scale::REMOVAL_QUERIES,
+    node_core::records::lane_queries::QUERIES,
+    node_core::backup::shards::QUERIES,
+    node_core::cluster::retention::destroy::QUERIES,
+    node_core::cluster::retention::manifests::QUERIES,
+    node_core::records::survey_reads::QUERIES,
+    node_retention::QUERIES,
+    node_core::records::batches::QUERIES,
+    node_core::records::changes::QUERIES,
+    node_core::records::entries::QUERIES,
+    node_core::records::notices::QUERIES,
+    node_core::records::sharded::QUERIES,
 ];
 
 pub(super) struct PeerHost {

@@ -6,12 +6,12 @@ use proto::peer::DescribeReply;
 use raft::network::Router;
 use std::time::Duration;
 
-use crate::runtime::env::Env;
-use crate::runtime::identity::{Identity, IdentityError};
-use crate::runtime::node_error::NodeError;
-use crate::runtime::topology::groups_of;
-use crate::server::config::{Config, Start};
-use crate::services::metrics::Metrics;
+use node_core::config::{Config, Start};
+use node_core::runtime::env::Env;
+use node_core::runtime::identity::{Identity, IdentityError};
+use node_core::runtime::node_error::NodeError;
+use node_core::runtime::topology::groups_of;
+use node_core::services::monitoring::Metrics;
 
 /// How long a joining node waits for the member that it asks, which may be starting too.
 const JOIN_DEADLINE: Duration = Duration::from_secs(10);

@@ -1,20 +1,22 @@
 //! Serves peers, clients and health checks on one listener.
 
-use crate::runtime::env::{Listener, Network};
-use crate::runtime::node_error::NodeError;
-use crate::services::Api;
-use crate::services::http;
 use model::base::limits::CONNECTION_REQUESTS_MAX;
 use model::base::time::Clock;
+use node_admin::http;
+use node_core::audit::island::Island;
+use node_core::runtime::env::{Listener, Network};
+use node_core::runtime::node_error::NodeError;
+use node_core::services::Parts;
+use node_core::services::shards::health::Health;
 use proto::peer::peer_server::PeerServer;
 use proto::peer::pipe_server::PipeServer;
 use proto::transport::Accepted;
-use raft::groups::Groups;
 use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, PipeService};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::{Response, header};
+use tonic::service::Routes;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
@@ -31,12 +33,16 @@ pub(super) async fn listen(network: &dyn Network, address: &str) -> Result<Box<d
 
 /// Updates the gRPC health service: for the whole node, like `/readyz`, and separately for screening, which a node that
 /// can be an island serves without a quorum.
-async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
+async fn keep_health(
+    reporter: HealthReporter,
+    health: Arc<Health>,
+    island: Option<Island>,
+    stopping: CancellationToken,
+) {
     let mut ready = false;
     for look in (0..STORED_EVERY).cycle() {
-        ready = api.is_in_touch() && ((ready && look > 0) || api.is_equipped());
-        let alone =
-            || !stopping.is_cancelled() && api.0.island.as_ref().is_some_and(|island| island.closed().is_none());
+        ready = health.is_in_touch() && ((ready && look > 0) || health.is_equipped());
+        let alone = || !stopping.is_cancelled() && island.as_ref().is_some_and(|island| island.closed().is_none());
         for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || alone())] {
             reporter
                 .set_service_status(service, if serves { ServingStatus::Serving } else { ServingStatus::NotServing })
@@ -55,14 +61,15 @@ async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationT
 /// Serves peers and clients on one listener until the node stops.
 pub(super) async fn serve(
     mut listener: Box<dyn Listener>,
-    groups: Groups,
-    api: Api,
+    routes: Routes,
+    parts: Arc<Parts>,
+    node_health: Arc<Health>,
     clock: Arc<dyn Clock>,
-    stopping: CancellationToken,
     unserved: Arc<OnceLock<String>>,
 ) {
+    let (groups, stopping) = (parts.groups.clone(), parts.stopping.clone());
     let (health_reporter, health) = tonic_health::server::health_reporter();
-    tokio::spawn(keep_health(health_reporter, api.clone(), stopping.clone()));
+    tokio::spawn(keep_health(health_reporter, node_health, parts.island.clone(), stopping.clone()));
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS)
         .build_v1();
@@ -73,7 +80,7 @@ pub(super) async fn serve(
             return;
         }
     };
-    let (brakes, vitals) = (api.0.admission.brakes(), api.0.metrics.vitals.clone());
+    let (brakes, vitals) = (parts.admission.brakes(), parts.metrics.vitals.clone());
     let incoming = async_stream::stream! {
         loop {
             match listener.accept().await {
@@ -92,7 +99,7 @@ pub(super) async fn serve(
     let peers = PeerServer::new(PeerService::new(groups))
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
-    let routes = api.routes().add_service(peers).add_service(pipes).add_service(health).add_service(reflection);
+    let routes = routes.add_service(peers).add_service(pipes).add_service(health).add_service(reflection);
     // Without it the HTTP library reads the machine's own clock for this header.
     let dated = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));
@@ -103,7 +110,7 @@ pub(super) async fn serve(
     let server = match rest::Rest::new() {
         // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
         // loopback.
-        Ok(rest) => server.accept_http1(api.0.gate.authority().is_some()).layer(rest),
+        Ok(rest) => server.accept_http1(parts.gate.authority().is_some()).layer(rest),
         Err(error) => {
             unserved.get_or_init(|| error.to_string());
             return;

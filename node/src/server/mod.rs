@@ -1,9 +1,9 @@
 //! Configures, starts and stops a node.
 
-pub mod config;
 mod host;
 pub mod join;
 pub mod listener;
 pub mod node;
 #[cfg(feature = "rocksdb")]
 pub mod reset;
+mod services;

@@ -18,33 +18,34 @@ use tokio_util::task::TaskTracker;
 use super::host::PeerHost;
 use super::join::{ground, identify};
 use super::listener::{STORED_EVERY, listen, serve};
-use crate::audit::Pipeline;
-use crate::audit::archive::{Archiver, Objects};
-use crate::audit::island;
-use crate::audit::island::Island;
-use crate::audit::started::Started;
-use crate::backup::{Backups, Keeper};
-use crate::cluster::placement::Reconciler;
-use crate::cluster::retention::RetentionWorker;
-use crate::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
-use crate::cluster::{bootstrap, level};
-use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
-use crate::keys::Keys;
-use crate::keys::passwords::Passwords;
-use crate::records::Records;
-use crate::records::deadlines::Sweeper;
-use crate::records::entries::Entries;
-use crate::records::near::Colleagues;
-use crate::records::notices::Notices;
-use crate::records::sharded::ShardedStore;
-use crate::runtime::env::{BoxFuture, Env};
-use crate::runtime::node_error::NodeError;
-use crate::runtime::topology::{of_the_node, site};
-use crate::runtime::vault::Vault;
-use crate::server::config::{Config, Start};
-use crate::services::metrics::Metrics;
-use crate::services::{self, http};
-use crate::services::{Api, Parts};
+use super::services::Services;
+use node_admin::http;
+use node_core::audit::Pipeline;
+use node_core::audit::archive::{Archiver, Objects};
+use node_core::audit::island;
+use node_core::audit::island::Island;
+use node_core::audit::started::Started;
+use node_core::backup::{Backups, Keeper};
+use node_core::cluster::placement::Reconciler;
+use node_core::cluster::retention::RetentionWorker;
+use node_core::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
+use node_core::cluster::{bootstrap, level};
+use node_core::config::{Config, Start};
+use node_core::gate::{Admission, Authority, DenialReporter, Denials, Gate, Spending, Summaries};
+use node_core::keys::Keys;
+use node_core::keys::passwords::Passwords;
+use node_core::records::Records;
+use node_core::records::deadlines::Sweeper;
+use node_core::records::entries::Entries;
+use node_core::records::notices::Notices;
+use node_core::records::sharded::ShardedStore;
+use node_core::runtime::env::{BoxFuture, Env};
+use node_core::runtime::node_error::NodeError;
+use node_core::runtime::topology::{of_the_node, site};
+use node_core::runtime::vault::Vault;
+use node_core::services::Parts;
+use node_core::services::monitoring::Metrics;
+use node_core::services::shards::health::Health;
 
 /// How long calls under way may take when the node stops.
 const DRAIN: Duration = Duration::from_secs(3);
@@ -55,7 +56,8 @@ const LAST_WORDS: Duration = Duration::from_secs(3);
 /// A running node.
 pub struct Node {
     groups: Groups,
-    api: Api,
+    parts: Arc<Parts>,
+    health: Arc<Health>,
     _host: Arc<dyn Host>,
     stopping: CancellationToken,
     tasks: TaskTracker,
@@ -177,7 +179,7 @@ impl Node {
         let times = config.capacity.budget_factor;
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
         keepers.spawn(spending.clone().keep(shown, served.clone()).boxed());
-        let teller = Teller {
+        let teller = DenialReporter {
             directory: directory.clone(),
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
@@ -288,12 +290,10 @@ impl Node {
         keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
         keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
-        let (looks_back, written) = services::LooksBack::new(metrics.looks_back.clone());
-        let api = Api::new(Parts {
+        let gate = Gate::new((identity.cluster, config.node), env.clock.clone(), env.entropy.clone(), authority);
+        let parts = Parts {
             admission,
-            gate: Gate::new((identity.cluster, config.node), env.clock.clone(), env.entropy.clone(), authority)
-                .with_cuts(config.cuts.clone())
-                .with_card_policies(config.card_policies.clone()),
+            gate: Arc::new(gate.with_cuts(config.cuts.clone()).with_card_policies(config.card_policies.clone())),
             denials: denials.clone(),
             spending,
             groups: groups.clone(),
@@ -302,33 +302,23 @@ impl Node {
             island,
             backups,
             journal: env.journal.clone(),
-            passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
+            passwords: Arc::new(Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone())),
             records,
             id_tokens,
-            store: Box::new(ShardedStore(groups.clone())),
+            store: Arc::new(ShardedStore(groups.clone())),
             entries,
-            metrics: metrics.clone(),
+            metrics: Arc::new(metrics.clone()),
             tables,
             policies: env.policies.clone(),
             searches: metrics.searches.clone(),
-            colleagues: Colleagues::default(),
+            colleagues: Arc::default(),
             notices,
-            inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
-            federation: Default::default(),
-            settings: Default::default(),
-            reports: Arc::new(tokio::sync::Semaphore::new(1)),
-            looks_back,
             work: env.work,
             stopping: stopping.clone(),
             keepers: keepers.clone(),
-        });
-        tasks.spawn(api.clone().keep_subscriptions().boxed());
-        tasks.spawn(api.clone().keep_looking_back(written).boxed());
-        tasks.spawn(api.clone().keep_watching_flights(node_caller.clone()).boxed());
-        tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
-        tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());
-        tasks.spawn(api.clone().keep_judging(node_caller).boxed());
-        tasks.spawn(api.clone().keep_ending_sessions().boxed());
+        };
+        let Services { core, admin, routes } = Services::start(&parts, &tasks, &node_caller);
+        let (parts, health) = (Arc::new(parts), core.health);
         if let Start::First { members, .. } = &config.start {
             groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
         }
@@ -349,13 +339,13 @@ impl Node {
         tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()).boxed());
         let unserved = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
-        tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()).boxed());
+        tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, unserved.clone()).boxed());
         if let Some(http) = http {
-            tasks.spawn(http::serve(http, api.clone(), stopping.clone().cancelled_owned()).boxed());
+            tasks.spawn(http::serve(http, admin.watch, stopping.clone()));
         }
         let version = env!("CARGO_PKG_VERSION");
         tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");
-        Ok(Self { groups, api, _host: host, stopping, tasks, served, keepers, address, unserved })
+        Ok(Self { groups, parts, health, _host: host, stopping, tasks, served, keepers, address, unserved })
     }
 
     /// Where the node listens.
@@ -365,7 +355,7 @@ impl Node {
 
     /// Whether every group has a leader and this node serves.
     pub fn ready(&self) -> bool {
-        self.api.ready()
+        self.health.ready()
     }
 
     /// The node's replicas.
@@ -375,7 +365,7 @@ impl Node {
 
     /// The node's store for working state.
     pub fn entries(&self) -> &Entries {
-        &self.api.0.entries
+        &self.parts.entries
     }
 
     /// The node's metrics, as `/metrics` gives them.
@@ -385,13 +375,13 @@ impl Node {
 
     /// Only the wanted metrics, which is cheaper for frequent polling.
     pub fn metrics_of(&self, wanted: impl Fn(&str) -> bool) -> Result<String, NodeError> {
-        self.api.0.metrics.text_of(wanted).map_err(|error| NodeError::Metrics(error.to_string()))
+        self.parts.metrics.text_of(wanted).map_err(|error| NodeError::Metrics(error.to_string()))
     }
 
     /// The name, labels and value of each series of the wanted gauges.
     pub fn gauges(&self, wanted: impl Fn(&str) -> bool) -> Vec<(String, String, f64)> {
         let mut series = Vec::new();
-        for family in self.api.0.metrics.registry.gather().iter().filter(|family| wanted(family.name())) {
+        for family in self.parts.metrics.registry.gather().iter().filter(|family| wanted(family.name())) {
             for metric in family.get_metric() {
                 let labels: Vec<_> =
                     metric.get_label().iter().map(|it| format!("{}={:?}", it.name(), it.value())).collect();
@@ -415,7 +405,7 @@ impl Node {
                 }
             }
             if look == 0
-                && let Err(error) = refuse_other_root_keys(self.api.0.records.keys())
+                && let Err(error) = refuse_other_root_keys(self.parts.records.keys())
             {
                 return error;
             }
@@ -454,13 +444,5 @@ fn refuse_other_root_keys(keys: &Keys) -> Result<(), NodeError> {
         Ok(Some(fault)) if fault.is_final() => Err(NodeError::RootKeys(fault)),
         // The group reports its own read failures.
         _ => Ok(()),
-    }
-}
-
-impl Metrics {
-    /// Exports the node's identity as labels that can be joined to other series.
-    pub fn introduce(&self, Config { node, region, zone, port, .. }: &Config) -> Result<(), prometheus::Error> {
-        let labels = [&node.to_string(), env!("CARGO_PKG_VERSION"), region, zone, port];
-        self.info.get_metric_with_label_values::<&str>(&labels).map(|info| info.set(1))
     }
 }

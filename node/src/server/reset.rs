@@ -17,12 +17,12 @@ use raft::storage::rocks::lock_file;
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use rustix::process::{FlockType, fcntl_getlk};
 
-use super::config::{Config, Start};
 use super::join::{identity_from, outsider};
-use crate::runtime::env::Env;
-use crate::runtime::identity::{self, Identity, IdentityError};
-use crate::runtime::node_error::NodeError;
-use crate::services::metrics::Metrics;
+use node_core::config::{Config, Start};
+use node_core::runtime::env::Env;
+use node_core::runtime::identity::{self, Identity, IdentityError};
+use node_core::runtime::node_error::NodeError;
+use node_core::services::monitoring::Metrics;
 
 /// The addresses of the directory's voters, one a line, for when the stores cannot be read.
 const PEERS_FILE: &str = "PEERS";

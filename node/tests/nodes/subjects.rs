@@ -93,7 +93,10 @@ fn f10_r20_another_agency_tells_what_differs_and_the_owner_alone_changes_the_rec
         let id = created(&channel, SMITH, subject("Eleonore Sigurdsson", "Y 1"), "").await;
         let mut subjects = SubjectsClient::new(channel.clone());
         let (code, text) = told(subjects.update(asked_by(BROWN, of(&id, 1, subject("E", "Y 1")))).await);
-        assert_eq!((code, text.as_str()), (Code::PermissionDenied, "the record is CBP's, and only its owner can change it"));
+        assert_eq!(
+            (code, text.as_str()),
+            (Code::PermissionDenied, "the record is CBP's, and only its owner can change it")
+        );
 
         let message = note(&id);
         let first = subjects.note(asked_by(BROWN, message.clone())).await.unwrap().into_inner();
@@ -134,7 +137,10 @@ fn f4_what_another_agency_enters_stays_its_own() {
         let get = v1::GetSubjectRequest { id: id.clone(), version: 0 };
         assert_eq!(subjects.get(asked_by(SMITH, get)).await.unwrap().into_inner().owner, "IRS");
         let (code, text) = told(subjects.update(asked_by(SMITH, of(&id, 1, subject("C", "W 1")))).await);
-        assert_eq!((code, text.as_str()), (Code::PermissionDenied, "the record is IRS's, and only its owner can change it"));
+        assert_eq!(
+            (code, text.as_str()),
+            (Code::PermissionDenied, "the record is IRS's, and only its owner can change it")
+        );
     });
 }
 

@@ -386,7 +386,10 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
             told(records.update(asked_by(BROWN, update(lookout.clone()))).await),
             told(records.remove(asked_by(BROWN, remove)).await),
         ] {
-            assert_eq!((code, text.as_str()), (Code::PermissionDenied, "the record is CBP's, and only its owner can change it"));
+            assert_eq!(
+                (code, text.as_str()),
+                (Code::PermissionDenied, "the record is CBP's, and only its owner can change it")
+            );
             assert_eq!(fields, [("portcullis-code".to_string(), "owner".to_string())]);
         }
         let changed = records.update(asked_by(GREEN, update(lookout))).await.unwrap().into_inner();

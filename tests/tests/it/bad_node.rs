@@ -218,7 +218,8 @@ fn a_directory_in_use_and_a_port_in_use_are_said() {
     playground.restart(3);
     wait_for("the playground says why node 3 ended", ENDS_WITHIN, || {
         let said = playground.said();
-        (said.contains(&format!("cannot listen on {}", node.grpc)) && said.contains("the other nodes keep running")).then_some(())
+        (said.contains(&format!("cannot listen on {}", node.grpc)) && said.contains("the other nodes keep running"))
+            .then_some(())
     });
     assert_eq!(playground.cli().json(&["cluster", "status"])["groups"].as_array().unwrap().len(), 4);
     drop(thief);

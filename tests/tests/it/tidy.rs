@@ -8,7 +8,7 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 22] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("model", &[]),
     ("table", &[]),
     ("edifact", &[]),
@@ -21,9 +21,51 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 22] = [
     ("search", &["model"]),
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
-    ("node", &["access", "channel", "edifact", "model", "proto", "raft", "rest", "search"]),
+    ("node-core", &["access", "channel", "model", "proto", "raft", "search"]),
+    // No back-office crate depends on another, so that an edit to one rebuilds one.
+    ("node-accounts", &["access", "model", "node-core", "proto", "raft"]),
+    ("node-admin", &["model", "node-core", "proto", "raft", "search"]),
+    ("node-cases", &["access", "model", "node-core", "proto", "raft"]),
+    ("node-partners", &["access", "edifact", "model", "node-core", "proto", "raft", "search"]),
+    ("node-records", &["access", "model", "node-core", "proto", "raft", "search"]),
+    ("node-retention", &["model", "node-core", "proto", "raft", "search"]),
+    (
+        "node",
+        &[
+            "channel",
+            "edifact",
+            "model",
+            "node-accounts",
+            "node-admin",
+            "node-cases",
+            "node-core",
+            "node-partners",
+            "node-records",
+            "node-retention",
+            "proto",
+            "raft",
+            "rest",
+        ],
+    ),
     ("portal", &["channel", "cli-base", "client", "model", "proto", "rest", "table"]),
-    ("cli", &["access", "batch", "channel", "cli-base", "client", "edifact", "gateway", "generator", "lists", "model", "portal", "table", "verify"]),
+    (
+        "cli",
+        &[
+            "access",
+            "batch",
+            "channel",
+            "cli-base",
+            "client",
+            "edifact",
+            "gateway",
+            "generator",
+            "lists",
+            "model",
+            "portal",
+            "table",
+            "verify",
+        ],
+    ),
     ("cli-base", &["client", "model"]),
     ("lists", &["cli-base", "client", "generator", "model", "table"]),
     ("batch", &["cli-base", "client", "lists", "model", "table"]),
@@ -40,11 +82,11 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("rocksdb", &["raft"]),
     ("tantivy", &["search"]),
     ("bincode", &["model"]),
-    ("getrandom", &["node", "cli", "cli-base", "bench"]),
-    ("argon2", &["node"]),
+    ("getrandom", &["node-core", "cli", "cli-base", "bench"]),
+    ("argon2", &["node-core"]),
     ("rpassword", &["cli"]),
-    ("axum", &["node", "cli", "portal", "gateway"]),
-    ("clap", &["node", "cli", "cli-base", "lists", "bench", "chaos"]),
+    ("axum", &["node", "node-admin", "cli", "portal", "gateway"]),
+    ("clap", &["node", "node-core", "cli", "cli-base", "lists", "bench", "chaos"]),
     ("indicatif", &["cli-base"]),
     ("turmoil", &["chaos"]),
     ("stateright", &["chaos"]),
@@ -80,7 +122,7 @@ const STATICS: [(&str, &str); 6] = [
     // The same table for everybody, never changed.
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
-    ("node/src/services/interfaces/json.rs", "static MESSAGES: "),
+    ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
     ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),
     // There is one allocator a process.
@@ -206,7 +248,7 @@ fn nowhere(found: Vec<String>, what: &str) {
 /// Records are opened without a look at their labels in one place alone, on a node that has no gate.
 #[test]
 fn records_are_opened_without_a_gate_in_one_place() {
-    let may = ["crates/model/src/access/admit.rs", "node/src/gate/cut.rs"];
+    let may = ["crates/model/src/access/admit.rs", "node/core/src/gate/cut.rs"];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
     nowhere(others.filter(own).flat_map(|source| source.names("without_gate")).collect(), "opened in `cut.rs` alone");
@@ -218,7 +260,7 @@ fn what_was_denied_is_opened_for_the_audit_in_one_place() {
     let may = [
         "crates/model/src/access/admit.rs",
         "crates/model/src/access/grants_test.rs",
-        "node/src/screening/replica/denied.rs",
+        "node/core/src/screening/replica/denied.rs",
     ];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
@@ -267,14 +309,14 @@ fn dependencies_between_our_crates_point_down_only() {
 /// The folders of a crate, each of which may use only those before it.
 const LAYERS: [(&str, &str); 2] = [
     ("crates/model/src/", "base crypto identity records screening access audit cluster keys storage command"),
-    ("node/src/", "runtime keys audit gate records screening cluster backup services server"),
+    ("node/core/src/", "runtime keys audit gate records screening cluster backup config services"),
 ];
 
 #[test]
 fn dependencies_between_folders_point_down_only() {
     let (sources, mut wrong, mut checked) = (sources(), Vec::new(), 0);
     for (root, layers) in LAYERS {
-        let rank = |name: &str| layers.split(' ').position(|layer| layer == name);
+        let rank = |name: &str| layers.split(' ').position(|layer| layer == name.trim_end_matches(".rs"));
         for source in &sources {
             let Some(path) = source.path.strip_prefix(root) else { continue };
             if ["lib.rs", "main.rs", "paths.rs"].contains(&path) {
@@ -298,9 +340,46 @@ fn dependencies_between_folders_point_down_only() {
     nowhere(wrong, "a later folder, or a path that bypasses the folders");
 }
 
+/// The sources of the node's services, in the core and in the back-office crates.
+fn services() -> Vec<Source> {
+    let folders = ["core/src/services", "accounts", "admin", "cases", "partners", "records", "retention"];
+    let is_service = |source: &Source| folders.iter().any(|it| source.path.starts_with(&format!("node/{it}/")));
+    sources().into_iter().filter(is_service).collect()
+}
+
+#[test]
+fn no_service_holds_the_whole_node_or_has_more_than_60_methods() {
+    let (mut methods, mut holders) = (BTreeMap::<String, usize>::new(), Vec::new());
+    for source in services() {
+        if !["/wiring.rs", "/parts.rs", "/services/mod.rs"].iter().any(|file| source.path.ends_with(file)) {
+            holders.extend(["services::Parts", "services::Core"].iter().flat_map(|whole| source.names(whole)));
+        }
+        let mut owner = None;
+        for (_, line) in source.product() {
+            if !line.is_empty() && !line.starts_with(' ') {
+                owner = line.strip_prefix("impl ").and_then(|rest| rest.strip_suffix(" {"));
+            } else if let Some(owner) = owner.filter(|_| !line.starts_with("     ") && line.contains(" fn ")) {
+                *methods.entry(owner.to_string()).or_default() += 1;
+            }
+        }
+    }
+    assert!(methods.values().sum::<usize>() > 700, "{methods:?}");
+    methods.retain(|_, count| *count > 60);
+    assert!(methods.is_empty(), "split these: {methods:?}");
+    nowhere(holders, "a service takes only the parts that it needs; see `wiring.rs`");
+}
+
+#[test]
+fn no_source_cites_a_document_outside_the_repository() {
+    let cites = |source: &Source| {
+        ["SECURITY", "DESIGN", "FEATURES", "ENGINEERING"].iter().any(|name| source.text.contains(&format!("{name}.md")))
+    };
+    nowhere(sources().into_iter().filter(cites).map(|source| source.path).collect(), "state the rule instead");
+}
+
 #[test]
 fn services_read_records_through_the_store() {
-    let services = sources().into_iter().filter(|source| source.path.starts_with("node/src/services/"));
+    let services = services().into_iter();
     let reads = ["record", "records", "version", "history", "with_token", "timed", "image", "next_link", "overrides"];
     let found = services.flat_map(|source| reads.map(|read| source.names(&format!("state.{read}"))).concat());
     nowhere(found.collect(), "use `RecordStore`");

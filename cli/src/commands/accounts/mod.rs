@@ -1,27 +1,27 @@
 //! Commands for accounts, privileges and sign-on. Expected versions and paging, which they share, are defined here.
 
 pub mod agency;
-pub mod api_key;
-pub mod factors;
-pub mod sign_on;
-pub mod signing_key;
 pub mod agreement;
+pub mod api_key;
 pub mod budgets;
+pub mod factors;
 pub mod memorandum;
 pub mod personal;
 pub mod personnel;
 pub mod policy;
 pub mod register;
 pub mod role;
+pub mod sign_on;
+pub mod signing_key;
 pub mod training;
 pub mod user;
 pub mod user_change;
 
+use cli_base::error::CliError;
+use cli_base::output::note;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::RequestId;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
-use cli_base::error::CliError;
-use cli_base::output::note;
 
 use crate::context::Globals;
 use crate::view::record::Change;

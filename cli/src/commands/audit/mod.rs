@@ -18,12 +18,12 @@ pub mod witness;
 
 use std::path::PathBuf;
 
+use ::verify::chain::RawLeaf;
+use cli_base::error::CliError;
 use client::{Client, v1};
 use model::audit::shard::named;
 use model::base::ids::GroupId;
 use model::base::limits::{AUDIT_GROUPS_MAX, PAGE_MAX};
-use ::verify::chain::RawLeaf;
-use cli_base::error::CliError;
 
 use crate::context::Globals;
 
@@ -79,9 +79,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Activity(args) => activity::run(globals, args).await,
         Command::Findings(args) => findings::run(globals, args).await,
         Command::Verify(args) => verify::run(globals, args).await,
-        Command::Checkpoint { group, policy, year } => {
-            checkpoint::run(globals, group, year, policy.as_deref()).await
-        }
+        Command::Checkpoint { group, policy, year } => checkpoint::run(globals, group, year, policy.as_deref()).await,
         Command::Prove(args) => prove::run(globals, args).await,
         Command::Export { group, out, year } => export::run(globals, (group, year), &out).await,
     }
@@ -147,7 +145,8 @@ impl YearLog {
         let year = year.map_or(0, u32::from);
         let message = v1::CheckpointRequest { group: group.to_string(), year, ..Default::default() };
         let answer = client.checkpoint(message).await?;
-        let year = u16::try_from(answer.year).map_err(|_| CliError::Verification("the node reported no year".into()))?;
+        let year =
+            u16::try_from(answer.year).map_err(|_| CliError::Verification("the node reported no year".into()))?;
         Ok(Self { group: group.to_string(), year, first: answer.first })
     }
 

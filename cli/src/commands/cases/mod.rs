@@ -13,8 +13,8 @@ mod verb_test;
 mod write;
 
 use clap::ArgMatches;
-use model::records::record::RecordKind;
 use cli_base::error::CliError;
+use model::records::record::RecordKind;
 
 use self::enforcement::{CMIR, MOIR, SEIZURE, WARNING};
 use self::secondary::SECONDARY;

@@ -1,6 +1,8 @@
 //! A case command as data: its call and its flags. Help, requests and error messages are derived from it.
 
 use clap::{Arg, ArgMatches};
+use cli_base::error::CliError;
+use cli_base::system::SystemClock;
 use client::ClientError;
 use model::base::ids::RequestId;
 use model::base::limits::PAGE_MAX;
@@ -8,8 +10,6 @@ use model::base::time::Clock;
 use model::records::case::{Day, StepKind};
 use model::records::record::RecordKind;
 use serde_json::Value;
-use cli_base::error::CliError;
-use cli_base::system::SystemClock;
 
 use super::correct;
 use super::flag::{Flag, Shape, may, must, place, switch};

@@ -11,11 +11,11 @@ pub mod slots;
 pub mod upgrade;
 pub mod watch;
 
+use cli_base::error::CliError;
 use client::v1;
 use model::access::function::Function;
 use model::base::ids::GroupId;
 use serde::Serialize;
-use cli_base::error::CliError;
 
 use crate::context::Globals;
 use crate::view::cluster::{Membership, Status};

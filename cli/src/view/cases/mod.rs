@@ -4,9 +4,9 @@ mod lists;
 mod party;
 mod sheet;
 
+use cli_base::text::wrapped;
 use client::v1;
 use serde::Serialize;
-use cli_base::text::wrapped;
 
 pub(super) use self::lists::page;
 pub use self::lists::{list, queue, stops, timeline};

@@ -7,10 +7,10 @@ pub mod policy;
 pub mod powers;
 pub mod user;
 
-use client::v1;
-use serde::Serialize;
 use batch::answer::AuditRef;
 use cli_base::text::optional;
+use client::v1;
+use serde::Serialize;
 
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Serialize)]

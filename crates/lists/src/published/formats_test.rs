@@ -85,7 +85,7 @@ fn names_and_numbers_beyond_the_limits_go_to_further_lookouts() {
     assert!(lookouts().all(|lookout| lookout.names[0].full == "Ilo Varnek"));
     assert_eq!(lookouts().map(|lookout| lookout.names.len() - 1).sum::<usize>(), 600);
     assert_eq!(lookouts().map(|lookout| lookout.documents.len()).sum::<usize>(), 301);
-    assert_eq!(list.entries[1].reference, format!("{}#2", list.entries[0].reference));
+    assert_eq!(list.entries[1].reference, format!("{}~2", list.entries[0].reference));
     for cause in ["are imported as", "limit of 128", "malformed", "remarks: shortened"] {
         assert!(list.warnings.iter().any(|warning| warning.contains(cause)), "{cause}: {:?}", list.warnings);
     }

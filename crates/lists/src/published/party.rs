@@ -296,8 +296,8 @@ impl Party {
             self.warn("the person has no usable name; check the entry in the list");
         }
         let mut further = Vec::new();
-        while let Some(lookout) = rest {
-            let id = format!("{}#{}", self.reference, further.len() + 2);
+        for id in source_ids::further_ids(&self.reference.clone()) {
+            let Some(lookout) = rest.take() else { break };
             let mut part = Self { lookout, ..Self::with_id(&id, self.lookout.subject, "") };
             part.note(source_ids::CONTINUES, &self.reference);
             part.notes.extend(self.notes.iter().cloned());
@@ -305,6 +305,9 @@ impl Party {
             self.warn(format!("names or numbers beyond a lookout's limits are imported as {}", part.reference));
             further.push(part.entry(format)?);
             self.warnings.append(&mut part.warnings);
+        }
+        if rest.is_some() {
+            return Err(Fault::row("has too many names to import".to_string()).of(&self.reference));
         }
         let entry = self.entry(format)?;
         let warnings = self.warnings.iter().map(|text| format!("{file}: row {row} ({}): {text}", entry.reference));

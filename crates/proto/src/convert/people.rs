@@ -249,7 +249,10 @@ pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<Mem
             ("", _) => Grantee::Users(users),
             (of, true) => Grantee::Agency(agency("to_agency", of)?),
             (_, false) => {
-                return Err(Invalid::new("to_users", "cannot be combined with an agency; give one or the other".into()));
+                return Err(Invalid::new(
+                    "to_users",
+                    "cannot be combined with an agency; give one or the other".into(),
+                ));
             }
         };
         let terms = MemorandumTerms {

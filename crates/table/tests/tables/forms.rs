@@ -166,9 +166,10 @@ fn a_master_whom_only_the_heading_names_is_screened() {
         let text = format!("CREW LIST,,,\n{heading}\nFamily name,Given names,Date of birth,Passport\n{rows}");
         people(open(text.into_bytes(), Purpose::Screening, &options()).unwrap())
     };
-    for heading in ["Master:,Bo Roe,,", "Port:,Split,Name of master,Bo Roe"] {
+    for heading in ["Master:,Bo Roe,,", "Master: Bo Roe,,,", "Port:,Split,Name of master,Bo Roe"] {
         assert_eq!(crew(heading)[..2], ["Bo Roe||", ANN], "{heading}");
     }
+    assert_eq!(crew("Master:,Bo van Lind,,").len(), 22);
     for heading in ["Master:,Capt. Bo Lind,,", "Master,B. Lind,,"] {
         assert_eq!(crew(heading).len(), 21, "{heading}");
     }

@@ -3,10 +3,10 @@
 mod declare;
 mod letters;
 
+use cli_base::error::CliError;
 use client::{Client, v1};
 use model::access::function::Function;
 use serde_json::json;
-use cli_base::error::CliError;
 
 use crate::commands::records::lookout::change::Once;
 use crate::context::Globals;

@@ -2,14 +2,14 @@
 
 mod correct;
 
+use cli_base::error::CliError;
 use client::v1;
+use lists::open_crossings_with;
 use model::access::function::Function;
 use model::base::limits::PAGE_MAX;
-use cli_base::error::CliError;
-use lists::open_crossings_with;
 
-use super::lookout::change::Once;
 use super::load;
+use super::lookout::change::Once;
 use crate::context::Globals;
 use crate::view::crossing::{Detail, Page};
 use crate::view::record::Change;

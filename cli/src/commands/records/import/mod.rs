@@ -10,12 +10,12 @@ mod summary;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use cli_base::error::CliError;
 use client::ImportSession;
+use lists::{Content, Format, ImportError, ReadOptions, Reader};
 use model::access::function::Function;
 use model::base::ids::{check_code, to_hex};
 use sha2::{Digest, Sha256};
-use cli_base::error::CliError;
-use lists::{Content, Format, ImportError, ReadOptions, Reader};
 
 use crate::context::Globals;
 pub(crate) use guarded::{Job, Report, unguarded};

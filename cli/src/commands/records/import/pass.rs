@@ -1,9 +1,10 @@
 //! One pass over a file: reads it, sends its entries to an import or a preview, and counts what is rejected.
 
 use cli_base::error::CliError;
+use client::source_ids::{further_ids, reference_of};
 use client::{Acknowledged, Batch, ClientError, Entry, ImportSession, Preview, Previewable, v1};
 use lists::batches::{self, Piece};
-use lists::{Content, ImportError, Reader, Rejection};
+use lists::{Content, Format, ImportError, Reader, Rejection};
 use model::base::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
 use tokio::sync::mpsc;
 
@@ -52,6 +53,8 @@ pub struct Pass {
     /// Name of the file with the entries, in rejections that the cluster makes.
     file: String,
     remove_missing: bool,
+    /// Whether an entry may have become several lookouts, as in a published list.
+    has_further_lookouts: bool,
     /// Entries that the cluster took.
     accepted: u64,
     /// References of rejected rows that are still to be sent, where something is to be removed.
@@ -77,6 +80,7 @@ impl Pass {
         let summary = Summary { source: manner.source.clone(), ..Summary::default() };
         let mut pass =
             Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
+        pass.has_further_lookouts = !matches!(reader.format(), Format::Csv | Format::Ndjson);
         pass.recording = D::IS_PREVIEW.then(Recording::default);
         let (pieces, mut received) = mpsc::channel(8);
         let reading = tokio::task::spawn_blocking(move || (batches::read_from(&mut reader, &pieces), reader));
@@ -171,7 +175,11 @@ impl Pass {
     fn reject(&mut self, rejection: Rejection) {
         self.summary.rejected += 1;
         match &rejection.reference {
-            Some(reference) if self.remove_missing => self.kept.push(reference.clone()),
+            Some(reference) if self.remove_missing => {
+                self.kept.push(reference.clone());
+                let further = further_ids(reference).filter(|_| self.has_further_lookouts);
+                self.kept.extend(further.map(|id| reference_of(&id)));
+            }
             Some(_) => {}
             None => self.summary.without_reference += 1,
         }
@@ -247,6 +255,14 @@ mod tests {
         assert!(text.ends_with(
             "3 rejected (1 of them without a readable reference: their existing records could not be kept)"
         ));
+    }
+
+    #[test]
+    fn a_rejected_party_keeps_its_further_lookouts() {
+        let mut import = Pass { has_further_lookouts: true, ..import(true) };
+        let reference = Some("a".to_string());
+        import.reject(Rejection { file: "l.xml".into(), row: 2, column: None, reason: "x".into(), reference });
+        assert_eq!(import.kept[..3], ["a", "a~2", "a~3"]);
     }
 
     #[test]

@@ -7,12 +7,12 @@ pub mod life;
 pub mod read;
 pub mod review;
 
+use cli_base::error::CliError;
 use model::command::edit_lookout::EditDecision;
 use model::records::life::Step;
-use cli_base::error::CliError;
 
-use crate::commands::screening::find;
 use super::subject;
+use crate::commands::screening::find;
 use crate::context::Globals;
 
 /// The commands about lookouts.

@@ -2,10 +2,10 @@
 
 pub mod forward;
 
+use cli_base::error::CliError;
 use client::v1;
 use model::access::function::Function;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
-use cli_base::error::CliError;
 
 use crate::context::Globals;
 use crate::view::notice::{Notices, Read};

@@ -2,10 +2,10 @@
 
 mod purge;
 
-use client::{Client, v1};
-use model::access::function::Function;
 use cli_base::error::CliError;
 use cli_base::output::confirm;
+use client::{Client, v1};
+use model::access::function::Function;
 
 use super::lookout::change::Once;
 use crate::context::Globals;

@@ -2,14 +2,14 @@
 
 mod refresh;
 
+use cli_base::error::CliError;
+use cli_base::output::{confirm, note};
 use client::{Client, v1};
 use model::access::function::Function;
 use model::base::ids::SourceList;
 use model::records::source::ImportChange;
 use model::records::travel_document::feed_of;
 use serde::Serialize;
-use cli_base::error::CliError;
-use cli_base::output::{confirm, note};
 
 use crate::context::Globals;
 use crate::view::source::Sources;

@@ -4,11 +4,11 @@ pub mod file;
 
 use std::path::PathBuf;
 
+use cli_base::error::CliError;
+use cli_base::output::note;
 use client::v1;
 use model::access::function::Function;
 use model::access::reference::TableName;
-use cli_base::error::CliError;
-use cli_base::output::note;
 
 use super::lookout::change::Once;
 use crate::context::Globals;

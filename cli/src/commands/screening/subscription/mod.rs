@@ -2,11 +2,11 @@
 
 mod create;
 
+use cli_base::error::CliError;
+use cli_base::output::{Form, note};
 use client::{Client, v1};
 use model::access::function::Function;
 use serde_json::json;
-use cli_base::error::CliError;
-use cli_base::output::{Form, note};
 
 use crate::context::Globals;
 use crate::messages::to_json;

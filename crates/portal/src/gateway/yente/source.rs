@@ -31,7 +31,7 @@ pub fn id<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> Option<&'a str
 /// The id in the list, and that of the entry which a further lookout continues.
 pub fn referents<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> impl Iterator<Item = &'a str> {
     let own = id(record, lookout);
-    let is_first = move |first: &&str| own.and_then(|id| id.rsplit_once('#')).is_some_and(|(it, _)| it == *first);
+    let is_first = move |first: &&str| own.and_then(|id| id.rsplit_once('~')).is_some_and(|(it, _)| it == *first);
     own.into_iter().chain(notes(lookout, CONTINUES).find(is_first))
 }
 

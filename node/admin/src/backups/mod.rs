@@ -1,0 +1,80 @@
+//! Shows this node's backups and starts one. `crate::backup` does the work.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::GroupId;
+use node_core::audit::Released;
+use node_core::backup::shards::exempt;
+use node_core::backup::{Backups, NO_SIGNERS, can_be_approved};
+use node_core::gate::{Admitted, Need};
+use node_core::rpcs;
+use node_core::runtime::error::ApiError;
+use node_core::services::requests::{Call, Requests};
+use node_core::services::writing::operations::Operations;
+use proto::v1 as message;
+use raft::groups::Groups;
+
+/// Serves backups.
+#[derive(Clone)]
+pub struct BackupService {
+    pub(crate) groups: Groups,
+    pub(crate) backups: Option<Backups>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) operations: Arc<Operations>,
+}
+
+rpcs! { backups_server::Backups for BackupService, |service, admitted, call, it| {
+    status: Call { name: "backup_status", kind: EventKind::Administration, need: Need::Status },
+        audit []
+        => Ok(Released::without_record_data(service.backups()?));
+    take as TAKE: Call::new("backup_take", EventKind::Administration, Function::ClusterAdministration),
+        audit []
+        => service.take_backup(admitted).await;
+} }
+
+impl BackupService {
+    pub(crate) fn backups(&self) -> Result<message::BackupsResponse, ApiError> {
+        let is_fit = self.backups.is_none() || self.groups.get(GroupId::Directory)?.read(can_be_approved)?;
+        let router = self.groups.router();
+        let standing = self.backups.as_ref().map(|backups| backups.standing()).unwrap_or_default();
+        let ((newest, begun), (failed, failure)) =
+            (standing.newest.unwrap_or_default(), standing.failure.unwrap_or_default());
+        let covered = |group: GroupId| message::GroupBackup {
+            group: group.to_string(),
+            complete_ms: standing.groups.get(&group).map_or(0, |until| until.0),
+        };
+        let directory = self.groups.get(GroupId::Directory)?;
+        let all = BTreeSet::from_iter(self.groups.ids().chain(directory.read(|state| state.added())?.into_keys()));
+        Ok(message::BackupsResponse {
+            groups: all.difference(&directory.read(exempt)?).copied().map(covered).collect(),
+            warning: if is_fit { String::new() } else { NO_SIGNERS.to_string() },
+            node: router.me().0,
+            keeps: self.backups.is_some() && !directory.is_mirror(),
+            now_ms: router.clock().now().0,
+            newest,
+            begun_ms: begun.0,
+            complete_ms: standing.complete.0,
+            oldest_ms: standing.oldest.0,
+            failed_ms: failed.0,
+            failure,
+        })
+    }
+
+    async fn take_backup(&self, admitted: &Admitted) -> Result<Released<message::BackupsResponse>, ApiError> {
+        let ask = async {
+            let none =
+                || Refusal::new(RefusalCode::WrongState, "this node keeps no backups: start it with --backup-dir");
+            let (backups, before) = (self.backups.as_ref().ok_or_else(none)?, self.backups()?);
+            if !before.keeps {
+                return Err(Refusal::new(RefusalCode::WrongState, "a port node has no replica to back up").into());
+            }
+            backups.ask();
+            Ok(Released::without_record_data(before))
+        };
+        self.operations.administer(TAKE, admitted, ask).await
+    }
+}

@@ -1,0 +1,15 @@
+//! The services of a node for cluster administration, monitoring and offline ports. Internal to `portcullis-node`.
+
+#![doc(hidden)]
+// The future of a call holds those of its steps, each within its span.
+#![recursion_limit = "256"]
+
+mod backups;
+mod cluster;
+mod monitoring;
+mod offline;
+mod placement;
+mod wiring;
+
+pub use monitoring::http;
+pub use wiring::Services;

@@ -1,0 +1,255 @@
+//! The leader of each audit group turns its pending decisions into records. Every step can be repeated, and a decision
+//! leaves the backlog last, so another leader can take over at any point.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::base::error::RefusalCode;
+use model::base::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::PAGE_MAX;
+use model::cluster::island::{LaneDecision, decides_referral};
+use model::command::envelope::Caller;
+use model::command::island::delivery::{DeliverRecords, SettleDeliveries};
+use model::command::write_records::WriteRecords;
+use model::command::{Command, Outcome};
+use model::records::case::secondary::LANE;
+use model::records::case::{Case, CaseFile, CaseKey, Details};
+use model::records::crossing::{Crossing, Way};
+use model::records::record::{Draft, RecordKind};
+use model::storage::tables::UNDELIVERED;
+use node_core::records::{CROSSINGS, Heading};
+use node_core::runtime::error::ApiError;
+use node_core::services::offline::Pending;
+use node_core::services::shards::reach::is_up;
+use raft::group::Group;
+use raft::outbox::of_the_cluster;
+
+use crate::offline::IslandService;
+use crate::offline::judge::REVOKED;
+
+/// The pause between passes over the backlog.
+const PAUSE: Duration = Duration::from_millis(500);
+/// After a batch that waits for a group, so that a long backlog does not occupy a core.
+const STALLED_PAUSE: Duration = Duration::from_millis(10);
+/// Decisions that are delivered at a time.
+const BATCH: usize = 32;
+/// The deadline of a call to a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+
+/// The crossings that a decision refers to secondary inspection.
+fn referrals(decision: &LaneDecision) -> Vec<&Crossing> {
+    let referred = decision.cases.iter().filter_map(|(_, case)| match &case.details {
+        Details::Secondary(referral) => Some(&referral.crossing),
+        _ => None,
+    });
+    referred.collect()
+}
+
+impl IslandService {
+    /// Delivers decisions while this node leads an audit group, until it stops.
+    pub(crate) async fn keep_delivering(self, node: Caller) {
+        let work = async {
+            let mut cursors = BTreeMap::<GroupId, u64>::new();
+            loop {
+                let before = std::mem::take(&mut cursors);
+                for log in self.led_logs() {
+                    match self.deliver_batch(log, &node, before.get(&log.id()).copied()).await {
+                        Ok(last) => cursors.extend(last.map(|last| (log.id(), last))),
+                        Err(error) => {
+                            tracing::warn!(code = error.code(), %error, "offline decisions are not delivered yet");
+                        }
+                    }
+                }
+                if cursors.is_empty() {
+                    tokio::time::sleep(PAUSE).await;
+                }
+            }
+        };
+        self.stopping.run_until_cancelled(work).await;
+    }
+
+    /// Returns the last leaf that it looked at; None at the end of the backlog.
+    async fn deliver_batch(&self, audit: &Group, node: &Caller, after: Option<u64>) -> Result<Option<u64>, ApiError> {
+        let batch = audit.read(|state| UNDELIVERED.scan(state.0).after(after).keys(BATCH, |leaf| leaf))?;
+        let Some(&last) = batch.last() else { return Ok(None) };
+        self.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
+        let created = join_all(batch.iter().map(|leaf| self.create_decided(audit, node, *leaf))).await;
+        let (is_sharded, mut concluded, mut leaves) = (self.groups.layout()?.is_some(), Vec::new(), Vec::new());
+        // In order, so that a referral exists before the decision that concludes it.
+        for (leaf, created) in batch.into_iter().zip(created) {
+            let delivered = match created {
+                Ok(None) => continue,
+                Ok(Some((pending, None))) if self.waits_for_a_group(&pending)? => continue,
+                Ok(Some((pending, None))) => self.conclude_decided(node, &pending).await.map(|()| (pending, None)),
+                Ok(Some(refused)) => Ok(refused),
+                Err(error) => Err(error),
+            };
+            match delivered {
+                Ok((pending, None)) if is_sharded => concluded.push((leaf, pending)),
+                Ok((_, refusal)) => leaves.push((leaf, refusal)),
+                // It stays in the backlog, and holds up no other.
+                Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
+                Err(error) if is_sharded => tracing::warn!(leaf, %error, "a decision is not delivered yet"),
+                Err(error) => return Err(error),
+            }
+        }
+        for (leaf, pending) in concluded {
+            match Box::pin(self.conclude_overtaken(node, &pending)).await {
+                Ok(()) => leaves.push((leaf, None)),
+                Err(error) => tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet"),
+            }
+        }
+        if leaves.is_empty() {
+            tokio::time::sleep(STALLED_PAUSE).await;
+        } else {
+            let settle = of_the_cluster(Command::SettleDeliveries(SettleDeliveries { leaves }));
+            if let Outcome::Refused(refusal) = audit.propose(&settle, DEADLINE).await? {
+                return Err(refusal.into());
+            }
+        }
+        Ok(Some(last))
+    }
+
+    /// Whether a group is down that may hold the other half of a referral and its final decision.
+    fn waits_for_a_group(&self, Pending { decision, .. }: &Pending) -> Result<bool, ApiError> {
+        let is_half = !referrals(decision).is_empty() || decision.crossings.iter().any(|(_, it)| it.lane == LANE);
+        Ok(is_half && self.groups.layout()?.is_some() && self.shards.routing()?.shares().any(|it| !is_up(it.group())))
+    }
+
+    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision, and None
+    /// if there is nothing to do until a group returns.
+    async fn create_decided(
+        &self,
+        log: &Group,
+        node: &Caller,
+        leaf: u64,
+    ) -> Result<Option<(Pending, Option<EventDraft>)>, ApiError> {
+        let pending = self.pending.pending_at(log, leaf)?;
+        let first = RecordId::of_request(RequestId(pending.header.id));
+        let is_down = self.groups.layout()?.is_some() && !is_up(self.shards.routing()?.holder(first.slot())?.group());
+        if is_down || (self.waits_for_a_group(&pending)? && self.store.get(CROSSINGS, first).await?.is_some()) {
+            return Ok(None);
+        }
+        let records = self
+            .dispositions
+            .decision_records(
+                &pending.decision,
+                (&AgencyId::new(&pending.header.agency)?, pending.decided.at),
+                DEADLINE,
+            )
+            .await?;
+        match self.deliver_records(node, &pending, first, records).await {
+            Err(ApiError::Refused(refusal)) if refusal.code == RefusalCode::RequestIdReused => {
+                tracing::warn!(
+                    event = "alarm",
+                    leaf,
+                    "an offline decision reused a request id: enter it again from its audit event"
+                );
+                let mut event = self.delivery_event(node, &pending)?;
+                (event.header.verdict, event.header.code) =
+                    (Verdict::Refused.number(), Some(refusal.code.code().into()));
+                Ok(Some((pending, Some(event))))
+            }
+            other => other.map(|()| Some((pending, None))),
+        }
+    }
+
+    /// Enters the final decisions that were recorded before this referral. Both deliveries write before they read, so
+    /// at least one sees the other.
+    async fn conclude_overtaken(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+        let referred = referrals(&pending.decision);
+        let Some(encounter) = referred.first().map(|it| it.encounter) else { return Ok(()) };
+        self.store.catch_up(None, DEADLINE).await?;
+        let records = &self.records;
+        let of_crossings = records.keys().ring().crossing(&Way::Encounter(encounter));
+        let tokens = [of_crossings, records.case_token(&CaseKey::encounter(encounter))];
+        let rows = self.store.timeline(&tokens, None, PAGE_MAX).await?;
+        let wanted = Vec::from_iter(rows.iter().rev().map(|row| (row.dataset, row.id, None)));
+        let (found, mut finals, mut cases) = (self.store.get_many(&wanted).await?, Vec::new(), Vec::new());
+        for record in found.into_iter().flatten().filter(|it| it.header.owner.as_str() == pending.header.agency) {
+            if record.header.kind == RecordKind::I94 {
+                cases.push((record.header.id, records.open_as::<Case>(&record)?));
+            } else if record.header.kind == RecordKind::Crossing {
+                let crossing: Crossing = records.open_as(&record)?;
+                if referred.iter().any(|referral| decides_referral(&crossing, referral)) {
+                    finals.push((record.header.created, vec![(record.header.id, crossing)]));
+                }
+            }
+        }
+        for (decided, crossings) in finals {
+            let header = EventHeader { user: decided.by.to_string(), ..pending.header.clone() };
+            let decision = LaneDecision { crossings, cases: cases.clone(), content: pending.decision.content }.into();
+            self.conclude_decided(node, &Pending { header, decided, epoch: None, decision }).await?;
+        }
+        Ok(())
+    }
+
+    /// Enters each final decision in the inspection that it ends.
+    async fn conclude_decided(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+        for decided @ (id, crossing) in &pending.decision.crossings {
+            if crossing.lane != LANE {
+                continue;
+            }
+            self.store.catch_up(None, DEADLINE).await?;
+            let (token, mut inspections) =
+                (self.records.case_token(&CaseKey::encounter(crossing.encounter)), Vec::new());
+            for row in self.store.timeline(&[token], None, PAGE_MAX).await? {
+                let Some(record) = self.store.get(row.dataset, row.id).await? else { continue };
+                let file: CaseFile = self.records.open_as(&record)?;
+                if let Details::Secondary(referral) = &file.case.details
+                    && record.header.owner.as_str() == pending.header.agency
+                    && row.at <= pending.decided.at
+                    && decides_referral(crossing, &referral.crossing)
+                {
+                    inspections.push(((referral.outcome.is_some(), row.at, row.id), record.header, file));
+                }
+            }
+            let is_entered =
+                inspections.iter().flat_map(|(.., file)| &file.case.log).any(|entry| entry.record == Some(*id));
+            let oldest = inspections.into_iter().min_by_key(|(order, ..)| *order);
+            let Some((_, header, mut file)) = oldest.filter(|_| !is_entered) else { continue };
+            let (inspection, version) = (header.id, header.version);
+            self.records.keys().ready_for(header.dataset, DEADLINE).await?;
+            file.case = pending.decision.conclude(file.case, decided, &pending.decided);
+            let draft = self.records.encrypt_file(Heading::after(header), &file)?;
+            self.deliver_records(node, pending, inspection, vec![(draft, Some(version))]).await?;
+        }
+        Ok(())
+    }
+
+    /// Proposes to the group that holds a record's slot. If the slot is moving, the next pass tries again.
+    async fn deliver_records(
+        &self,
+        node: &Caller,
+        pending: &Pending,
+        first: RecordId,
+        records: Vec<(Draft, Option<u64>)>,
+    ) -> Result<(), ApiError> {
+        let write =
+            WriteRecords { records, content: pending.decision.content, event: self.delivery_event(node, pending)? };
+        let mut delivery =
+            DeliverRecords { request: RequestId(pending.header.id), decided: pending.decided.clone(), write };
+        if planted(KnownBug::DecisionDatedAtDelivery) {
+            delivery.decided.at = self.gate.now();
+        }
+        let group = self.shards.routing()?.holder(first.slot())?.id();
+        match self.groups.get(group)?.propose(&of_the_cluster(Command::DeliverRecords(delivery)), DEADLINE).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// It has the id of the officer's own event, and says what came of that.
+    fn delivery_event(&self, node: &Caller, pending: &Pending) -> Result<EventDraft, ApiError> {
+        let Pending { header: own, decided, epoch, .. } = pending;
+        let at_port = Caller { port: PortId::new(&own.port)?, ..node.clone() };
+        let mut header = EventHeader::new(EventKind::DisposeDelivery, RequestId(own.id), &at_port, self.gate.now());
+        header.code = self.lost_access_since(own, *epoch)?.then(|| REVOKED.into());
+        let terms = [("of_user", own.user.clone()), ("decided_at", decided.at.rfc3339())];
+        let terms = terms.map(|(field, value)| Term { field: field.into(), value }).to_vec();
+        Ok(self.pipeline.draft(header, &EventPayload { terms, ..Default::default() })?)
+    }
+}

@@ -1,0 +1,350 @@
+//! Rescreens island answers: the audit group's leader checks each against the changes that the island's replica had
+//! missed (decision 15). Owners are notified, idempotently, before an answer is marked as done, so a new leader can
+//! take over at any point.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
+use model::base::ids::{AgencyId, GroupId, PortId, Purpose, RecordId, RequestId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{HITS_MAX, NOTICES_BATCH_MAX};
+use model::base::time::UnixMillis;
+use model::cluster::island::{Answered, InForce, Late, holds_against, judge};
+use model::command::envelope::Caller;
+use model::command::island::judge::{JudgeAnswers, Judged};
+use model::command::notices::{Met, TellOwners};
+use model::command::{Command, Outcome};
+use model::records::life::NoticeKind;
+use model::screening::primary::{Priority, priority};
+use model::storage::tables::UNJUDGED;
+use node_core::gate::PRIMARY;
+use node_core::gate::cut::Visibility;
+use node_core::records::DATASET;
+use node_core::runtime::error::ApiError;
+use node_core::screening::question::ScreeningQuery;
+use node_core::screening::replica::Lasted;
+use node_core::services::audit_log::reads::{LogPage, Order};
+use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::screening::results;
+use node_core::services::search::input::QueryInput;
+use raft::group::Group;
+use raft::outbox::of_the_cluster;
+use raft::routing::{Routing, Share};
+use tokio::time::Instant;
+
+use crate::offline::IslandService;
+
+/// The polling interval for new answers.
+const LOOK: Duration = Duration::from_millis(500);
+/// Answers rescreened together. After a failure, one at a time.
+const TOGETHER: usize = 64;
+/// The deadline of a call to a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// The time limit for searching one group for one batch.
+const SEARCH_MAX: Duration = Duration::from_secs(30);
+/// The code of a late hit's event if the officer has lost access since the island's replica was current.
+pub(super) const REVOKED: &str = "revoked";
+
+/// An answer that is being rescreened.
+struct Case {
+    index: u64,
+    header: EventHeader,
+    payload: EventPayload,
+    /// Whether it lacked a group.
+    partial: bool,
+    /// The range of its queries in the batch. None if they are not run again.
+    questions: Option<std::ops::Range<usize>>,
+    /// By lookout: the query that would have matched it, and the newest matching version.
+    late: BTreeMap<RecordId, Missed>,
+}
+
+/// A late hit of one query.
+#[derive(Clone)]
+struct Missed {
+    query: u16,
+    result: ResultRef,
+    priority: Priority,
+}
+
+/// The late hits that an event lists, most severe first and at most [`HITS_MAX`] per query; and the queries that had
+/// more.
+fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>) {
+    let (mut listed, mut counts) = (late.values().collect::<Vec<_>>(), BTreeMap::<u16, usize>::new());
+    listed.sort_by_key(|missed| missed.priority);
+    listed.retain(|missed| *counts.entry(missed.query).and_modify(|count| *count += 1).or_insert(1) <= HITS_MAX);
+    counts.retain(|_, count| *count > HITS_MAX);
+    (listed, (!counts.is_empty()).then(|| counts.into_keys().collect()))
+}
+
+impl Case {
+    /// The replica's applied index in a group: zero if the group had no slot yet, None if the answer lacked the group.
+    fn copied(&self, group: GroupId) -> Option<u64> {
+        let position = self.payload.as_of.iter().find(|position| position.group == group.to_string());
+        position.map(|position| position.applied).or((!self.partial).then_some(0))
+    }
+
+    fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
+        let (at, port) = (UnixMillis(self.header.at_ms), PortId::new(&self.header.port)?);
+        let (id, version, question) = (RecordId(result.id), result.version, RequestId(self.header.id));
+        Ok(Met { dataset: DATASET, id, version, at, port, kind, question })
+    }
+}
+
+impl IslandService {
+    /// Rescreens answers while this node leads an audit group, until it stops. `node` is the caller in its events.
+    pub(crate) async fn keep_judging(self, node: Caller) {
+        let work = async {
+            let mut together = TOGETHER;
+            loop {
+                let mut is_idle = true;
+                for log in self.led_logs() {
+                    match self.judge_some(log, &node, together).await {
+                        Ok(0) => {}
+                        Ok(_) => (together, is_idle) = ((together * 2).min(TOGETHER), false),
+                        Err(error) => {
+                            tracing::warn!(code = error.code(), %error, "rescreening offline answers will be retried");
+                            together = 1;
+                        }
+                    }
+                }
+                if is_idle {
+                    tokio::time::sleep(LOOK).await;
+                }
+            }
+        };
+        self.stopping.run_until_cancelled(work).await;
+    }
+
+    /// Rescreens the oldest answers, and returns how many.
+    async fn judge_some(&self, audit: &Group, node: &Caller, most: usize) -> Result<usize, ApiError> {
+        let indexes = audit.read(|state| UNJUDGED.scan(state.0).rows(most, |index, it| (index, it.episode > 0)))?;
+        if indexes.is_empty() {
+            return Ok(0);
+        }
+        self.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
+        let (mut cases, mut questions) = (Vec::new(), Vec::new());
+        for (index, was_offline) in indexes {
+            let (header, payload) = self.event_at(audit, index).await?;
+            let asked = self.asked_again(&AuditedAnswer { header: &header, payload: &payload })?;
+            // A connected node had a fresh watch set, so only its documents are checked again.
+            let asked = asked.filter(|_| was_offline);
+            let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
+            questions.extend(asked.into_iter().flatten());
+            cases.push(Case {
+                index,
+                header,
+                // The change rows of a removed group are gone, so it counts as one that the answer lacked.
+                partial: self.shards.was_partial(&payload)?
+                    || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(|id| self.groups.is_removed(id))),
+                payload,
+                questions: range,
+                late: BTreeMap::new(),
+            });
+        }
+        let questions = Arc::new(questions);
+        let routing = self.groups.linearize(DEADLINE).await?;
+        for share in routing.shares() {
+            self.judge_in((&routing, share), &mut cases, &questions).await?;
+        }
+        self.tell_owners(&cases).await?;
+        let judged = Vec::from_iter(cases.iter().map(|case| self.judged(node, case)));
+        let answers = try_join_all(judged).await?;
+        let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
+        let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
+        if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
+            return Err(refusal.into());
+        }
+        if late_hits > 0 {
+            self.metrics.island.late_hits.inc_by(late_hits);
+            tracing::warn!(event = "alarm", late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
+        }
+        Ok(cases.len())
+    }
+
+    /// An event of an audit log, with what is left of its payload.
+    pub(super) async fn event_at(&self, log: &Group, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
+        let query = LogPage { ways: Vec::new(), range: index..index + 1, order: Order::OldestFirst, limit: 1 };
+        let row = log.query(&query).await?.rows.pop();
+        let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
+        let (leaf, payload) = self.reader.decrypt_event(index, &stored)?;
+        Ok((leaf.header, payload.unwrap_or_default()))
+    }
+
+    /// Rebuilds an answer's queries with the match policies of that time, the visibility of any lane, and no limit on
+    /// hits.
+    fn asked_again(&self, given: &AuditedAnswer<'_>) -> Result<Option<Vec<ScreeningQuery>>, ApiError> {
+        let AuditedAnswer { header, payload } = given;
+        let at = UnixMillis(header.at_ms);
+        let asked = match header.kind() {
+            Some(EventKind::Inspect) => self.inspector.lane_queries_of(given),
+            _ => QueryInput::from_terms(&payload.terms, at, &self.tables).ok().map(|it| vec![it]),
+        };
+        let version = payload.policies.unwrap_or_default();
+        let policies = self.groups.get(GroupId::Directory)?.read(|state| state.policies_of(version))?;
+        let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
+        let visibility = at_any_lane(header)?;
+        let question = |input: QueryInput| input.question(at, &rules, &visibility, &self.tables).unlimited();
+        Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
+    }
+
+    /// Finds the late hits in one group, among its current records and those that it changed, wherever they have moved
+    /// since.
+    async fn judge_in(
+        &self,
+        (routing, share): (&Arc<Routing>, &Share),
+        cases: &mut [Case],
+        questions: &Arc<Vec<ScreeningQuery>>,
+    ) -> Result<(), ApiError> {
+        let (id, now) = (share.id(), share.group().machine().progress().borrow().applied);
+        let oldest = cases.iter().filter_map(|case| case.copied(id)).min().unwrap_or(now);
+        let oldest = if planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
+        let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
+        let until = Instant::now() + SEARCH_MAX;
+        let met = self.work.run(move || replica.met_since((&own.0, &own.1), &questions, oldest, until)).await;
+        let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
+        for case in cases {
+            let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
+            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
+                let known = case.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
+                // An override may clear one traveller of a party and not another.
+                let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
+                if known.result.version < missed.result.version || is_more_severe {
+                    *known = missed;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The matches in a group that an answer lacked, each with its query.
+    fn missed_in(
+        &self,
+        (routing, group): (&Routing, GroupId),
+        case: &Case,
+        met: &[Vec<Lasted>],
+        judged_at: u64,
+    ) -> Result<Vec<Missed>, ApiError> {
+        let (copied, mut late) = (case.copied(group), Vec::new());
+        for (question, met) in (0..).zip(met) {
+            let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
+            for Lasted { hit, until, .. } in met {
+                for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
+                    // The traveller passed on an override that has since ended, which creates no new version.
+                    if result.overridden && hit.overridden.is_none() && until.is_none() {
+                        lifted.insert((hit.id, hit.version));
+                    } else if self.say_the_same(hit.id, [result.version, hit.version])? {
+                        shown.insert((hit.id, hit.version));
+                    }
+                }
+            }
+            let in_force = |Lasted { hit, from, until }: &Lasted| {
+                // Everything is new in a group that the answer lacked, and a moved slot may have been in that group.
+                let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
+                let from = match is_news || lifted.contains(&(hit.id, hit.version)) {
+                    true => judged_at,
+                    false
+                        if routing.holdings().came_with(hit.id.slot(), (group, *from), |group| case.copied(group)) =>
+                    {
+                        0
+                    }
+                    false => *from,
+                };
+                InForce { record: hit.id, version: hit.version, from, until: *until }
+            };
+            let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
+            let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
+            for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
+                let missed = |result| Missed { query: question, result, priority: priority(hit) };
+                late.extend(results(std::slice::from_ref(hit)).into_iter().map(missed));
+            }
+        }
+        Ok(late)
+    }
+
+    /// Whether two versions of a lookout have the same content. A later approval alone is not a late hit.
+    fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
+        let read = |version| self.store.watched(id, Some(version));
+        let (one, other) = (read(versions[0])?, read(versions[1])?);
+        Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
+    }
+
+    /// Whether a matched lookout's creator asked for notices and did not make the query.
+    fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
+        let id = RecordId(result.id);
+        let record = self.store.watched(id, Some(result.version))?;
+        let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
+        Ok(self.records.open(&record)?.wishes().hold_of(true))
+    }
+
+    /// Notifies the owners of late hits, and of the hits that were shown, which the island could not do.
+    async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
+        let (routing, mut notices) = (self.shards.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
+        for case in cases {
+            let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
+            for result in case.payload.hits() {
+                all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
+            }
+            for (result, kind) in all {
+                notices
+                    .entry(routing.holder(RecordId(result.id).slot())?.id())
+                    .or_default()
+                    .push(case.met(result, kind)?);
+            }
+        }
+        for (group, notices) in notices {
+            for met in notices.chunks(NOTICES_BATCH_MAX) {
+                let told = of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() }));
+                self.groups.get(group)?.propose(&told, DEADLINE).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether an event's officer has lost access since the epoch that an island decided on.
+    pub(super) fn lost_access_since(&self, header: &EventHeader, epoch: Option<u64>) -> Result<bool, ApiError> {
+        let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
+        let floor = self.groups.get(GroupId::Directory)?.read(|state| {
+            Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
+        })?;
+        Ok(epoch.is_some_and(|epoch| !holds_against(epoch, floor)))
+    }
+
+    /// The result to record for an answer once all groups are searched.
+    async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
+        let Case { index, header, payload, partial, questions, late } = case;
+        let revoked = self.lost_access_since(header, payload.epoch)?;
+        let documents =
+            self.inspector.reported_since(&AuditedAnswer { header, payload }, &at_any_lane(header)?).await?;
+        let late_hits = (late.len() + documents.len()) as u32;
+        let mut event = None;
+        if revoked || late_hits > 0 {
+            let at_port = Caller { port: PortId::new(&header.port)?, ..node.clone() };
+            let mut own = EventHeader::new(EventKind::LateHit, self.gate.request_id(), &at_port, self.gate.now());
+            own.code = revoked.then(|| REVOKED.to_string());
+            let (listed, shortened) = listed(late);
+            let (questions, results) = listed.into_iter().map(|missed| (missed.query, missed.result.clone())).unzip();
+            let payload = EventPayload {
+                shortened,
+                results,
+                late: Some(Late { answer: *index, questions, documents }),
+                ..Default::default()
+            };
+            let draft = event.insert(self.pipeline.draft(own, &payload)?);
+            draft.tokens.push(self.late_at(&at_port.port));
+        }
+        // For a group that it lacked, the lookouts that came and went since are unknown.
+        let unjudgeable = questions.is_none() || *partial;
+        Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
+    }
+}
+
+/// What an island shows to the officer of an event.
+fn at_any_lane(header: &EventHeader) -> Result<Visibility, ApiError> {
+    let grants = Arc::new(Grants::none(UserId::new(&header.user)?, AgencyId::new(&header.agency)?));
+    Ok(Visibility::Gated { grants, function: Function::PrimaryQuery, second: None })
+}

@@ -1,0 +1,135 @@
+//! Shows a port's supervisor the hits that its island missed, with as much of each lookout as the lane would have seen.
+
+use futures_util::future::try_join_all;
+use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
+use model::audit::found_by::FoundBy;
+use model::base::error::Invalid;
+use model::base::ids::{PortId, RecordId, Token, to_hex};
+use model::base::time::UnixMillis;
+use model::screening::screen::Score;
+use node_core::audit::{Released, Unreleased};
+use node_core::gate::Admitted;
+use node_core::runtime::error::ApiError;
+use node_core::services::audit_log::reads::Order;
+use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::requests::page_size;
+use node_core::services::shards::logs::{Logs, MergedLeaf};
+use proto::v1 as message;
+
+use crate::offline::judge::REVOKED;
+use crate::offline::{IslandService, LATE_HITS};
+
+/// Late hits that are read in parallel.
+const READ_TOGETHER: usize = 32;
+
+type Event = (EventHeader, EventPayload);
+
+impl IslandService {
+    /// The event of a late hit and that of its answer. None once its payload is gone.
+    async fn with_answer(&self, met: &MergedLeaf) -> Result<Option<[Event; 2]>, ApiError> {
+        let (leaf, payload) = self.reader.decrypt_event(met.index, &met.stored)?;
+        let (own, log) = ((leaf.header, payload.unwrap_or_default()), self.groups.get(met.group)?);
+        let Some(answer) = own.1.late.as_ref().map(|late| late.answer) else { return Ok(None) };
+        Ok(Some([own, self.event_at(log, answer).await?]))
+    }
+
+    /// The token that lists a port's late hits.
+    pub(super) fn late_at(&self, port: &PortId) -> Token {
+        self.records.keys().ring().position(format!("late hits of {port}").as_bytes())
+    }
+
+    pub(super) async fn list_late_hits(
+        &self,
+        admitted: &Admitted,
+        request: message::LateHitsRequest,
+    ) -> Result<Released<message::LateHitsResponse>, ApiError> {
+        let size = page_size(request.page_size)?;
+        // The token holds the index to continue before in each log.
+        let cursors: Result<Vec<u64>, _> = request.page_token.split_terminator('.').map(str::parse).collect();
+        let mut cursors = cursors.map_err(|_| Invalid::new("page_token", "is not a token from this list".into()))?;
+        self.shards.current(admitted).await?;
+        let groups = Vec::from_iter(self.pending.lane_logs()?.into_iter().cloned());
+        for log in &groups {
+            log.linearize(admitted.left()?).await?;
+        }
+        cursors.resize(groups.len(), u64::MAX);
+        let logs = Logs { groups, behind: Vec::new(), lost: Vec::new() };
+        let (way, mut found) = ([FoundBy::Token(self.late_at(&admitted.caller.port))], Vec::new());
+        let mut reading = logs.read(&way, Vec::from_iter(cursors.iter().map(|before| 0..*before)), Order::NewestFirst);
+        while found.len() < size {
+            let Some(met) = reading.next().await? else { break };
+            found.push(met);
+        }
+        let (cursors, more) = (reading.places(), reading.next().await?.is_some());
+        let next_page_token = Vec::from_iter(cursors.iter().filter(|_| more).map(u64::to_string)).join(".");
+        let (mut events, mut answers, mut results) = (Vec::new(), Vec::new(), Vec::new());
+        for part in found.chunks(READ_TOGETHER) {
+            admitted.left()?;
+            let reads = Vec::from_iter(part.iter().map(|met| self.with_answer(met)));
+            events.append(&mut try_join_all(reads).await?);
+        }
+        for [(header, payload), (asked, of_answer)] in events.into_iter().flatten() {
+            let Some(late) = payload.late else { continue };
+            let whom = self.whom(&AuditedAnswer { header: &asked, payload: &of_answer });
+            let whom = |question: u16| whom.get(usize::from(question)).cloned().unwrap_or_default();
+            let document = |(question, state)| message::LateDocument { asked: whom(question), state };
+            let mut hits = Vec::new();
+            for (result, question) in payload.results.iter().zip(late.questions) {
+                hits.extend(self.late_hit(result, whom(question))?);
+            }
+            results.extend(payload.results);
+            answers.push(message::LateAnswer {
+                encounter: to_hex(&asked.id),
+                at: UnixMillis(asked.at_ms).rfc3339_seconds(),
+                officer: asked.user,
+                lane: of_answer
+                    .terms
+                    .into_iter()
+                    .find(|term| term.field == "lane")
+                    .map(|it| it.value)
+                    .unwrap_or_default(),
+                hits,
+                more_hits: payload.shortened.is_some(),
+                documents: late.documents.into_iter().map(document).collect(),
+                revoked: header.code.as_deref() == Some(REVOKED),
+            });
+        }
+        let body = message::LateHitsResponse { answers, next_page_token, audit: None };
+        let payload = EventPayload { results, ..admitted.payload() };
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LATE_HITS.kind), payload)).await
+    }
+
+    /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).
+    fn whom(&self, given: &AuditedAnswer<'_>) -> Vec<String> {
+        if given.header.kind() == Some(EventKind::Inspect) {
+            let asked = self.inspector.lane_queries_of(given).into_iter().flatten();
+            return asked
+                .map(|input| {
+                    input
+                        .presented
+                        .probes()
+                        .find_map(|it| it.query.name.clone().or(it.query.plate.clone()))
+                        .unwrap_or_default()
+                })
+                .collect();
+        }
+        let named = given.payload.terms.iter().find(|term| matches!(term.field.as_str(), "name" | "plate"));
+        named.map(|term| term.value.clone()).into_iter().collect()
+    }
+
+    fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
+        let (id, version) = (RecordId(result.id), result.version);
+        let record = self.store.watched(id, Some(version))?;
+        let Some(record) = record else { return Ok(None) };
+        let lookout = self.records.open(&record)?;
+        Ok(Some(message::LateHit {
+            asked,
+            id: id.to_string(),
+            version,
+            name: lookout.display_name().to_string(),
+            action: lookout.action.to_string(),
+            score: Score::from_parts(result.score).fraction(),
+            since: record.header.updated.at.rfc3339_seconds(),
+        }))
+    }
+}

@@ -1,0 +1,89 @@
+//! Builds each service from the parts and the other services that it needs.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use model::command::envelope::Caller;
+use node_core::services::{Core, Parts};
+use tokio_util::task::TaskTracker;
+
+use crate::backups::BackupService;
+use crate::cluster::ClusterService;
+use crate::monitoring::WatchService;
+use crate::offline::IslandService;
+use crate::placement::PlacementService;
+
+/// The services that the node serves.
+pub struct Services {
+    pub cluster: Arc<ClusterService>,
+    pub placement: Arc<PlacementService>,
+    pub backup_service: Arc<BackupService>,
+    pub watch: Arc<WatchService>,
+    pub islands: Arc<IslandService>,
+}
+
+impl Services {
+    /// Builds the services and starts their background tasks.
+    pub fn start(parts: &Parts, core: &Core, tasks: &TaskTracker, node: &Caller) -> Self {
+        let cluster = Arc::new(ClusterService {
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            records: parts.records.clone(),
+            shards: core.shards.clone(),
+            health: core.health.clone(),
+            requests: core.requests.clone(),
+            operations: core.operations.clone(),
+        });
+        let placement = Arc::new(PlacementService {
+            groups: parts.groups.clone(),
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            operations: core.operations.clone(),
+            audit: core.audit.clone(),
+            cluster: cluster.clone(),
+        });
+        let backup_service = Arc::new(BackupService {
+            groups: parts.groups.clone(),
+            backups: parts.backups.clone(),
+            requests: core.requests.clone(),
+            operations: core.operations.clone(),
+        });
+        let watch = Arc::new(WatchService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            journal: parts.journal.clone(),
+            metrics: parts.metrics.clone(),
+            health: core.health.clone(),
+            requests: core.requests.clone(),
+            cluster: cluster.clone(),
+            backup_service: backup_service.clone(),
+        });
+        let islands = Arc::new(IslandService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            pipeline: parts.pipeline.clone(),
+            island: parts.island.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            metrics: parts.metrics.clone(),
+            tables: parts.tables.clone(),
+            work: parts.work.clone(),
+            stopping: parts.stopping.clone(),
+            shards: core.shards.clone(),
+            health: core.health.clone(),
+            requests: core.requests.clone(),
+            reader: core.reader.clone(),
+            writer: core.writer.clone(),
+            operations: core.operations.clone(),
+            pending: core.pending.clone(),
+            inspector: core.inspector.clone(),
+            dispositions: core.dispositions.clone(),
+        });
+        tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
+        tasks.spawn((*islands).clone().keep_judging(node.clone()).boxed());
+        tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
+        Self { cluster, placement, backup_service, watch, islands }
+    }
+}

@@ -1,0 +1,23 @@
+//! The services of a node for cases, secondary inspections and redress. Internal to `portcullis-node`.
+
+#![doc(hidden)]
+// The future of a call holds those of its steps, each within its span.
+#![recursion_limit = "256"]
+
+mod change;
+mod create;
+mod hits;
+mod list;
+mod matches;
+mod members;
+mod party;
+mod queue;
+mod redress;
+mod rescreen;
+mod secondary;
+mod service;
+mod timeline;
+mod view;
+mod wiring;
+
+pub use wiring::Services;

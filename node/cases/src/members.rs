@@ -1,0 +1,324 @@
+//! Stores the steps of one case, or of several inspections of a party. One log entry changes the cases of one slot.
+
+use std::collections::BTreeSet;
+
+use model::access::function::Function;
+use model::base::error::Invalid;
+use model::base::ids::{RequestId, Token};
+use model::base::limits::TRAVELLERS_MAX;
+use model::records::case::{CaseFile, CaseState, MatchVerdict};
+use model::records::record::Draft;
+use node_core::gate::Admitted;
+use node_core::records::Heading;
+use node_core::runtime::error::ApiError;
+use node_core::services::cases::stays::require_class;
+use node_core::services::cases::visibility::SeenCase;
+use node_core::services::cases::write::follow_up;
+use node_core::services::primary::lane::within;
+use node_core::services::requests::request_id;
+use node_core::services::writing::handlers::Reply;
+use node_core::services::writing::{change_answer, record_id};
+use proto::v1 as message;
+use proto::v1::case_step::Step as Asked;
+
+use crate::change::{actor, is_current};
+use crate::hits::has_vehicle_hit;
+use crate::rescreen::Roster;
+use crate::service::CaseService;
+
+const STEPS_MAX: usize = 16;
+/// Inspections in one log entry. Each can add a crossing and an I-94, and companions can adopt a verdict.
+const BATCH_MAX: usize = TRAVELLERS_MAX / 2;
+
+type Records = Vec<(Draft, Option<u64>)>;
+
+/// One case on its way to its next version.
+struct Change<'a> {
+    asked: &'a message::MemberChange,
+    /// Its place in a request about a party.
+    place: Option<usize>,
+    seen: SeenCase,
+    file: CaseFile,
+    is_current: bool,
+}
+
+impl Change<'_> {
+    fn has(&self, is_wanted: fn(&Asked) -> bool) -> bool {
+        self.asked.steps.iter().filter_map(|it| it.step.as_ref()).any(is_wanted)
+    }
+
+    /// Whether it concludes or signs off an inspection.
+    fn finishes(&self, function: Function) -> bool {
+        match (self.seen.inspection().map(|_| self.seen.case.state), function) {
+            (Some(CaseState::InProgress), Function::SecondaryInspect) => {
+                self.has(|it| matches!(it, Asked::Conclude(_)))
+            }
+            (Some(CaseState::Submitted), Function::CaseApprove) => self.has(|it| matches!(it, Asked::SignOff(_))),
+            _ => false,
+        }
+    }
+
+    fn needs_party(&self, function: Function) -> bool {
+        let decides = has_vehicle_hit(&self.file) && self.has(|it| matches!(it, Asked::Confirm(_) | Asked::Reject(_)));
+        let screens = self.has(|it| matches!(it, Asked::Take(_) | Asked::Correct(_)));
+        self.is_current && self.seen.inspection().is_some() && (decides || screens || self.finishes(function))
+    }
+
+    /// In a party, a warning says which case it is about.
+    fn warning(&self, message::Warning { field, text }: message::Warning) -> message::Warning {
+        match self.place {
+            Some(place) => message::Warning {
+                field: format!("members[{place}].{field}"),
+                text: format!("case {}: {text}", self.seen.case.number),
+            },
+            None => message::Warning { field, text },
+        }
+    }
+}
+
+fn of_member(error: ApiError, place: Option<usize>) -> ApiError {
+    match place {
+        Some(place) => within(error, &format!("members[{place}]")),
+        None => error,
+    }
+}
+
+/// Groups changes by log entry. The grouping depends only on the request, so a retry repeats it.
+fn batches(changes: Vec<Change<'_>>) -> Vec<Vec<Change<'_>>> {
+    let mut batches: Vec<Vec<Change<'_>>> = Vec::new();
+    for change in changes {
+        let slot = change.seen.header.id.slot();
+        match batches.iter_mut().find(|it| it.len() < BATCH_MAX && it[0].seen.header.id.slot() == slot) {
+            Some(batch) => batch.push(change),
+            None => batches.push(vec![change]),
+        }
+    }
+    for batch in &mut batches {
+        let is_current = batch.iter().all(|it| it.is_current);
+        batch.iter_mut().for_each(|it| it.is_current = is_current);
+    }
+    // An outdated batch is a retry or a conflict. It goes first, so that a conflict stores nothing.
+    batches.sort_by_key(|batch| batch[0].is_current);
+    batches
+}
+
+impl CaseService {
+    pub(crate) async fn change_inspections(
+        &self,
+        admitted: &Admitted,
+        request: message::ChangePartyRequest,
+    ) -> Reply<message::ChangeResponse> {
+        self.change_party_as(Function::SecondaryInspect, admitted, request).await
+    }
+
+    pub(crate) async fn review_inspections(
+        &self,
+        admitted: &Admitted,
+        request: message::ChangePartyRequest,
+    ) -> Reply<message::ChangeResponse> {
+        self.change_party_as(Function::CaseApprove, admitted, request).await
+    }
+
+    async fn change_party_as(
+        &self,
+        function: Function,
+        admitted: &Admitted,
+        request: message::ChangePartyRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        if !(1..=TRAVELLERS_MAX).contains(&request.members.len()) {
+            return Err(Invalid::new("members", format!("give 1 to {TRAVELLERS_MAX} inspections")).into());
+        }
+        let (mut changes, mut ids) = (Vec::<Change<'_>>::new(), BTreeSet::new());
+        for (place, asked) in request.members.iter().enumerate() {
+            let change = self.begin_change(function, admitted, (asked, Some(place))).await;
+            let change = change.map_err(|error| of_member(error, Some(place)))?;
+            if !change.seen.travels_with(&changes.first().unwrap_or(&change).seen) || !ids.insert(change.seen.header.id)
+            {
+                let reason = "must be an inspection of the same party, and be given once".into();
+                return Err(Invalid::new(format!("members[{place}].id"), reason).into());
+            }
+            changes.push(change);
+        }
+        Box::pin(self.apply_changes(function, admitted, key, changes)).await
+    }
+
+    pub(crate) async fn change_as(
+        &self,
+        function: Function,
+        admitted: &Admitted,
+        request: message::ChangeCaseRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        let message::ChangeCaseRequest { id, expected_version, steps, .. } = request;
+        let asked = message::MemberChange { id, expected_version, steps };
+        let change = self.begin_change(function, admitted, (&asked, None)).await?;
+        Box::pin(self.apply_changes(function, admitted, key, vec![change])).await
+    }
+
+    async fn begin_change<'a>(
+        &self,
+        function: Function,
+        admitted: &Admitted,
+        (asked, place): (&'a message::MemberChange, Option<usize>),
+    ) -> Result<Change<'a>, ApiError> {
+        if !(1..=STEPS_MAX).contains(&asked.steps.len()) {
+            return Err(Invalid::new("steps", format!("give 1 to {STEPS_MAX} steps")).into());
+        }
+        let mut seen = self.case_reader.case_by_id(admitted, record_id(&asked.id)?).await?;
+        self.may_work(admitted, &seen, function)?;
+        if asked.steps.iter().any(|it| matches!(it.step, Some(Asked::Depart(_) | Asked::Reopen(_)))) {
+            seen = self.case_reader.with_departure(admitted, seen).await?;
+        }
+        Ok(Change { asked, place, file: seen.file(), is_current: is_current(&seen, asked.expected_version)?, seen })
+    }
+
+    async fn apply_changes(
+        &self,
+        function: Function,
+        admitted: &Admitted,
+        (own, content): (RequestId, Token),
+        changes: Vec<Change<'_>>,
+    ) -> Reply<message::ChangeResponse> {
+        let (first, mut companions) = (changes[0].seen.header.id, Vec::new());
+        if changes.iter().any(|it| it.needs_party(function)) {
+            companions = self.companions(admitted, &changes[0].seen).await.members;
+            companions.retain(|other| changes.iter().all(|it| it.seen.header.id != other.header.id));
+        }
+        let mut roster = Roster::of(changes.iter().map(|it| &it.seen).chain(&companions));
+        let mut batches = batches(changes);
+        let mut warnings = self.check_partners((admitted, function), &mut roster, &mut batches).await?;
+        for change in batches.iter_mut().flatten() {
+            let (actor, steps) = (actor(admitted, &change.seen, function), &change.asked.steps);
+            for (at, asked) in steps.iter().enumerate().filter(|_| change.is_current) {
+                let next = self.take_step(admitted, (&change.seen, change.file.clone()), (asked, &actor), &mut roster);
+                let next = Box::pin(next).await;
+                // Callers of the call for one case get a warning at sign-off instead.
+                let next = next.and_then(|file| match asked.step {
+                    Some(Asked::Conclude(_)) if change.place.is_some() => require_class(&file.case).map(|()| file),
+                    _ => Ok(file),
+                });
+                change.file = next.map_err(|error| of_member(within(error, &format!("steps[{at}]")), change.place))?;
+            }
+        }
+        let mut writes = Vec::new();
+        for batch in &batches {
+            let (lead, mut records) = (batch[0].seen.header.id, Vec::new());
+            for change in batch {
+                let (own_records, notes) =
+                    self.records_of(admitted, own, change).await.map_err(|it| of_member(it, change.place))?;
+                records.extend(own_records);
+                warnings.extend(notes.into_iter().map(|it| change.warning(it)));
+                let changed = (&change.seen, &change.file);
+                records.extend(self.share_vehicle_verdicts((admitted, function), changed, &mut companions).await?);
+            }
+            writes.push((if lead == first { own } else { follow_up(own, lead) }, records));
+        }
+        let mut answer = None;
+        for (request, records) in writes {
+            let outcome = self.case_writer.write_cases(admitted, (request, content), records).await?;
+            if request == own {
+                answer = Some(outcome);
+            }
+        }
+        for change in batches.iter().flatten() {
+            warnings.extend(self.follow_change(admitted, change).await.into_iter().map(|it| change.warning(it)));
+        }
+        change_answer(answer.ok_or_else(|| ApiError::Internal(format!("case {first} was not written")))?, warnings)
+    }
+
+    /// Reads the partners' answers for the inspections that are being finished. A new hit is stored at once, and refuses
+    /// the request, so that the caller sees it first.
+    async fn check_partners(
+        &self,
+        (admitted, function): (&Admitted, Function),
+        roster: &mut Roster,
+        batches: &mut [Vec<Change<'_>>],
+    ) -> Result<Vec<message::Warning>, ApiError> {
+        let (is_officer, mut warnings, mut refusal) = (function == Function::SecondaryInspect, Vec::new(), None);
+        for change in batches.iter_mut().flatten() {
+            if !change.is_current || !change.finishes(function) {
+                continue;
+            }
+            let header = change.seen.header.clone();
+            let (has_new_hit, notes) =
+                self.read_partners_again(admitted, &mut *roster, (header.id, &mut change.file)).await?;
+            for text in notes {
+                warnings.push(change.warning(message::Warning { field: "partners".into(), text }));
+            }
+            if has_new_hit {
+                let version = Some(header.version);
+                let draft = self.case_writer.file_draft(admitted, Heading::after(header), &change.file).await?;
+                self.case_writer
+                    .write_cases(admitted, (self.gate.request_id(), draft.content), vec![(draft, version)])
+                    .await?;
+                let next = if is_officer { "decide the hit first" } else { "send the inspection back" };
+                let reason = format!("a partner has reported a new hit, now stored in the case: read it, and {next}");
+                refusal.get_or_insert(of_member(Invalid::new("steps", reason).into(), change.place));
+            }
+        }
+        refusal.map_or(Ok(warnings), Err)
+    }
+
+    /// The next version of a case, followed by the records that closing an inspection adds.
+    async fn records_of(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        Change { asked, seen, file, .. }: &Change<'_>,
+    ) -> Result<(Records, Vec<message::Warning>), ApiError> {
+        let (case, mut others, mut warnings) = (&file.case, Vec::new(), Vec::new());
+        if seen.inspection().is_some() && case.state == CaseState::Closed && seen.case.state != CaseState::Closed {
+            for found in &case.matches {
+                if found.verdict == MatchVerdict::Confirmed
+                    && self.case_reader.override_in_force(admitted, found).await?.is_some()
+                {
+                    let reason = "a confirmed match has an override: end the override first".into();
+                    return Err(Invalid::new("steps", reason).into());
+                }
+            }
+            // An inspection does not close until the owners have their notices.
+            self.notify_owners(admitted, case).await?;
+            (others, warnings) = self.outcome_records(admitted, request, (&seen.header, case)).await?;
+        }
+        let draft = self.case_writer.file_draft(admitted, Heading::after(seen.header.clone()), file).await?;
+        let others = others.into_iter().map(|draft| (draft, None));
+        Ok(([(draft, Some(asked.expected_version))].into_iter().chain(others).collect(), warnings))
+    }
+
+    /// What follows a stored change: owners' notices, and warnings.
+    async fn follow_change(&self, admitted: &Admitted, change: &Change<'_>) -> Vec<message::Warning> {
+        let (case, mut warnings) = (&change.file.case, Vec::new());
+        if change.has(|it| matches!(it, Asked::SendBack(_))) && case.matches.iter().any(|it| it.override_id.is_some()) {
+            let text = "an override from this inspection stays in force until it is ended".into();
+            warnings.push(message::Warning { field: "send_back".into(), text });
+        }
+        if change.seen.inspection().is_some() && change.has(|it| matches!(it, Asked::Confirm(_))) {
+            warnings.extend(self.notify_or_warn(admitted, case).await);
+        }
+        warnings
+    }
+
+    /// The next versions of the companions that adopt a change's verdicts on the vehicle. They leave `companions`.
+    pub(crate) async fn share_vehicle_verdicts(
+        &self,
+        (admitted, function): (&Admitted, Function),
+        (seen, file): (&SeenCase, &CaseFile),
+        companions: &mut Vec<SeenCase>,
+    ) -> Result<Records, ApiError> {
+        let (before, mut records) = (seen.file(), Vec::new());
+        for other in std::mem::take(companions) {
+            let mut next = other.file();
+            if other.header.id.slot() == seen.header.id.slot()
+                && next.adopt_vehicle_verdicts((&before, file), &actor(admitted, &other, function))
+            {
+                let version = Some(other.header.version);
+                records
+                    .push((self.case_writer.file_draft(admitted, Heading::after(other.header), &next).await?, version));
+            } else {
+                companions.push(other);
+            }
+        }
+        Ok(records)
+    }
+}

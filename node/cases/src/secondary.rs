@@ -1,0 +1,90 @@
+//! Reading an inspection at its port, and the records that a sign-off writes.
+
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, RequestId};
+use model::cluster::island::decides_referral;
+use model::records::case::secondary::Secondary;
+use model::records::case::{Case, Details, Person, StepKind};
+use model::records::crossing::{Crossing, Way};
+use model::records::record::{Draft, RecordHeader, RecordKind};
+use node_core::gate::Admitted;
+use node_core::records::{CROSSINGS, Heading};
+use node_core::runtime::error::ApiError;
+use node_core::services::cases::stays::class_warning;
+use node_core::services::cases::summary::is_at_hand;
+use node_core::services::cases::write::follow_up;
+use node_core::services::reference::Codes;
+use node_core::services::writing::handlers::Reply;
+use proto::v1 as message;
+
+use crate::service::CaseService;
+
+impl CaseService {
+    pub(crate) async fn read_inspection(
+        &self,
+        admitted: &Admitted,
+        request: message::GetCaseRequest,
+    ) -> Reply<message::CaseRecord> {
+        let seen = self.case_to_read(admitted, &request.id).await?;
+        let is_here = seen.header.kind == RecordKind::Secondary && is_at_hand(admitted, &seen.case);
+        if !is_here || seen.result_only || ![0, seen.header.version].contains(&request.version) {
+            return Err(Invalid::new("id", "is not a current inspection at this port: read it as a case".into()).into());
+        }
+        self.release_case(admitted, &seen, true).await
+    }
+
+    /// The final crossing of an inspection and any I-94, in the inspection's slot.
+    pub(crate) async fn outcome_records(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        (header, case): (&RecordHeader, &Case),
+    ) -> Result<(Vec<Draft>, Vec<message::Warning>), ApiError> {
+        let (Details::Secondary(Secondary { crossing, outcome: Some(outcome), .. }), [person]) =
+            (&case.details, &case.people[..])
+        else {
+            return Err(ApiError::Internal(format!("inspection {} was closed without an outcome", header.id)));
+        };
+        let crossing = outcome.crossing(crossing.clone(), person);
+        if self.was_recorded_at_a_lane(admitted, &crossing).await? {
+            let text = "a lane already recorded this outcome, so no second crossing or I-94 was written".into();
+            return Ok((Vec::new(), vec![message::Warning { field: "sign_off".into(), text }]));
+        }
+        let [crossing_id, i94_id] = [request, follow_up(request, header.id)].map(|it| RecordId::of_note(header.id, it));
+        self.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
+        let mut drafts = vec![self.records.crossing_draft(crossing_id, &crossing, header.owner.clone())?];
+        // The stay counts from the officer's decision, however late the sign-off is.
+        let decided =
+            case.log.iter().rfind(|entry| entry.step == StepKind::Conclude).map_or(admitted.at, |it| it.stamp.at);
+        let (i94, mut warnings) = self.case_reader.stay_of(
+            &mut Codes::new(&self.groups, &self.gate),
+            (crossing_id, &crossing),
+            outcome.admit_until,
+            decided,
+        )?;
+        warnings.extend(class_warning(&crossing));
+        let Some(i94) = i94 else { return Ok((drafts, warnings)) };
+        let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));
+        let i94 = Case { encounter: case.encounter, parent: Some(header.id), ..i94 };
+        drafts
+            .push(self.case_writer.case_draft(admitted, Heading::new(i94_id, &i94, header.owner.clone()), &i94).await?);
+        Ok((drafts, warnings))
+    }
+
+    /// An offline port records the outcome of secondary inspection as a second disposition of the encounter.
+    async fn was_recorded_at_a_lane(&self, admitted: &Admitted, outcome: &Crossing) -> Result<bool, ApiError> {
+        self.store.catch_up(None, admitted.left()?).await?;
+        let mut walk = self.case_reader.walk_cases(admitted, &[], (None, None));
+        walk.tokens.push(self.records.keys().ring().crossing(&Way::Encounter(outcome.encounter)));
+        while let Some(row) = walk.next_row().await? {
+            let Some(record) = walk.record(row).await? else { continue };
+            let other: Crossing = self.records.open_as(&record)?;
+            if (&other.disposition, &other.class_of_admission) == (&outcome.disposition, &outcome.class_of_admission)
+                && (Person::of(&other).is(&Person::of(outcome)) || decides_referral(&other, outcome))
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

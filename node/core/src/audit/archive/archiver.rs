@@ -1,0 +1,133 @@
+//! Moves closed years of the logs that this node leads to the archive. The cursor is in the log, so any leader can
+//! continue.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::audit::archive::{Segment, Year};
+use model::audit::shard::year_of;
+use model::cluster::level::Level;
+use model::command::Command;
+use model::command::archive::ArchiveRows;
+use model::storage::StorageError;
+use model::storage::archive::{Archived, Export, due, verify};
+use model::storage::tables::SEGMENTS;
+use prometheus::{IntCounter, IntGaugeVec, Opts};
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::metrics::Registry;
+use raft::outbox::of_the_cluster;
+use raft::remote::Probe;
+
+use super::Objects;
+use crate::runtime::env::Work;
+
+/// A year stays local this long after its end, so that reads of recent events never need the archive.
+const LOCAL_MS: u64 = 100 * 24 * 60 * 60 * 1_000;
+/// Rows that one step examines, and so the most that one command deletes.
+const STEP_ROWS: usize = 4_096;
+/// The pause between steps, and while there is nothing to do.
+const PAUSE: Duration = Duration::from_millis(20);
+const IDLE: Duration = Duration::from_secs(2);
+const DEADLINE: Duration = Duration::from_secs(5);
+
+#[derive(Clone)]
+pub struct ArchiveMetrics {
+    leaves: IntGaugeVec,
+    bytes: IntGaugeVec,
+    failures: IntCounter,
+}
+
+impl ArchiveMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str| {
+            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
+            registry.register(Box::new(gauge.clone())).map(|()| gauge)
+        };
+        let failures = IntCounter::new("portcullis_audit_archive_failures_total", "Archive steps that failed.")?;
+        registry.register(Box::new(failures.clone()))?;
+        Ok(Self {
+            leaves: gauge("portcullis_audit_archived_leaves", "Events in fully archived years; reported by replicas.")?,
+            bytes: gauge("portcullis_audit_archived_bytes", "Size of the audit archive; reported by replicas.")?,
+            failures,
+        })
+    }
+}
+
+pub struct Archiver {
+    pub groups: Groups,
+    pub objects: Arc<Objects>,
+    pub work: Work,
+    pub metrics: ArchiveMetrics,
+}
+
+impl Archiver {
+    pub async fn keep(self) {
+        loop {
+            tokio::time::sleep(IDLE).await;
+            let logs: Vec<Group> = self.groups.audit().cloned().collect();
+            for log in logs {
+                if let Err(error) = self.archive(&log).await {
+                    self.metrics.failures.inc();
+                    tracing::warn!(group = %log.id(), %error, "archiving failed; the rows stay local");
+                }
+            }
+        }
+    }
+
+    /// Takes steps while any is due.
+    async fn archive(&self, log: &Group) -> Result<(), GroupError> {
+        let mut is_first = true;
+        while let Some((year, from)) = self.next_step(log)? {
+            let (group, objects) = (log.clone(), self.objects.clone());
+            let step = self.work.run(move || export(&group, &objects, &year, from, is_first)).await;
+            let step = step.ok_or_else(|| StorageError::Archive("the export panicked".into()))??;
+            if let Some(segment) = &step.segment {
+                // A folder that only this node sees would become the only copy.
+                let status = log.status();
+                let mut voters = Vec::from_iter(status.addresses);
+                voters.retain(|(node, _)| status.voters.contains(node));
+                log.probe(voters, &Probe::Segment(segment.clone())).await?;
+            }
+            log.propose(&of_the_cluster(Command::ArchiveRows(step)), DEADLINE).await?;
+            is_first = false;
+            tokio::time::sleep(PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// Updates the metrics, and returns where this node has to continue.
+    fn next_step(&self, log: &Group) -> Result<Option<(Year, Vec<u8>)>, GroupError> {
+        if log.is_mirror() {
+            return Ok(None);
+        }
+        let (archive, name) = (log.read(|state| state.archive())?, log.id().to_string());
+        self.metrics.leaves.with_label_values(&[&name]).set(archive.finished() as i64);
+        self.metrics.bytes.with_label_values(&[&name]).set(archive.bytes as i64);
+        if !log.leads() || log.machine().level() < Level::SHARDS {
+            return Ok(None);
+        }
+        let first_local = year_of(self.groups.router().clock().now().before(LOCAL_MS));
+        Ok(log.read(|state| due(state.0))?.filter(|(year, _)| year.number < first_local))
+    }
+}
+
+/// Verifies and stores the rows of one step.
+fn export(
+    log: &Group,
+    objects: &Objects,
+    year: &Year,
+    from: Vec<u8>,
+    is_first: bool,
+) -> Result<ArchiveRows, GroupError> {
+    let id = log.id();
+    // A leader configured with another archive location than its predecessor must not scatter the archive.
+    if is_first && let Some(newest) = log.read(|state| SEGMENTS.scan(state.0).reversed().values(1))?.pop() {
+        objects.read(id, &newest)?;
+    }
+    let Export { rows, next } = log.read(|state| Export::read(state.0, year, &from, STEP_ROWS))?;
+    let fetch = |segment: &Segment| objects.fetch(id, segment);
+    log.read(|state| verify(&Archived { local: state.0, fetch: Some(&fetch) }, year, &rows))?;
+    Ok(ArchiveRows { year: year.number, from, next, segment: objects.write(id, year.number, &rows)? })
+}

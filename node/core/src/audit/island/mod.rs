@@ -1,0 +1,313 @@
+//! Island mode: a node that cannot reach a quorum keeps answering primary queries from its own replicas, for ports
+//! whose supervisor authorised it in advance, and stores the audit events in two spools (decision 52).
+//!
+//! There is no switch: each request checks the node's state. `spools.rs` manages the devices, `keeper.rs` fills and
+//! uploads them, and `drill.rs` disconnects the node on purpose. Island sessions are in `gate/alone.rs`;
+//! `services/islands/judge.rs` screens island answers again.
+
+mod decisions;
+mod drill;
+mod keeper;
+mod spools;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::audit::event::{EventDraft, Verdict};
+use model::audit::groups::FIRST;
+use model::base::ids::{GroupId, PortId, Token};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::AUDIT_QUEUE_MAX;
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::cluster::island::{ALONE_MS, Closed, Mode, Outlook, mode};
+use model::cluster::level::Level;
+use model::command::envelope::Caller;
+use prometheus::{IntCounter, IntGauge};
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::metrics::Registry;
+use raft::storage::{Engine, StorageError};
+use tokio::sync::{Notify, mpsc, oneshot};
+use tokio::time::Instant;
+
+use crate::audit::{Pipeline, Receipt};
+use crate::runtime::error::AuditError;
+pub(crate) use decisions::DECISION_TOKENS;
+use spools::Spools;
+
+/// A quorum out of reach for this long makes an island.
+pub const ALONE: Duration = Duration::from_millis(ALONE_MS);
+/// Extra staleness allowed for records before that: a connected node gives full answers from a replica five seconds
+/// old.
+const RECORDS_GRACE: Duration = Duration::from_secs(3);
+
+/// The limits of an island.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Limits {
+    /// The island closes at this replica staleness.
+    pub copy_age_max: Duration,
+    /// The island closes at this many spooled events.
+    pub spooled_max: u64,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self { copy_age_max: Duration::from_secs(24 * 60 * 60), spooled_max: 1_000_000 }
+    }
+}
+
+#[derive(Clone)]
+pub struct IslandMetrics {
+    alone: IntGauge,
+    ready: IntGauge,
+    spooled: IntGauge,
+    spool_limit: IntGauge,
+    queue: IntGauge,
+    events: IntCounter,
+    incidents: IntCounter,
+    pub late_hits: IntCounter,
+}
+
+impl IslandMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str| {
+            let gauge = IntGauge::new(name, help)?;
+            registry.register(Box::new(gauge.clone())).map(|()| gauge)
+        };
+        let counter = |name: &str, help: &str| {
+            let counter = IntCounter::new(name, help)?;
+            registry.register(Box::new(counter.clone())).map(|()| counter)
+        };
+        Ok(Self {
+            alone: gauge("portcullis_island_alone", "1 while a node with spools cannot reach a quorum.")?,
+            ready: gauge(
+                "portcullis_island_ready",
+                "1 while this node's spools and replica are ready for offline operation.",
+            )?,
+            spooled: gauge("portcullis_island_spooled", "Spooled events not yet uploaded to the audit log.")?,
+            spool_limit: gauge(
+                "portcullis_island_spool_limit",
+                "Spooled event count at which offline service stops; 0 without spools.",
+            )?,
+            queue: gauge("portcullis_island_queue", "Events waiting to be spooled; at most 8,192.")?,
+            events: counter("portcullis_island_events_total", "Events that were made durable in the spools.")?,
+            incidents: counter(
+                "portcullis_island_incidents_total",
+                "Gaps and forks in this node's uploaded spools; alert on any increase.",
+            )?,
+            late_hits: counter(
+                "portcullis_late_hits_total",
+                "Hits missed during offline operation, as detected by this node; alert on any increase.",
+            )?,
+        })
+    }
+}
+
+/// An event on its way to the spools.
+pub struct Waiting {
+    draft: EventDraft,
+    done: oneshot::Sender<Result<Receipt, Closed>>,
+}
+
+/// An island's dependencies.
+pub struct Ground {
+    pub groups: Groups,
+    pub pipeline: Pipeline,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+    /// This node, as the caller in the island's own events.
+    pub caller: Caller,
+    pub limits: Limits,
+    pub metrics: IslandMetrics,
+}
+
+/// A node's island mode. Clones share state.
+#[derive(Clone)]
+pub struct Island(Arc<Inner>);
+
+struct Inner {
+    ground: Ground,
+    spools: Spools,
+    queue: mpsc::Sender<Waiting>,
+    /// Whether the island's last own event was "opened". Held while writing such an event.
+    is_open: tokio::sync::Mutex<bool>,
+    spooled: Notify,
+    started: Instant,
+}
+
+impl Island {
+    /// Loads the spools from the devices that open. Pass the returned receiver to [`Island::keep_spooling`].
+    pub async fn open(ground: Ground, devices: &[Arc<dyn Engine>]) -> (Self, mpsc::Receiver<Waiting>) {
+        let unusable = |error: &StorageError| tracing::error!(%error, "a spool cannot be used");
+        let devices = devices.iter().filter_map(|device| device.log().inspect_err(unusable).ok()).collect();
+        let router = ground.groups.router();
+        let spools = Spools::new((router.cluster(), router.me()), devices);
+        spools.load(None).await;
+        let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
+        let (is_open, spooled) = Default::default();
+        let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, started: Instant::now() }));
+        island.show();
+        (island, waiting)
+    }
+
+    /// The longest silence of the directory, a watch set, or all audit groups.
+    pub fn alone_for(&self) -> Duration {
+        let of = |group: &Group| {
+            let silent = self.silent_for(group);
+            if group.id().is_records() { silent.saturating_sub(RECORDS_GRACE) } else { silent }
+        };
+        self.0.ground.groups.in_use().map(of).max().unwrap_or_default()
+    }
+
+    /// Whether the directory is unreachable.
+    pub fn lacks_the_directory(&self) -> bool {
+        self.0.ground.groups.get(GroupId::Directory).is_ok_and(|directory| self.silent_for(directory) >= ALONE)
+    }
+
+    fn silent_for(&self, group: &Group) -> Duration {
+        group.watch_silence().unwrap_or_else(|| self.0.started.elapsed())
+    }
+
+    /// The node's mode for a port's officers.
+    pub fn mode(&self, port: &PortId) -> Mode {
+        match self.alone_for() {
+            alone if alone < ALONE => Mode::Connected,
+            _ => self.mode_alone(port),
+        }
+    }
+
+    /// The mode that it would have if it were offline.
+    pub fn mode_alone(&self, port: &PortId) -> Mode {
+        let directory = self.0.ground.groups.get(GroupId::Directory);
+        // The group reports its own read failures.
+        let given = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
+        // Missed changes are traceable only from that level on. An added group has the level before any record, though
+        // this replica may not.
+        let can_be_judged = |group: &Group| {
+            group.read(|state| state.level()).is_ok_and(|level| level >= Level::ISLANDS) || self.was_added(group)
+        };
+        let given = given.filter(|_| self.copied().all(can_be_judged));
+        self.mode_until(given.map(|given| given.until).unwrap_or_default())
+    }
+
+    /// The reason, if any, why the island is closed for all ports.
+    pub fn closed(&self) -> Option<Closed> {
+        match self.mode_until(UnixMillis(u64::MAX)) {
+            Mode::Closed(closed) => Some(closed),
+            Mode::Connected | Mode::Island => None,
+        }
+    }
+
+    fn mode_until(&self, authorised_until: UnixMillis) -> Mode {
+        let Ground { clock, limits, groups, .. } = &self.0.ground;
+        let (closed, waiting, newest_spooled) = {
+            let standing = self.0.spools.standing();
+            (standing.closed, standing.waiting(), standing.newest)
+        };
+        let (clock, age) = (clock.now(), self.copy_age());
+        let outlook = Outlook {
+            alone_ms: ALONE_MS,
+            authorised_until,
+            copy_at: age.map(|age| clock.max(newest_spooled).before(age.as_millis() as u64)).unwrap_or_default(),
+            clock,
+            newest_spooled,
+            spools: closed.or((waiting >= limits.spooled_max).then_some(Closed::SpoolsFull)),
+            ordered_closed: groups.router().was_removed(),
+        };
+        mode(&outlook, limits.copy_age_max.as_millis() as u64)
+    }
+
+    /// The groups that an answer reads.
+    fn copied(&self) -> impl Iterator<Item = &Group> {
+        self.0.ground.groups.in_use().filter(|group| !matches!(group.id(), GroupId::Audit(_)))
+    }
+
+    /// Whether this records group was added after bootstrap.
+    fn was_added(&self, group: &Group) -> bool {
+        let routing = self.0.ground.groups.routing();
+        group.id().is_records() && routing.is_ok_and(|routing| !routing.holdings().first.groups().contains(&group.id()))
+    }
+
+    /// An upper bound on the staleness of the replicas that are read; None if unknown.
+    ///
+    /// A node can learn that slots moved to a new group and be disconnected before it has a replica of it. That closes
+    /// no port: answers omit the group and say so.
+    pub fn copy_age(&self) -> Option<Duration> {
+        self.copied().try_fold(Duration::ZERO, |oldest, group| match self.age_of(group) {
+            Some(age) => Some(oldest.max(age)),
+            None => self.was_added(group).then_some(oldest),
+        })
+    }
+
+    /// An upper bound on a replica's staleness: from its leader or, if none was heard since the start, from the newest
+    /// freshness mark that the replica has reached.
+    pub fn age_of(&self, group: &Group) -> Option<Duration> {
+        if planted(KnownBug::IslandLooksFresh) {
+            return Some(Duration::ZERO);
+        }
+        if group.has_diverged() {
+            return None;
+        }
+        group.watch_staleness().or_else(|| {
+            let (applied, standing) = (group.machine().progress().borrow().applied, self.0.spools.standing());
+            let reached =
+                |mark: &&spools::Mark| mark.applied.get(&group.id().number()).is_some_and(|then| *then <= applied);
+            let at = standing.marks.iter().rev().find(reached)?.at;
+            let by_clock = Duration::from_millis(self.0.ground.clock.now().max(standing.newest).since(at));
+            Some(by_clock.max(self.0.started.elapsed()))
+        })
+    }
+
+    /// The number of events awaiting upload, and its limit.
+    pub fn spooled(&self) -> (u64, u64) {
+        (self.0.spools.standing().waiting(), self.0.ground.limits.spooled_max)
+    }
+
+    /// Whether every group that delivers a decision has the feature level for it.
+    pub(crate) fn records_decisions(&self) -> bool {
+        let is_ready = |group: &Group| {
+            group.read(|state| state.level()).is_ok_and(|level| level >= Level::CASES) || self.was_added(group)
+        };
+        self.0.ground.groups.get(FIRST).is_ok_and(is_ready) && self.copied().all(is_ready)
+    }
+
+    /// How many of the spooled events are decisions.
+    pub fn decisions_spooled(&self) -> u64 {
+        self.0.spools.decisions().count()
+    }
+
+    /// The spooled decisions with a token, newest first.
+    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Result<Vec<EventDraft>, StorageError> {
+        let sequences = self.0.spools.decisions().newest(token, limit);
+        let mut events = Vec::new();
+        for sequence in sequences {
+            events.extend(self.0.spools.event(sequence).await?);
+        }
+        Ok(events)
+    }
+
+    /// Makes an event durable in both spools. The receipt is its position in the chain.
+    pub async fn record(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
+        let (waiting, most) = self.spooled();
+        // Repeated refusals must not fill the spools that the lanes need.
+        let is_refusal = matches!(draft.header.verdict(), Some(Verdict::Refused | Verdict::Failed));
+        if waiting >= if is_refusal { most / 2 } else { most } {
+            return Err(AuditError::Closed(Closed::SpoolsFull));
+        }
+        let (done, receipt) = oneshot::channel();
+        self.0.queue.try_send(Waiting { draft, done }).map_err(|_| AuditError::Full)?;
+        let receipt = receipt.await.map_err(|_| AuditError::Unavailable("the node is stopping".into()))?;
+        receipt.map_err(AuditError::Closed)
+    }
+
+    /// Publishes the island's state to metrics and peers.
+    fn show(&self) {
+        let Ground { groups, metrics, limits, .. } = &self.0.ground;
+        metrics.spool_limit.set(limits.spooled_max as i64);
+        let ((spooled, _), ready) = (self.spooled(), self.closed().is_none());
+        groups.router().present(|presence| (presence.has_spools, presence.spooled) = (ready, spooled));
+        metrics.spooled.set(spooled as i64);
+        metrics.ready.set(i64::from(ready));
+        metrics.alone.set(i64::from(self.alone_for() >= ALONE));
+    }
+}

@@ -1,0 +1,249 @@
+//! Answers before and after their audit event is durable. Only this module's parent can construct a `Released`.
+
+use model::audit::disclosure::Disclosure;
+use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
+use model::audit::groups::told;
+use model::command::Changed;
+use prost::Message;
+use proto::{metadata, v1};
+
+use super::pipeline::{Kept, Receipt};
+use crate::runtime::error::ApiError;
+
+/// An answer whose event is durable, or that holds no record data at all.
+///
+/// It can be passed on:
+///
+/// ```
+/// use portcullis_node_core::audit::Released;
+/// fn hand_on(answer: Released<proto::v1::LookoutRecord>) -> Released<proto::v1::LookoutRecord> {
+///     answer
+/// }
+/// ```
+///
+/// Other code cannot construct one:
+///
+/// ```compile_fail,E0423
+/// let answer = portcullis_node_core::audit::Released(proto::v1::LookoutRecord::default());
+/// ```
+///
+/// nor claim that record data is none:
+///
+/// ```compile_fail,E0277
+/// let answer = portcullis_node_core::audit::Released::without_record_data(proto::v1::LookoutRecord::default());
+/// ```
+///
+/// nor add to the types without record data:
+///
+/// ```compile_fail,E0603
+/// impl portcullis_node_core::audit::NoRecordData for proto::v1::LookoutRecord {}
+/// impl portcullis_node_core::audit::released::NoRecordDataHere for proto::v1::LookoutRecord {}
+/// ```
+///
+/// nor read an answer that still waits for its event:
+///
+/// ```compile_fail,E0616
+/// fn leak(answer: portcullis_node_core::audit::Unreleased<proto::v1::LookoutRecord>) -> proto::v1::LookoutRecord {
+///     answer.body
+/// }
+/// ```
+#[derive(Debug)]
+pub struct Released<T>(T);
+
+/// An answer that still waits for its event. `body` has no positions: the digest covers what is the same on every
+/// replica.
+pub struct Unreleased<T> {
+    pub(super) body: T,
+    pub(super) as_of: Option<v1::AsOf>,
+    pub(super) header: EventHeader,
+    pub(super) payload: EventPayload,
+}
+
+impl<T: Answer> Unreleased<T> {
+    /// Pairs an answer with its audit event.
+    pub fn new(body: T, as_of: Option<v1::AsOf>, header: EventHeader, payload: EventPayload) -> Self {
+        Self { body, as_of, header, payload }
+    }
+
+    /// The audit event, for disclosure accounting.
+    pub fn told(&self) -> (&EventHeader, &EventPayload) {
+        (&self.header, &self.payload)
+    }
+
+    /// Adds disclosure accounting entries to the answer's event (R25).
+    pub fn accounted(mut self, disclosure: Option<Disclosure>) -> Self {
+        self.payload.disclosure = disclosure;
+        self
+    }
+
+    pub(super) fn release(mut self, Kept { receipt, by, group }: Kept) -> Released<T> {
+        let audit = v1::AuditRef { receipt: receipt.to_string(), released_by: by.to_string(), group: told(group) };
+        let as_of = self.as_of.map(|as_of| match by {
+            ReleasedBy::Spool => v1::AsOf { mode: metadata::ISLAND.into(), ..as_of },
+            _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
+        });
+        self.body.attach(as_of, audit);
+        Released(self.body)
+    }
+}
+
+/// An answer that can carry its positions and the reference to its evidence. The build script implements it for every
+/// message with an `audit` field.
+pub trait Answer: Message {
+    /// Sets what the digest does not cover.
+    fn attach(&mut self, as_of: Option<v1::AsOf>, audit: v1::AuditRef);
+
+    /// Replaces stored wording with plain wording, before the digest is taken.
+    fn use_plain_wording(&mut self) {}
+}
+
+mod sealed {
+    /// Implemented in this file alone.
+    pub trait NoRecordDataHere {}
+}
+use sealed::NoRecordDataHere;
+
+/// Marks answers that hold nothing of any record: they need no event to be released.
+pub trait NoRecordData: Message + NoRecordDataHere {}
+impl<T: Message + NoRecordDataHere> NoRecordData for T {}
+
+impl NoRecordDataHere for v1::StatusResponse {}
+impl NoRecordDataHere for v1::MembershipResponse {}
+impl NoRecordDataHere for v1::TransferLeaderResponse {}
+impl NoRecordDataHere for v1::ReadmitNodeResponse {}
+impl NoRecordDataHere for v1::SnapshotResponse {}
+impl NoRecordDataHere for v1::KeysResponse {}
+impl NoRecordDataHere for v1::CheckpointResponse {}
+impl NoRecordDataHere for v1::PublishedResponse {}
+impl NoRecordDataHere for v1::PoliciesResponse {}
+impl NoRecordDataHere for v1::BannerResponse {}
+impl NoRecordDataHere for v1::ListTablesResponse {}
+impl NoRecordDataHere for v1::ReferenceTable {}
+impl NoRecordDataHere for v1::IslandStatusResponse {}
+impl NoRecordDataHere for v1::InterfaceLease {}
+impl NoRecordDataHere for v1::ExchangeResponse {}
+impl NoRecordDataHere for v1::Drill {}
+impl NoRecordDataHere for v1::PlacementResponse {}
+impl NoRecordDataHere for v1::AddAuditGroupResponse {}
+impl NoRecordDataHere for v1::SharesResponse {}
+impl NoRecordDataHere for v1::UpgradeResponse {}
+impl NoRecordDataHere for v1::SlotsResponse {}
+impl NoRecordDataHere for v1::BackupsResponse {}
+impl NoRecordDataHere for v1::ReportResponse {}
+impl NoRecordDataHere for v1::NodeEventsResponse {}
+
+impl<T> Released<T> {
+    /// An answer about the cluster or its work, without record data.
+    pub fn without_record_data(body: T) -> Self
+    where
+        T: NoRecordData,
+    {
+        Self(body)
+    }
+
+    #[doc(hidden)]
+    pub fn into_body(self) -> T {
+        self.0
+    }
+}
+
+impl Released<v1::ChangeResponse> {
+    /// The answer to a change, whose event is in the outbox of the committed entry. The warnings concern only the
+    /// caller's input and its outcome, and hold no record data.
+    #[doc(hidden)]
+    pub fn by_outbox(changed: &Changed, warnings: Vec<v1::Warning>) -> Self {
+        Self(v1::ChangeResponse {
+            id: changed.id.to_string(),
+            version: changed.version,
+            change: changed.change.map_or("unchanged".to_string(), |change| change.to_string()),
+            warnings,
+        })
+    }
+
+    /// An island log-off, whose event is in the spools.
+    #[doc(hidden)]
+    pub fn logged_off_alone(_: &Receipt) -> Self {
+        Self(v1::ChangeResponse { change: ChangeKind::Removed.to_string(), ..Default::default() })
+    }
+}
+
+impl Released<v1::PartnerTasks> {
+    /// An idle poll discloses nothing, and has no event.
+    #[doc(hidden)]
+    pub fn no_partner_tasks() -> Self {
+        Self(v1::PartnerTasks::default())
+    }
+}
+
+impl Released<v1::LogOnResponse> {
+    /// A log-on, whose event is in the outbox of the committed entry.
+    #[doc(hidden)]
+    pub fn session(_: &Changed, body: v1::LogOnResponse) -> Self {
+        Self(body)
+    }
+
+    /// An island log-on, whose event is in the spools.
+    #[doc(hidden)]
+    pub fn session_alone(_: &Receipt, body: v1::LogOnResponse) -> Self {
+        Self(v1::LogOnResponse { island: true, ..body })
+    }
+}
+
+impl Released<v1::SetPasswordResponse> {
+    /// A password change, whose event is in the outbox of the committed entry.
+    #[doc(hidden)]
+    pub fn password(_: &Changed, body: v1::SetPasswordResponse) -> Self {
+        Self(body)
+    }
+}
+
+impl Released<v1::DisclosedRecord> {
+    /// A record disclosed under a case. Its event and accounting entry are in the outbox of the committed entry.
+    #[doc(hidden)]
+    pub fn disclosed(_: &Changed, body: v1::DisclosedRecord) -> Self {
+        Self(body)
+    }
+}
+
+impl Released<v1::DisposeResponse> {
+    /// The crossings of an encounter, whose event is in the outbox of the committed entry.
+    pub(crate) fn crossings(_: &Changed, body: v1::DisposeResponse) -> Self {
+        Self(body)
+    }
+
+    /// A decision that is stored in its event, in the spools or an audit log, until it is delivered.
+    pub(crate) fn pending(body: v1::DisposeResponse) -> Self {
+        Self(v1::DisposeResponse { pending: true, ..body })
+    }
+}
+
+impl Released<v1::FeedPage> {
+    /// A page of a feed without its items, which holds no record data.
+    #[doc(hidden)]
+    pub fn without_items(body: v1::FeedPage) -> Self {
+        Self(v1::FeedPage { items: Vec::new(), ..body })
+    }
+}
+
+impl Released<v1::BoardingUpdatesResponse> {
+    /// The empty answer to a carrier's poll, which needs no event.
+    #[doc(hidden)]
+    pub fn no_updates(missing_groups: Vec<String>) -> Self {
+        Self(v1::BoardingUpdatesResponse { missing_groups, ..Default::default() })
+    }
+}
+
+impl Released<v1::ScreenResponse> {
+    /// The same answer as a row of a batch.
+    pub(crate) fn into_row(self, row: u64) -> Released<v1::BatchResponse> {
+        Released(v1::BatchResponse { row, answer: Some(self.0), ..Default::default() })
+    }
+}
+
+impl Released<v1::BatchResponse> {
+    /// A row that was not answered; its refusal was audited where it was made.
+    pub(crate) fn row_refused(row: u64, error: &ApiError) -> Self {
+        let field = error.field().unwrap_or_default().to_string();
+        Self(v1::BatchResponse { row, error: error.to_string(), code: error.code().to_string(), field, answer: None })
+    }
+}

@@ -1,0 +1,165 @@
+//! Backup data reads back unchanged or not at all, is stored once, and is removed with the last backup that uses it.
+
+use model::base::ids::{Epoch, GroupId, NodeId, from_hex, to_hex};
+use model::base::time::UnixMillis;
+use model::cluster::backup::{File, Mark, Part, State};
+
+use super::*;
+use crate::backup::Directory;
+
+const WRITTEN: UnixMillis = UnixMillis(1_800_000_000_000);
+const LATER: UnixMillis = UnixMillis(WRITTEN.0 + 1);
+
+fn archive(dir: &tempfile::TempDir) -> Archive {
+    Archive { vault: Arc::new(Directory(dir.path().into())), ring: Arc::new(Keyring::single(1, [5; 32])) }
+}
+
+/// Writes a backup of a state with these files, and a piece of log after it. Returns the bytes that its state took.
+fn back_up(archive: &Archive, files: &[&str]) -> u64 {
+    let (name, mut written) = (archive.next().expect("lists"), 0);
+    let file = |text: &&str| {
+        let (object, bytes) = archive.put(OBJECTS, text.as_bytes()).expect("writes");
+        written += bytes;
+        File {
+            name: "000001.sst".into(),
+            length: text.len() as u64,
+            sha256: Digest::of(text.as_bytes()),
+            objects: vec![object],
+        }
+    };
+    let (end, time) = (Mark { term: 1, node: 2, index: 3 }, WRITTEN);
+    let state = Some(State { at: Some(end), time, files: files.iter().map(file).collect() });
+    let manifest = |previous, state, log| Manifest {
+        behind: Vec::new(),
+        format: FORMAT,
+        cluster: ClusterId([7; 16]),
+        epoch: Epoch::FOUNDED,
+        node: NodeId(1),
+        previous,
+        time,
+        salvaged: false,
+        root_key: 1,
+        groups: [(GroupId::Directory, Part { state, log, end, tree: None })].into(),
+    };
+    let first = archive.seal(&name, 0, &manifest(None, state, Vec::new())).expect("writes");
+    let (entries, _) = archive.put(&name, b"entries").expect("writes");
+    archive.seal(&name, 1, &manifest(Some(first), None, vec![entries])).expect("writes");
+    written
+}
+
+fn verified(archive: &Archive) -> Result<u64> {
+    archive.backups()?.iter().try_fold(0, |bytes, name| match archive.find(name)? {
+        (_, Some(fault)) => Err(fault),
+        (found, None) => Ok(bytes + found.expect("a manifest").verify()?),
+    })
+}
+
+fn files(archive: &Archive) -> Vec<(String, Vec<u8>)> {
+    let within =
+        |folder: String| archive.list(&folder).expect("lists").into_iter().map(move |file| format!("{folder}/{file}"));
+    let read = |name: String| (name.clone(), archive.read(&name).expect("reads").expect("is there"));
+    archive.list("").expect("lists").into_iter().flat_map(within).map(read).collect()
+}
+
+#[test]
+fn t14_a_change_of_any_byte_of_a_backup_is_found_and_so_is_a_file_that_is_missing() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let archive = archive(&dir);
+    back_up(&archive, &["rows of a state"]);
+    assert_eq!(verified(&archive).expect("is whole"), 22);
+    for (name, bytes) in files(&archive) {
+        let path = dir.path().join(&name);
+        let flipped = (0..bytes.len()).flat_map(|at| [1, 0x20].map(|bit| (at, bit))).map(|(at, bit)| {
+            let mut bytes = bytes.clone();
+            bytes[at] ^= bit;
+            bytes
+        });
+        for other in flipped.chain([bytes[..bytes.len() - 1].to_vec(), [&bytes[..], b"\n"].concat()]) {
+            std::fs::write(&path, &other).expect("writes");
+            assert!(matches!(verified(&archive), Err(BackupError::Damaged { .. })), "{name}: {}", to_hex(&other));
+        }
+        std::fs::remove_file(&path).expect("removes");
+        // Without its last manifest, a backup is a valid earlier one.
+        assert_eq!(verified(&archive).is_ok(), name.ends_with("00000001.manifest"), "without {name}");
+        std::fs::write(&path, &bytes).expect("writes");
+    }
+    let other = Archive { ring: Arc::new(Keyring::single(1, [6; 32])), ..archive };
+    assert!(verified(&other).is_err_and(|error| error.to_string().contains("another cluster")));
+}
+
+#[test]
+fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the_last() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let archive = archive(&dir);
+    let objects = || archive.list(OBJECTS).expect("lists");
+    let one = back_up(&archive, &["first"]);
+    assert_eq!(back_up(&archive, &["first", "other"]), one);
+    objects().iter().for_each(|object| std::fs::write(dir.path().join(OBJECTS).join(object), "rot").expect("writes"));
+    assert_eq!(back_up(&archive, &["other", "first"]), 2 * one);
+    verified(&archive).expect("all three are whole");
+    back_up(&archive, &["other"]);
+    assert_eq!(
+        archive.prune(2, WRITTEN, &BTreeMap::new()).expect("prunes").len(),
+        4,
+        "what is young stays, however many follow"
+    );
+    assert_eq!((archive.prune(2, LATER, &BTreeMap::new()).expect("prunes").len(), objects().len()), (2, 2));
+
+    // A damaged backup does not count, and no object that it may name is removed.
+    back_up(&archive, &["third"]);
+    std::fs::write(dir.path().join("backup-00000005/00000000.manifest"), "rot").expect("writes");
+    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
+    assert_eq!(
+        (archive.backups().expect("lists").join(" "), objects().len()),
+        ("backup-00000004 backup-00000005".into(), 3)
+    );
+    back_up(&archive, &["other"]);
+    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
+    assert_eq!((verified(&archive).expect("is whole"), objects().len()), (12, 1));
+}
+
+#[test]
+fn a_vault_is_that_of_who_came_first() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let claims = ["node 1", "node 2", "node 1"].map(|owner| archive(&dir).claim(owner).is_ok());
+    assert_eq!(claims, [true, false, true]);
+}
+
+#[test]
+fn the_fixture_of_a_backup_is_read_and_is_what_is_written() {
+    let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
+    let (written, kept, fixture) =
+        (archive(&dirs[0]), archive(&dirs[1]), include_str!("../../../../formats/backup.txt"));
+    back_up(&written, &["rows of a state"]);
+    let lines: String = files(&written).iter().map(|(name, bytes)| format!("{name} {}\n", to_hex(bytes))).collect();
+    assert!(lines == fixture, "it is written so:\n{lines}");
+    for (name, bytes) in fixture.lines().filter_map(|line| line.split_once(' ')) {
+        kept.vault.write(name, &from_hex(bytes).expect("hexadecimal")).expect("writes");
+    }
+    assert_eq!(verified(&kept).expect("is whole"), 22);
+}
+
+#[test]
+fn the_last_backup_of_a_moved_group_stays_until_another_node_has_passed_it() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (archive, moved) = (archive(&dir), GroupId::Records(1));
+    back_up(&archive, &["rows"]);
+    let (_, plain) = archive.manifest("backup-00000001", 0).expect("reads").expect("is there");
+    let with_group = |index| {
+        let (mut manifest, mut part) = (plain.clone(), plain.groups[&GroupId::Directory].clone());
+        part.end.index = index;
+        manifest.groups.insert(moved, part);
+        manifest
+    };
+    let without = Manifest { behind: vec![moved], ..plain.clone() };
+    for (backup, number, manifest) in
+        [(2, 0, with_group(3)), (3, 0, with_group(5)), (3, 1, with_group(9)), (4, 0, without)]
+    {
+        archive.seal(&format!("backup-{backup:08}"), number, &manifest).expect("writes");
+    }
+    for (end, expected) in [(None, vec![3, 4]), (Some(8), vec![3, 4]), (Some(9), vec![4])] {
+        archive.prune(1, LATER, &BTreeMap::from_iter(end.map(|end| (moved, end)))).expect("prunes");
+        let left: Vec<u64> = archive.backups().expect("lists").iter().filter_map(|name| number_of(name)).collect();
+        assert_eq!(left, expected, "{end:?}");
+    }
+}

@@ -1,0 +1,233 @@
+//! Reconciles the cluster with the applied placement. The directory's leader surveys the cluster, takes the one step
+//! that `model::cluster::placement` considers safe, and repeats. It keeps no state, so a new leader can take over at
+//! any point.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::base::ids::{GroupId, NodeId, RequestId};
+use model::base::time::{Clock, Entropy};
+use model::cluster::layout::Layout;
+use model::cluster::level::Level;
+use model::cluster::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
+use model::command::Command;
+use model::command::envelope::Caller;
+use model::storage::tables::LAYOUT;
+use raft::error::GroupError;
+use raft::group::{self, Group};
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+use tokio_util::sync::CancellationToken;
+
+use crate::audit::Pipeline;
+use crate::runtime::error::ApiError;
+
+/// The polling interval while idle.
+const LOOK: Duration = Duration::from_millis(500);
+/// How long a node may take to answer a probe.
+const PROBE: Duration = Duration::from_secs(1);
+/// The deadline of a call to a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// The deadline of a step. The cluster is then surveyed again, while a learner keeps catching up.
+const STEP_DEADLINE: Duration = Duration::from_secs(10);
+
+/// The cluster's state as this node sees it.
+pub struct Survey {
+    pub cluster: Cluster,
+    /// Nodes whose spools and replicas are ready for island mode.
+    pub fit_islands: BTreeSet<NodeId>,
+    /// Nodes with events in their spools that the audit log lacks.
+    pub spooling: BTreeSet<NodeId>,
+    /// The highest feature level and the version of each node that answers.
+    pub programs: BTreeMap<NodeId, (Level, String)>,
+    /// The report of each node that answers.
+    pub reports: BTreeMap<NodeId, Report>,
+    /// None under full replication.
+    pub layout: Option<Arc<Layout>>,
+}
+
+impl Survey {
+    /// Probes every member and these further nodes. A group counts as leaderless unless its leader confirms this node's
+    /// view within `wait`.
+    pub async fn of(groups: &Groups, further: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
+        let router = groups.router();
+        let members = join_all(groups.iter().map(async |group: &Group| {
+            let is_current = group.linearize(wait.min(DEADLINE)).await.is_ok();
+            let group::Status { voters, learners, leader, addresses, joint, .. } = group.status();
+            (group.id(), Members { voters, learners, leader: leader.filter(|_| is_current && !joint) }, addresses)
+        }));
+        let (mut addresses, mut cluster) = (further.iter().cloned().collect::<BTreeMap<_, _>>(), Cluster::default());
+        for (group, members, of_group) in members.await {
+            cluster.groups.insert(group, members);
+            addresses.extend(of_group);
+        }
+        // Not the cached one, which may be older than the placement that was stored with it.
+        let layout = groups.get(GroupId::Directory)?.read(|state| LAYOUT.get(state.0, &()))?.map(Arc::new);
+        let ports = layout.as_ref().map(|layout| layout.ports.clone()).unwrap_or_default();
+        addresses.extend(ports.clone());
+        let (known, logs) =
+            groups.get(GroupId::Directory)?.read(|state| Ok((state.nodes()?, state.audit_groups()?)))?;
+        cluster.homes = logs.regions().map(|(group, region)| (group, region.to_string())).collect();
+        let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
+        let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+        let mut reports = BTreeMap::new();
+        for ((node, address), said) in addresses.into_iter().zip(said) {
+            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
+            let found = match said {
+                Some(said) => {
+                    reports.insert(node, report(&said));
+                    fit_islands.extend(said.has_spools.then_some(node));
+                    spooling.extend((said.spooled > 0).then_some(node));
+                    programs.insert(node, (Level::told(said.level), said.version));
+                    let port = Some(said.port).filter(|port| !port.is_empty());
+                    Found { address, site: Site { region: said.region, zone: said.zone, port }, alive: !said.cut_off }
+                }
+                None => {
+                    let once = known.iter().find(|known| known.node == node);
+                    let site =
+                        once.map(|once| crate::runtime::topology::site(&once.region, "", &once.port)).unwrap_or_else(
+                            || Site { port: ports.contains_key(&node).then(String::new), ..Site::default() },
+                        );
+                    Found { address, site, alive: false }
+                }
+            };
+            cluster.nodes.insert(node, found);
+        }
+        Ok(Self { cluster, fit_islands, spooling, programs, reports, layout })
+    }
+
+    /// The same, including the nodes that a placement adds.
+    pub async fn towards(groups: &Groups, applied: &Applied, wait: Duration) -> Result<Self, GroupError> {
+        Self::of(groups, &applied.placement.members.clone().into_iter().collect::<Vec<_>>(), wait).await
+    }
+
+    fn course<'a>(&'a self, applied: &'a Applied) -> Option<Course<'a>> {
+        let layout = self.layout.as_deref()?;
+        Some(Course::new(self.cluster.clone(), self.reports.clone(), &applied.placement, layout))
+    }
+
+    /// The remaining steps, and what follows them.
+    pub fn foresee(&self, applied: &Applied) -> (Vec<(GroupId, Step)>, Next) {
+        self.course(applied).map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee)
+    }
+
+    /// The next step. A node with spooled events stays a member, since a removed node is soon switched off.
+    pub fn next(&self, applied: &Applied) -> Next {
+        if let Some(course) = self.course(applied) {
+            return course.next();
+        }
+        match next(&self.cluster, &applied.placement) {
+            Next::Take(group, Step::Remove(node)) if self.spooling.contains(&node) => {
+                Next::Wait(group, format!("node {node} has not uploaded its spooled events"))
+            }
+            next => next,
+        }
+    }
+}
+
+/// The part of a node's description that placement needs.
+pub fn report(said: &proto::peer::DescribeReply) -> Report {
+    let groups = |numbers: &[u32]| numbers.iter().copied().filter_map(GroupId::from_number).collect();
+    Report {
+        mirrors: groups(&said.mirrors),
+        replicas: groups(&said.replicas),
+        is_ailing: !model::cluster::ailment::Ailments(said.ailments).is_well(),
+        is_spooling: said.spooled > 0,
+    }
+}
+
+/// Takes placement steps.
+pub struct Reconciler {
+    pub groups: Groups,
+    pub pipeline: Pipeline,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+    /// This node.
+    pub caller: Caller,
+}
+
+impl Reconciler {
+    /// Runs until the node stops.
+    pub async fn keep(self, stopping: CancellationToken) {
+        let work = async {
+            loop {
+                let stepped = self.step().await;
+                if !stepped.inspect_err(|error| tracing::warn!(%error, "a placement step failed")).unwrap_or(false) {
+                    tokio::time::sleep(LOOK).await;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Whether a step was taken.
+    async fn step(&self) -> Result<bool, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let open = || directory.read(|state| state.placement()).map(|applied| applied.filter(|it| !it.reached));
+        if !directory.leads() {
+            return Ok(false);
+        }
+        let Some(applied) = open()? else { return self.release_port(directory).await };
+        let (group, step) = match Survey::towards(&self.groups, &applied, DEADLINE).await?.next(&applied) {
+            Next::Take(group, step) => (group, step),
+            Next::Wait(..) => return Ok(false),
+            Next::Reached => {
+                directory.propose(&of_the_cluster(Command::PlacementReached(applied.id)), DEADLINE).await?;
+                tracing::info!(event = "placement", "the placement is reached");
+                return Ok(false);
+            }
+        };
+        self.record(group, &step).await?;
+        // The leader or the placement may have changed during the survey.
+        directory.linearize(DEADLINE).await?;
+        if !directory.leads() || open()? != Some(applied) {
+            return Ok(false);
+        }
+        tracing::info!(event = "placement", %group, %step, "a step of the placement");
+        let step = match step {
+            Step::AddLearner(node, address) => group::Step::AddLearner(node, address),
+            Step::Promote(node) => group::Step::Promote(node),
+            Step::Transfer(node) => group::Step::Transfer(node),
+            Step::Demote(node) => group::Step::Demote(node),
+            Step::Remove(node) => group::Step::Remove(node),
+        };
+        self.groups.get(group)?.change(&step, STEP_DEADLINE).await?;
+        Ok(true)
+    }
+
+    /// A port that was out of reach during a rebalance is still a learner of the directory. It leaves once it has a
+    /// mirror.
+    async fn release_port(&self, directory: &Group) -> Result<bool, ApiError> {
+        let (router, id) = (self.groups.router(), directory.id());
+        let Some(layout) = self.groups.layout()? else { return Ok(false) };
+        for node in directory.status().learners {
+            let Some(address) = layout.ports.get(&node).filter(|_| router.heard_within(node, PROBE)) else { continue };
+            let said = router.describe(address, PROBE).await.ok();
+            let said = said.filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
+            if !said.is_some_and(|said| report(&said).mirrors.contains(&id)) {
+                continue;
+            }
+            self.record(id, &Step::Remove(node)).await?;
+            directory.linearize(DEADLINE).await?;
+            if directory.leads() && self.groups.layout()?.is_some_and(|layout| layout.ports.contains_key(&node)) {
+                directory.change(&group::Step::Remove(node), STEP_DEADLINE).await?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Audits a step before it is taken.
+    async fn record(&self, group: GroupId, step: &Step) -> Result<(), ApiError> {
+        let (now, kind) = (self.clock.now(), EventKind::Administration);
+        let mut header = EventHeader::new(kind, RequestId::new(now, self.entropy.sixteen()), &self.caller, now);
+        header.verdict = Verdict::Begun.number();
+        let terms = [("operation", "placement_step".into()), ("group", group.to_string()), ("step", step.to_string())];
+        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value }).into();
+        self.pipeline.record(header, &EventPayload { terms, ..EventPayload::default() }).await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,354 @@
+//! Moves slots between groups. The directory's leader finds where they are, runs the most urgent task from
+//! `model::cluster::scale::tasks`, and repeats. It needs no replica of either group.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join};
+use model::audit::merkle::Hash;
+use model::base::ids::{GroupId, SlotId};
+use model::cluster::scale::{Holdings, Order, Task, tasks};
+use model::cluster::slot_move::{MoveId, Role};
+use model::cluster::slots::SlotSet;
+use model::command::move_slots::{MoveSlots, Part, Step};
+use model::command::{Command, Outcome};
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::machine::Page;
+use raft::outbox::of_the_cluster;
+use raft::remote::Query;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::pace::{Distance, Pace};
+use super::parts::{
+    self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of,
+};
+use super::prepare::{hindrance, prepare};
+use super::{Replicas, split};
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+
+/// The polling interval while idle.
+const LOOK: Duration = Duration::from_millis(250);
+/// The deadline of a step.
+pub(super) const DEADLINE: Duration = Duration::from_secs(3);
+/// A group that does not answer for this long is unreachable, and slots frozen for it accept writes again.
+const WORD: Duration = Duration::from_secs(2);
+/// The source keeps moved rows this long after adoption. A destination replica that lacks them by then is too stale to
+/// answer anyway.
+const KEPT: Duration = Duration::from_secs(6);
+/// How many times faster rows are purged than copied.
+const PURGE_FACTOR: u32 = 2;
+/// From this many rows on, slots are not frozen until the destination's index catches up or a time limit passes.
+const UNINDEXED_MAX: usize = 256;
+const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
+const INDEX_LOOK: Duration = Duration::from_millis(20);
+/// Rows per second for cleanup when there is no order.
+const RATE_WITHOUT_ORDER: u32 = 2_000;
+/// A split has little to copy, so it compares more rows at a time.
+const SPLIT_TOGETHER_ROWS: usize = 4 * TOGETHER_ROWS;
+
+/// Slots, each with its move.
+type Moves = Vec<(SlotId, MoveId)>;
+
+/// Runs slot moves.
+pub struct Mover {
+    groups: Groups,
+    replicas: Replicas,
+    work: Work,
+    /// When this node first saw each slot adopted from a given ownership.
+    adopted: BTreeMap<(SlotId, u64), Instant>,
+    distances: BTreeMap<GroupId, Distance>,
+}
+
+/// The context of a task.
+struct MoveContext<'a> {
+    directory: &'a Group,
+    order: Option<&'a Order>,
+    is_split: bool,
+    holdings: &'a Holdings,
+    from: &'a Group,
+    to: &'a Group,
+    distances: &'a BTreeMap<GroupId, Distance>,
+}
+
+impl MoveContext<'_> {
+    /// The pace of entries to a group, at `factor` times the rate.
+    fn pace(&self, group: &Group, factor: u32) -> Pace {
+        let rate = self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate);
+        Pace::of(rate.saturating_mul(factor), self.distances.get(&group.id()))
+    }
+
+    /// Whether this node still leads and the order is unchanged.
+    fn stands(&self) -> Result<bool, GroupError> {
+        Ok(self.directory.leads() && self.directory.read(|state| state.scale())?.open() == self.order)
+    }
+
+    /// Sleeps. Returns false as soon as the leader or the order changes.
+    async fn rest(&self, pause: Duration) -> Result<bool, GroupError> {
+        let end = Instant::now() + pause;
+        while self.stands()? {
+            if Instant::now() >= end {
+                return Ok(true);
+            }
+            tokio::time::sleep_until(end.min(Instant::now() + LOOK)).await;
+        }
+        Ok(false)
+    }
+}
+
+impl Mover {
+    pub fn new(groups: Groups, replicas: Replicas, work: Work) -> Self {
+        Self { groups, replicas, work, adopted: BTreeMap::new(), distances: BTreeMap::new() }
+    }
+
+    /// Runs until the node stops.
+    pub async fn keep(mut self, stopping: CancellationToken) {
+        let work = async {
+            loop {
+                let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a slot move step failed"));
+                if !stepped.unwrap_or(false) {
+                    tokio::time::sleep(LOOK).await;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Whether something was done.
+    async fn step(&mut self) -> Result<bool, ApiError> {
+        let groups = self.groups.clone();
+        let directory = groups.get(GroupId::Directory)?;
+        let scale = if directory.leads() { directory.read(|state| state.scale())? } else { Default::default() };
+        if scale == Default::default() {
+            return Ok(false);
+        }
+        let routing = groups.routing()?;
+        // While writes wait, no other group is waited for.
+        let awaited = routing.holdings().awaited();
+        let is_heard = |group: GroupId| awaited.is_empty() || awaited.contains(&group);
+        for group in scale
+            .added()
+            .filter(|group| routing.share(*group).is_none() && is_heard(*group))
+            .flat_map(|group| groups.get(group))
+        {
+            if let Err(error) = prepare(directory, group).await {
+                tracing::info!(group = %group.id(), %error, "a group that was added is not prepared yet");
+            }
+        }
+        if scale.open().is_none() && routing.holdings().restless().is_empty() {
+            return Ok(false);
+        }
+        directory.linearize(DEADLINE).await?;
+        let (scale, splitting) = directory.read(|state| Ok((state.scale()?, state.open_split()?)))?;
+        let (asked, mut silent) = (Instant::now(), BTreeSet::new());
+        let heard = groups.records().filter(|group| is_heard(group.id()));
+        let words =
+            join_all(heard.map(async |group| (group.id(), group.linearize(WORD).await.ok().map(|_| asked.elapsed()))));
+        for (group, round_trip) in words.await {
+            match round_trip {
+                Some(round_trip) => self.distances.entry(group).or_default().note(round_trip),
+                None => drop(silent.insert(group)),
+            }
+        }
+        silent.extend(scale.added().filter(|group| groups.get(*group).is_err()));
+        let (routing, order) = (groups.routing()?, scale.open());
+        let holdings = routing.holdings();
+        let is_split = splitting.is_some();
+        let unready = splitting.filter(|(split, order)| !split.is_ready && !order.stopped).map(|(_, order)| order);
+        // No task may involve the new group of a split yet.
+        let answering = unready.filter(|order| silent.insert(order.to));
+        let open = tasks(holdings, order, &silent);
+        let dropping = open.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
+        let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
+        self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
+        for ((task, from, to), moves) in open {
+            let (from, to) = (groups.get(from)?, groups.get(to)?);
+            let scene = MoveContext { directory, order, is_split, holdings, from, to, distances: &self.distances };
+            if scene.stands()? && self.carry_out(&scene, task, moves).await? {
+                return Ok(true);
+            }
+        }
+        if let Some(order) = answering {
+            return split::make_ready(&groups, &self.replicas, &order).await;
+        }
+        // A group that never had a slot has none to report.
+        let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
+        let is_quiet = all_have_told && holdings.restless().is_empty();
+        let has_come =
+            |order: &&Order| order.stopped || order.slots.iter().all(|slot| routing.taker(slot) == Some(order.to));
+        if let Some(order) = order.filter(has_come).filter(|_| is_quiet) {
+            directory.propose(&of_the_cluster(Command::MoveSettled(order.id)), DEADLINE).await?;
+            tracing::info!(event = "move", to = %order.to, stopped = order.stopped, "the move is over");
+        }
+        Ok(false)
+    }
+
+    /// Whether something was done.
+    async fn carry_out(&self, scene: &MoveContext<'_>, task: Task, mut moves: Moves) -> Result<bool, ApiError> {
+        let MoveContext { from, to, .. } = *scene;
+        let slots = slots_of(&moves);
+        match task {
+            Task::Begin if hindrance(&self.groups, to.id())?.is_some() => return Ok(false),
+            Task::Begin => {
+                moves.truncate(self.ask(from, MoveBatch { slots, rows: TOGETHER_ROWS }).await?);
+                take(from, each(&moves, |id| Step::Begin(id.to))).await?;
+            }
+            Task::Copy => {
+                // A split begins all its slots at once.
+                if scene.is_split {
+                    moves.truncate(self.ask(from, MoveBatch { slots, rows: SPLIT_TOGETHER_ROWS }).await?);
+                }
+                if self.copy(scene, &moves, false).await?.is_some() {
+                    take(from, each(&moves, Step::Freeze)).await?;
+                }
+            }
+            Task::Seal => match self.seal(scene, &moves).await {
+                // A retry might be refused forever while writes wait.
+                Err(ApiError::Refused(refusal)) => {
+                    tracing::warn!(reason = refusal.text, "a slot copy was not sealed; restarting it");
+                    take(from, each(&moves, Step::CallOff)).await?;
+                }
+                sealed => sealed?,
+            },
+            Task::HandOver => self.hand_over(scene, moves).await?,
+            Task::Adopt => {
+                let time = from.read(|state| state.position())?.time;
+                take(to, each(&moves, |id| Step::Adopt((id, time)))).await?;
+                tracing::info!(event = "move", from = %from.id(), to = %to.id(), slots = moves.len(), "slots have moved");
+            }
+            Task::CallOff => take(from, each(&moves, Step::CallOff)).await?,
+            Task::Clear => take(to, each(&moves, Step::Clear)).await?,
+            Task::Drop => {
+                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
+                if !moves.is_empty() {
+                    let drained = self.ask(from, MoveDrained { slots: slots_of(&moves) }).await?;
+                    moves.retain(|(slot, _)| drained.contains(*slot));
+                }
+                if moves.is_empty() {
+                    return Ok(false);
+                }
+                take(from, each(&moves, Step::Drop)).await?;
+            }
+            Task::Purge if scene.is_split => {
+                let begun = Instant::now();
+                moves.truncate(TOGETHER_SLOTS);
+                propose(from, Command::DropLitter(slots_of(&moves))).await?;
+                scene.rest(begun.elapsed()).await?;
+            }
+            Task::Purge => {
+                let (pace, begun) = (scene.pace(from, PURGE_FACTOR), Instant::now());
+                let steps = self.ask(from, MoveLitter { slots, rows: pace.rows() }).await?;
+                let rows = rows_of(&steps);
+                take(from, steps).await?;
+                scene.rest(pace.pause(rows, begun.elapsed())).await?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Copies the source's rows to the destination and returns their digests. Frozen slots are not throttled; for
+    /// others, None means that the leader or the order changed.
+    async fn copy(
+        &self,
+        scene: &MoveContext<'_>,
+        moves: &Moves,
+        frozen: bool,
+    ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
+        let pace = scene.pace(scene.to, 1);
+        let (mut pass, mut copied) = (Pass::over(slots_of(moves)), 0);
+        if !frozen {
+            // Makes the group the destination of every slot, including those without a difference.
+            take(scene.to, each(moves, |id| Step::Stage((id, Part::default())))).await?;
+        }
+        while let (Some(owner), Some(taker)) = (pass.query(), pass.query()) {
+            let (owner, taker) = try_join(self.ask(scene.from, owner), self.ask(scene.to, taker)).await?;
+            let mut differing = pass.compare(owner, taker);
+            while !differing.is_empty() {
+                let (count, begun) =
+                    (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
+                let rows = self.ask(scene.from, MoveRows { places: differing[..count].to_vec() }).await?;
+                let count = count.min(rows.len());
+                let steps = parts::staging(moves, differing.drain(..count).zip(rows));
+                take(scene.to, steps).await?;
+                copied += count;
+                if !frozen && !scene.rest(pace.pause(count, begun.elapsed())).await? {
+                    return Ok(None);
+                }
+            }
+            if !frozen && !scene.stands()? {
+                return Ok(None);
+            }
+        }
+        if !frozen && copied >= UNINDEXED_MAX {
+            self.let_the_index_catch_up(scene.to).await?;
+        }
+        Ok(Some(pass.digests))
+    }
+
+    /// Every query decrypts and scores rows that are adopted before they are indexed. This node's index stands in for
+    /// all.
+    async fn let_the_index_catch_up(&self, taker: &Group) -> Result<(), ApiError> {
+        let (copied, replica, begun) =
+            (taker.linearize(DEADLINE).await?, self.replicas.get(taker.id())?, Instant::now());
+        while replica.covered() < copied && begun.elapsed() < INDEX_WAIT_MAX {
+            tokio::time::sleep(INDEX_LOOK).await;
+        }
+        Ok(())
+    }
+
+    async fn seal(&self, scene: &MoveContext<'_>, moves: &Moves) -> Result<(), ApiError> {
+        let digests = self.copy(scene, moves, true).await?.unwrap_or_default();
+        let seal = |(slot, id): &(SlotId, MoveId)| Some((*slot, Step::Seal((*id, *digests.get(slot)?))));
+        take(scene.to, moves.iter().filter_map(seal).collect()).await
+    }
+
+    /// Reads the source's rows again, and aborts the move if they changed while frozen.
+    async fn hand_over(&self, scene: &MoveContext<'_>, moves: Moves) -> Result<(), ApiError> {
+        let mut pass = Pass::over(slots_of(&moves));
+        while let Some(query) = pass.query() {
+            let page = self.ask(scene.from, query).await?;
+            pass.compare(page, Page { rows: Vec::new(), cut: false });
+        }
+        let own = Vec::from_iter(pass.digests.into_values());
+        let step = |((slot, id), own): ((SlotId, MoveId), Hash)| match scene.holdings.of(id.to, slot).role {
+            Role::Taker { sealed: Some(sealed), .. } if sealed == own => (slot, Step::HandOver((id, own, sealed))),
+            _ => {
+                tracing::error!(slot = slot.0, ?id, "a slot copy differs from its source; restarting it");
+                (slot, Step::CallOff(id))
+            }
+        };
+        take(scene.from, moves.into_iter().zip(own).map(step).collect()).await
+    }
+
+    /// Reads off the threads that serve Raft and the lanes.
+    async fn ask<Q: Query>(&self, group: &Group, query: Q) -> Result<Q::Output, ApiError> {
+        if group.is_mirror() {
+            return Ok(group.query(&query).await?);
+        }
+        let group = group.clone();
+        let read = self.work.run(move || group.read(|state| query.run(state, &SlotSet::all()))).await;
+        Ok(read.ok_or_else(|| ApiError::Internal("reading a slot panicked".into()))??)
+    }
+}
+
+fn each(moves: &Moves, step: impl Fn(MoveId) -> Step) -> Steps {
+    moves.iter().map(|(slot, id)| (*slot, step(*id))).collect()
+}
+
+fn slots_of(moves: &Moves) -> SlotSet {
+    moves.iter().map(|(slot, _)| *slot).collect()
+}
+
+pub(super) async fn take(group: &Group, steps: Steps) -> Result<(), ApiError> {
+    propose(group, Command::MoveSlots(MoveSlots { steps })).await
+}
+
+pub async fn propose(group: &Group, command: Command) -> Result<(), ApiError> {
+    match group.propose(&of_the_cluster(command), DEADLINE).await? {
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,150 @@
+//! In-memory sessions of an island, whose log-ons, activity and log-offs cannot reach the directory. They are valid
+//! only on this node, and only while it is offline.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use model::access::principal::Category;
+use model::access::session::{Session, TOTAL_MAX_MS, displaced};
+use model::audit::merkle::Hash;
+use model::base::limits::ISLAND_SESSIONS_MAX;
+use model::base::time::UnixMillis;
+
+use super::admission::lock;
+
+/// The local state of a session.
+enum Kept {
+    Begun(Session),
+    /// A directory session was last used at this time.
+    Seen(UnixMillis),
+    /// A directory session was ended at this time.
+    Ended(UnixMillis),
+}
+
+/// Sessions by the digest of their handle.
+#[derive(Default)]
+pub struct OfflineSessions(Mutex<BTreeMap<Hash, Kept>>);
+
+impl OfflineSessions {
+    /// The island's view of a session. `copied` is the version in the directory replica.
+    pub fn session(&self, handle: &Hash, copied: Option<Session>) -> Option<Session> {
+        match lock(&self.0).get(handle) {
+            None => copied,
+            Some(Kept::Begun(session)) => Some(session.clone()),
+            Some(Kept::Seen(at)) => copied.map(|session| Session { seen: session.seen.max(*at), ..session }),
+            Some(Kept::Ended(_)) => None,
+        }
+    }
+
+    /// Whether a directory session was ended here. It stays ended after reconnection.
+    pub fn was_ended(&self, handle: &Hash) -> bool {
+        matches!(lock(&self.0).get(handle), Some(Kept::Ended(_)))
+    }
+
+    /// Ends the sessions that began here once the directory is reachable, because it could not revoke them.
+    pub fn rejoined(&self) {
+        lock(&self.0).retain(|_, kept| !matches!(kept, Kept::Begun(_)));
+    }
+
+    /// Records activity in a valid session.
+    pub fn seen(&self, handle: Hash, now: UnixMillis) {
+        let mut all = lock(&self.0);
+        let has_room = has_room(&mut all, now);
+        match all.get_mut(&handle) {
+            Some(Kept::Begun(Session { seen, .. }) | Kept::Seen(seen)) => *seen = now.max(*seen),
+            Some(Kept::Ended(_)) => {}
+            // If the map is full, the session expires as the replica says, and the user logs on again.
+            None if has_room => drop(all.insert(handle, Kept::Seen(now))),
+            None => {}
+        }
+    }
+
+    /// Begins a session and ends the user's oldest local ones over the limit. Returns false if the map is full.
+    pub fn begin(&self, session: Session, category: Category) -> bool {
+        let (mut all, now) = (lock(&self.0), session.begun);
+        let own = all.values().filter_map(|kept| match kept {
+            Kept::Begun(other) if other.user == session.user => Some(other.clone()),
+            _ => None,
+        });
+        for handle in displaced(own.collect(), category, now) {
+            all.remove(&handle);
+        }
+        has_room(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
+    }
+
+    /// Ends a valid session, even if the map is full: it is either in the map already or in the replica.
+    pub fn end(&self, handle: Hash, now: UnixMillis) {
+        let mut all = lock(&self.0);
+        if !matches!(all.remove(&handle), Some(Kept::Begun(_))) {
+            all.insert(handle, Kept::Ended(now));
+        }
+    }
+}
+
+/// Drops expired entries, and returns whether another fits.
+fn has_room(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
+    if all.len() >= ISLAND_SESSIONS_MAX {
+        all.retain(|_, kept| match kept {
+            Kept::Begun(session) => !session.is_over(now),
+            Kept::Seen(at) | Kept::Ended(at) => now.since(*at) < TOTAL_MAX_MS,
+        });
+    }
+    all.len() < ISLAND_SESSIONS_MAX
+}
+
+#[cfg(test)]
+mod tests {
+    use model::access::session::{IDLE_MAX_MS, LogOnPath};
+    use model::base::ids::{AgencyId, PortId, UserId};
+
+    use super::*;
+
+    fn session(number: u8) -> Session {
+        let begun = UnixMillis(1_000 + u64::from(number));
+        Session {
+            handle: [number; 32],
+            user: UserId::new("officer").expect("a code"),
+            agency: AgencyId::new("CBP").expect("a code"),
+            station: PortId::new("2404").expect("a code"),
+            path: LogOnPath::Certificate,
+            certificate: None,
+            banner: [0; 32],
+            epoch: 0,
+            begun,
+            seen: begun,
+            locked: false,
+            factor: begun,
+        }
+    }
+
+    #[test]
+    fn a_session_of_the_copy_lives_on_by_its_use_here_and_not_beyond_its_end_on_either_side() {
+        let (alone, copied) = (OfflineSessions::default(), session(1));
+        let later = copied.begun.after(IDLE_MAX_MS);
+        alone.seen(copied.handle, later.before(1));
+        assert!(
+            copied.is_over(later) && !alone.session(&copied.handle, Some(copied.clone())).expect("kept").is_over(later)
+        );
+        assert_eq!(alone.session(&copied.handle, None), None, "the copy has heard that it ended");
+        alone.end(copied.handle, later);
+        alone.seen(copied.handle, later);
+        assert_eq!(alone.session(&copied.handle, Some(copied.clone())), None);
+    }
+
+    #[test]
+    fn no_session_that_began_or_ended_on_an_island_is_there_after_its_return() {
+        let (alone, begun, ended) = (OfflineSessions::default(), session(1), session(2));
+        assert!(alone.begin(begun.clone(), Category::General));
+        alone.end(ended.handle, ended.begun);
+        alone.rejoined();
+        assert_eq!(alone.session(&begun.handle, None), None);
+        assert!(alone.was_ended(&ended.handle));
+    }
+
+    #[test]
+    fn nobody_begins_more_sessions_on_an_island_than_elsewhere() {
+        let alone = OfflineSessions::default();
+        (1..=3).for_each(|number| assert!(alone.begin(session(number), Category::General)));
+        assert_eq!([1, 2, 3].map(|number| alone.session(&[number; 32], None).is_some()), [false, true, true]);
+    }
+}

@@ -1,0 +1,577 @@
+//! Authorisation: checks account status, function, station, temporary assignment and object against the current
+//! policies, using this node's directory replica. It runs once per request, and again for each write attempt.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use access::{Act, Bundle, BundleError, Library, Object, Recipient, Request, Verdict};
+use model::access::api_key::KeyTerms;
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::access::principal::Category;
+use model::access::session::{
+    Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
+};
+use model::access::standing::standing;
+use model::audit::circumstances::{Circumstances, session_name};
+use model::audit::merkle::Hash;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{AgencyId, PortId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
+use model::base::time::UnixMillis;
+use model::command::envelope::{Caller, Decision};
+use model::storage::tables::API_KEYS;
+use prometheus::{IntCounter, IntCounterVec, Opts};
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::metrics::Registry;
+use tokio::time::Instant;
+
+use super::alone::OfflineSessions;
+use super::known::{Callers, Known, Unknown};
+use super::need::Need;
+use super::second::{Second, SecondLooks};
+use super::seen::Seen;
+use crate::runtime::error::ApiError;
+
+/// A staler directory replica makes no decisions, because it may have missed revocations.
+const FRESH: Duration = Duration::from_millis(DECISION_VALID_MS);
+
+/// The caller's identity as proven by the connection.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Proof {
+    /// A person, on a connection with this certificate.
+    Person { certificate: Option<[u8; 32]> },
+    /// A station's terminal, by its certificate. Only a session identifies the user.
+    Terminal { certificate: Option<[u8; 32]>, station: PortId },
+    /// A system, by the name in its certificate (R29) or by the digest of an API key.
+    System { name: String, key: Option<Hash> },
+    /// A user of a portal, whom only a session identifies. The digest is of the portal's name, so that its instances
+    /// and renewed certificates share sessions.
+    Portal { certificate: Option<Hash> },
+}
+
+/// The basis on which a request was authorised.
+#[derive(Debug, Clone)]
+pub struct Authorised {
+    pub known: Arc<Known>,
+    /// None if the call needs only a session.
+    pub function: Option<Function>,
+    pub session: Option<Session>,
+    policies: (u64, Arc<Bundle>),
+    proof: Proof,
+    made_at: UnixMillis,
+    /// The work was ordered earlier, in a session that began with the banner.
+    delegated: bool,
+}
+
+#[derive(Clone)]
+pub struct AccessMetrics {
+    denied: IntCounterVec,
+    errors: IntCounter,
+    looks: SecondLooks,
+}
+
+impl AccessMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let denied = Opts::new("portcullis_denied_total", "Requests denied by access control, by rule code.");
+        let errors = "Requests denied because policy evaluation failed; indicates a policy or software bug.";
+        let metrics = Self {
+            denied: IntCounterVec::new(denied, &["code"])?,
+            errors: IntCounter::new("portcullis_policy_errors_total", errors)?,
+            looks: SecondLooks::new(registry)?,
+        };
+        registry.register(Box::new(metrics.denied.clone()))?;
+        registry.register(Box::new(metrics.errors.clone()))?;
+        Ok(metrics)
+    }
+}
+
+/// The current policies, as of a count of the directory's privilege changes.
+struct InForce {
+    powers: Option<u64>,
+    version: u64,
+    bundle: Option<Arc<Bundle>>,
+}
+
+/// Makes access decisions.
+pub struct Authority {
+    directory: Group,
+    callers: Callers,
+    library: Arc<Library>,
+    built_in: Arc<Bundle>,
+    in_force: Mutex<InForce>,
+    seen: Seen,
+    alone: OfflineSessions,
+    metrics: AccessMetrics,
+}
+
+impl Authority {
+    /// Uses the directory's policies, or the built-in ones while it has none.
+    pub fn new(
+        directory: Group,
+        library: Arc<Library>,
+        seen: Seen,
+        metrics: AccessMetrics,
+    ) -> Result<Self, BundleError> {
+        let built_in = library.built_in()?;
+        let in_force = Mutex::new(InForce { powers: None, version: 0, bundle: Some(built_in.clone()) });
+        Ok(Self {
+            directory,
+            callers: Callers::default(),
+            library,
+            built_in,
+            in_force,
+            seen,
+            alone: OfflineSessions::default(),
+            metrics,
+        })
+    }
+
+    /// The current policies. A node that cannot parse them, because they are for another software version, refuses
+    /// everything: it cannot know what they forbid.
+    fn policies(&self) -> Result<(u64, Arc<Bundle>), ApiError> {
+        let powers = self.directory.machine().progress().borrow().powers;
+        let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
+        let stays = planted(KnownBug::FirstPoliciesStay) && in_force.version > 0;
+        if in_force.powers != Some(powers) && !stays {
+            let stored = self.directory.read(|state| state.policy_bundle())?;
+            let version = stored.as_ref().map_or(0, |bundle| bundle.version);
+            if version != in_force.version || in_force.powers.is_none() {
+                in_force.bundle = match stored.as_ref().map(|stored| self.library.of(stored)) {
+                    None => Some(self.built_in.clone()),
+                    Some(Ok(bundle)) => Some(bundle),
+                    Some(Err(error)) => {
+                        self.metrics.errors.inc();
+                        tracing::error!(version, %error, "the active access policies are incompatible with this version; denying all requests");
+                        None
+                    }
+                };
+                in_force.version = version;
+            }
+            in_force.powers = Some(powers);
+        }
+        match &in_force.bundle {
+            Some(bundle) => Ok((in_force.version, bundle.clone())),
+            None => {
+                let reason = "this node's version cannot read the active access policies: upgrade it".to_string();
+                Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
+            }
+        }
+    }
+
+    /// Fails if the directory replica may have missed a revocation.
+    fn fresh(&self) -> Result<(), ApiError> {
+        let decides = planted(KnownBug::StaleDirectoryDecides);
+        if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
+            return Ok(());
+        }
+        let reason =
+            "this node is cut off and has had no revocation updates for 2 seconds: it serves only primary queries \
+             for ports in island mode; try another node"
+                .to_string();
+        Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
+    }
+
+    /// The time for expiry checks: the clock's, unless the directory's log proves a later one. Setting the clock back
+    /// must not revive expired access.
+    pub fn time(&self, clock: UnixMillis) -> UnixMillis {
+        latest(clock, self.directory.machine().progress().borrow().reached.least(Instant::now()))
+    }
+
+    /// Authorises a request, or returns the rule that refuses it. Fills `circumstances` for the audit event in both
+    /// cases, once the caller is known. An island uses its replica, however stale, and its local sessions.
+    pub async fn authorise(
+        &self,
+        caller: &Caller,
+        (proof, handle, on_island): (&Proof, Option<&Handle>, bool),
+        need: Need,
+        (now, left): (UnixMillis, Duration),
+        circumstances: &mut Option<Circumstances>,
+    ) -> Result<Option<Authorised>, ApiError> {
+        if need == Need::Identity {
+            return Ok(None);
+        }
+        let function = need.function(&caller.purpose);
+        if need != Need::Status && !on_island {
+            self.fresh()?;
+        }
+        let (known, session) = match proof {
+            Proof::System { name, key } => {
+                (self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?, None)
+            }
+            // Cluster status must be available when no session can begin, and before any account exists.
+            Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
+            Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
+            Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
+                let mut session = self.session(caller, handle, (on_island, left)).await?;
+                let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
+                // The user may have just re-authenticated, and this replica not applied it yet.
+                if !on_island && (is_locked || stepped_up(function, Some(&session), now).is_err()) {
+                    self.directory.linearize(left).await?;
+                    session = self.session(caller, handle, (on_island, left)).await?;
+                }
+                let known = self.person((&caller.agency, &caller.user), now)?;
+                self.good(&session, &known, *certificate, now)?;
+                if session.station != caller.port {
+                    return Err(self.denied(vec![Denial::Station]));
+                }
+                if on_island {
+                    self.alone.seen(session.handle, now);
+                }
+                if session.is_stale(now) {
+                    self.seen.tell(session.handle, now);
+                }
+                (known, Some(session))
+            }
+        };
+        // Finding a new session can advance the replica, and the policies must not be older than the session.
+        let policies = self.policies()?;
+        let authorised =
+            Authorised { known, function, session, policies, proof: proof.clone(), made_at: now, delegated: false };
+        *circumstances = Some(authorised.circumstances());
+        if function.is_some() {
+            self.may(&authorised, caller, Act::Use, None, now)?;
+        }
+        stepped_up(function, authorised.session.as_ref(), now)?;
+        Ok(Some(authorised))
+    }
+
+    /// Decides on work for an absent caller.
+    pub(super) fn delegated(
+        &self,
+        caller: &Caller,
+        proof: &Proof,
+        function: Function,
+        now: UnixMillis,
+    ) -> Result<(Authorised, Circumstances), ApiError> {
+        self.fresh()?;
+        let known = match proof {
+            Proof::System { name, .. } => self.system((&caller.agency, &caller.user, name), None, now)?,
+            _ => self.person((&caller.agency, &caller.user), now)?,
+        };
+        let (function, policies, proof) = (Some(function), self.policies()?, proof.clone());
+        let authorised = Authorised { known, function, session: None, policies, proof, made_at: now, delegated: true };
+        self.may(&authorised, caller, Act::Use, None, now)?;
+        let circumstances = authorised.circumstances();
+        Ok((authorised, circumstances))
+    }
+
+    /// Authorises a write again just before it is proposed. The decision carries the raw clock time, so that a wrong
+    /// clock cannot extend its validity.
+    pub fn again(&self, before: &Authorised, caller: &Caller, clock: UnixMillis) -> Result<Authorised, ApiError> {
+        let now = self.time(clock);
+        self.fresh()?;
+        let known = match &before.proof {
+            Proof::System { name, key } => self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?,
+            Proof::Person { .. } | Proof::Terminal { .. } | Proof::Portal { .. } => {
+                self.person((&caller.agency, &caller.user), now)?
+            }
+        };
+        if let Some(session) = &before.session {
+            self.good(session, &known, session.certificate, now)?;
+        }
+        let authorised = Authorised { known, made_at: clock, policies: self.policies()?, ..before.clone() };
+        if authorised.function.is_some() {
+            self.may(&authorised, caller, Act::Use, None, now)?;
+        }
+        Ok(authorised)
+    }
+
+    /// Whether the caller may do something, to a record where it is done to one.
+    pub fn may(
+        &self,
+        authorised: &Authorised,
+        caller: &Caller,
+        act: Act,
+        object: Option<Object>,
+        now: UnixMillis,
+    ) -> Result<(), ApiError> {
+        let Some(function) = authorised.function else { return Ok(()) };
+        let request = self.request(authorised, caller, (act, function), object, now);
+        let verdict = authorised.known.verdicts.decide(&authorised.policies.1, request);
+        let Verdict { allowed, codes, policies: _, errors } = &*verdict;
+        if !errors.is_empty() {
+            self.metrics.errors.inc();
+            tracing::error!(
+                errors = errors.join("; "),
+                "an access policy could not be evaluated; the request is refused"
+            );
+        }
+        if *allowed { Ok(()) } else { Err(self.denied(codes.clone())) }
+    }
+
+    fn request(
+        &self,
+        on: &Authorised,
+        caller: &Caller,
+        (act, function): (Act, Function),
+        object: Option<Object>,
+        now: UnixMillis,
+    ) -> Request {
+        Request {
+            act,
+            function,
+            station: caller.port.clone(),
+            purpose: caller.purpose.clone(),
+            now,
+            object,
+            // An export needs a case, which names an outside recipient (R28). A printout goes to the caller's own
+            // agency.
+            recipient: match act {
+                Act::Export => Some(Recipient::Other),
+                Act::Print => Some(Recipient::Member),
+                _ => None,
+            },
+            system: matches!(on.proof, Proof::System { .. }),
+            // A session begins only with consent to the current banner (R08).
+            consent: on.session.is_some() || on.delegated || on.function == Some(Function::ClusterStatus),
+        }
+    }
+
+    /// The sampler that checks this caller's label decisions against the policies.
+    pub fn second(&self, on: &Authorised, caller: &Caller, function: Function, at: UnixMillis) -> Second {
+        let asked = self.request(on, caller, (Act::Read, function), None, at);
+        Second { bundle: on.policies.1.clone(), known: on.known.clone(), asked, looks: self.metrics.looks.clone() }
+    }
+
+    /// Whether a function would be allowed; nothing is counted.
+    pub fn would_allow(&self, on: &Authorised, caller: &Caller, function: Function, now: UnixMillis) -> bool {
+        let request = self.request(on, caller, (Act::Use, function), None, now);
+        on.known.verdicts.decide(&on.policies.1, request).allowed
+    }
+
+    /// Whether a record would be opened; nothing is counted.
+    pub fn would_open(&self, on: &Authorised, caller: &Caller, object: Object, now: UnixMillis) -> bool {
+        let Some(function) = on.function else { return false };
+        let request = self.request(on, caller, (Act::Read, function), Some(object), now);
+        on.known.verdicts.decide(&on.policies.1, request).allowed
+    }
+
+    fn denied(&self, codes: Vec<Denial>) -> ApiError {
+        let denial = codes.first().copied().unwrap_or(Denial::Closed);
+        self.metrics.denied.with_label_values(&[denial.code()]).inc();
+        ApiError::Denied { denial, codes }
+    }
+
+    fn unknown(&self, why: Unknown) -> ApiError {
+        match why {
+            Unknown::Nobody => self.denied(vec![Denial::Suspended]),
+            Unknown::Group(error) => error.into(),
+            Unknown::Policies(errors) => {
+                self.metrics.errors.inc();
+                tracing::error!(errors, "cannot evaluate access policies for a caller; request denied");
+                self.denied(vec![Denial::Closed])
+            }
+        }
+    }
+
+    /// The account that a certificate name is bound to.
+    pub fn holder(&self, name: &str) -> Result<Option<UserId>, ApiError> {
+        Ok(self.directory.read(|state| state.user_of_certificate(name))?)
+    }
+
+    /// Whether there is no account yet.
+    fn is_unfounded(&self) -> Result<bool, ApiError> {
+        Ok(self.directory.read(|state| Ok(state.profiles(None, 1)?.rows.is_empty()))?)
+    }
+
+    fn person(&self, who: (&AgencyId, &UserId), now: UnixMillis) -> Result<Arc<Known>, ApiError> {
+        self.callers.person(&self.directory, &self.built_in, who, now).map_err(|why| self.unknown(why))
+    }
+
+    /// The terms of an active API key.
+    pub fn api_key(&self, digest: &Hash, now: UnixMillis) -> Result<KeyTerms, ApiError> {
+        // A stale replica may lack a new key; the caller should then try another node.
+        self.fresh()?;
+        let key = self.directory.read(|state| API_KEYS.get(state.0, digest))?;
+        key.filter(|key| key.is_active(now)).map(|key| key.terms).ok_or(ApiError::ApiKey)
+    }
+
+    fn system(
+        &self,
+        who: (&AgencyId, &UserId, &str),
+        key: Option<&Hash>,
+        now: UnixMillis,
+    ) -> Result<Arc<Known>, ApiError> {
+        key.map(|key| self.api_key(key, now)).transpose()?;
+        self.callers.system(&self.directory, &self.built_in, who, now).map_err(|why| match why {
+            Unknown::Nobody => self.denied(vec![Denial::SystemLink]),
+            other => self.unknown(other),
+        })
+    }
+
+    /// The session of a handle. One that this replica lacks may have just begun on another node.
+    async fn session(
+        &self,
+        caller: &Caller,
+        handle: Option<&Handle>,
+        (on_island, left): (bool, Duration),
+    ) -> Result<Session, ApiError> {
+        let digest = digest_of(handle.ok_or(ApiError::NoSession)?);
+        let mut found = self.directory.read(|state| state.session(&digest))?;
+        if on_island {
+            found = self.alone.session(&digest, found);
+        } else if self.alone.was_ended(&digest) {
+            found = None;
+        } else if found.is_none() {
+            self.directory.linearize(left).await?;
+            found = self.directory.read(|state| state.session(&digest))?;
+        }
+        // Another user's session is treated as absent.
+        let own = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
+        own.ok_or(ApiError::NoSession)
+    }
+
+    /// Builds an island session, applying the directory's rules to the local replica.
+    pub fn session_alone(
+        &self,
+        caller: &Caller,
+        (handle, certificate, banner): (Hash, Hash, Hash),
+        now: UnixMillis,
+    ) -> Result<(Session, Category), ApiError> {
+        let known = self.person((&caller.agency, &caller.user), now)?;
+        let refused = |denial| self.denied(vec![denial]);
+        standing(&known.principal, now).map_err(refused)?;
+        may_begin(&known.principal, &caller.port, Some(banner), banner_digest()).map_err(refused)?;
+        if self.directory.read(|state| state.profile(&caller.user))?.is_none_or(|profile| profile.is_inactive(now)) {
+            return Err(Refusal::new(RefusalCode::Inactive, "the account was not used for 35 days").into());
+        }
+        let Caller { user, agency, port: station, .. } = caller.clone();
+        let (path, certificate, epoch) = (LogOnPath::Certificate, Some(certificate), known.epochs.user);
+        let session = Session {
+            handle,
+            user,
+            agency,
+            station,
+            path,
+            certificate,
+            banner,
+            epoch,
+            begun: now,
+            seen: now,
+            locked: false,
+            factor: now,
+        };
+        Ok((session, known.principal.category))
+    }
+
+    /// The sessions that this node keeps as an island.
+    pub fn alone(&self) -> &OfflineSessions {
+        &self.alone
+    }
+
+    fn good(
+        &self,
+        session: &Session,
+        known: &Known,
+        certificate: Option<[u8; 32]>,
+        now: UnixMillis,
+    ) -> Result<(), ApiError> {
+        let fault = match session.check(now, certificate, known.epochs.user) {
+            Ok(()) => return Ok(()),
+            Err(fault) => fault,
+        };
+        // Report a suspended account rather than asking the user to log on again.
+        let shut = standing(&known.principal, now).err().filter(|denial| *denial == Denial::Suspended);
+        match (shut, fault) {
+            (Some(denial), _) => Err(self.denied(vec![denial])),
+            (None, SessionFault::Locked) => Err(ApiError::SessionLocked),
+            (None, SessionFault::Ended | SessionFault::OtherCertificate) => Err(ApiError::NoSession),
+        }
+    }
+}
+
+/// The clock's time, unless it lags the proven time by more than the allowed skew.
+fn latest(clock: UnixMillis, proven: UnixMillis) -> UnixMillis {
+    if proven.since(clock) > CLOCK_BEHIND_MAX_MS { proven } else { clock }
+}
+
+/// Refuses a privileged function without recent re-authentication. Check it last, so that a caller who lacks the
+/// function gets that error instead.
+fn stepped_up(function: Option<Function>, session: Option<&Session>, now: UnixMillis) -> Result<(), ApiError> {
+    let asked = function.is_some_and(|function| STEP_UP_FUNCTIONS.contains(&function));
+    match session {
+        Some(session) if asked && !session.is_fresh(now) => Err(ApiError::StepUpNeeded),
+        _ => Ok(()),
+    }
+}
+
+impl Authorised {
+    /// The session and privileges, for the audit event.
+    fn circumstances(&self) -> Circumstances {
+        let principal = &self.known.principal;
+        Circumstances {
+            session: self.session.as_ref().map(|session| session_name(&session.handle)),
+            category: Some(principal.category.to_string()),
+            function: self.function.map(|function| function.to_string()),
+            directory_index: self.known.directory_index,
+            profile_version: principal.profile_version,
+            agreement_version: principal.agreement_version,
+            policies: Some(self.policies.1.sha256()),
+            ..Circumstances::default()
+        }
+    }
+
+    /// The decision as an entry of the log carries it.
+    pub fn decision(&self) -> Decision {
+        let principal = &self.known.principal;
+        Decision {
+            made_at: self.made_at,
+            directory_index: self.known.directory_index,
+            profile_version: principal.profile_version,
+            agreement_version: principal.agreement_version,
+            policy_version: self.policies.0,
+            epochs: self.known.epochs,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use model::access::session::{FACTOR_FRESH_MS, LogOnPath};
+
+    #[test]
+    fn t26_a_clock_that_was_set_back_is_not_believed_and_one_that_differs_as_clocks_do_is() {
+        let noon = UnixMillis(1_800_000_000_000);
+        for (clock, taken) in [
+            (noon.before(600_000), noon),
+            (noon.before(CLOCK_BEHIND_MAX_MS + 1), noon),
+            (noon.before(CLOCK_BEHIND_MAX_MS), noon.before(CLOCK_BEHIND_MAX_MS)),
+            (noon.after(600_000), noon.after(600_000)),
+        ] {
+            assert_eq!(latest(clock, noon), taken);
+        }
+    }
+
+    #[test]
+    fn what_gives_powers_asks_for_a_factor_of_the_last_five_minutes_and_nothing_else_does() {
+        let begun = UnixMillis(1_800_000_000_000);
+        let session = Session {
+            handle: [1; 32],
+            user: UserId::new("sco").expect("code"),
+            agency: AgencyId::new("CBP").expect("code"),
+            station: PortId::new("2404").expect("code"),
+            path: LogOnPath::Certificate,
+            certificate: None,
+            banner: [0; 32],
+            epoch: 0,
+            begun,
+            seen: begun,
+            locked: false,
+            factor: begun,
+        };
+        let ask = |function, after| {
+            let now = begun.after(after);
+            stepped_up(Some(function), Some(&session), now).map_err(|error| error.code())
+        };
+        for function in [Function::FunctionGrant, Function::UserApprove, Function::AccessPolicies] {
+            assert_eq!(ask(function, FACTOR_FRESH_MS - 1), Ok(()), "{function}");
+            assert_eq!(ask(function, FACTOR_FRESH_MS), Err("step-up-needed"), "{function}");
+        }
+        assert_eq!(ask(Function::PrimaryQuery, FACTOR_FRESH_MS), Ok(()), "a lane is not stopped");
+        assert!(stepped_up(None, Some(&session), begun.after(FACTOR_FRESH_MS)).is_ok());
+    }
+}

@@ -1,0 +1,75 @@
+//! Work that the cluster does for an absent caller, under the access that this caller has at the time.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::command::envelope::Caller;
+use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
+
+use super::{Admitted, Gate, Proof};
+use crate::runtime::error::ApiError;
+
+/// Who ordered the work. It stores no rights.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Delegation {
+    caller: Caller,
+    /// The name of a system in its agreement. The API key is left out, so that keys can be replaced.
+    system: Option<String>,
+}
+
+impl Delegation {
+    /// The caller of a request.
+    pub fn of(admitted: &Admitted) -> Self {
+        let system = if let Proof::System { name, .. } = &admitted.proof { Some(name.clone()) } else { None };
+        Self { caller: admitted.caller.clone(), system }
+    }
+
+    /// A name that no other account or system has.
+    pub fn owner(&self) -> String {
+        let kind = if self.system.is_some() { "system" } else { "user" };
+        format!("{kind} {} {}", self.caller.agency, self.caller.user)
+    }
+}
+
+impl Gate {
+    /// Admits delegated work by every rule except those of a session. Its results may only be stored: the caller reads
+    /// them with a request of their own.
+    pub fn admit_delegated(&self, by: &Delegation, function: Function, within: Duration) -> Result<Admitted, ApiError> {
+        let (caller, at) = (Caller { node: self.node, ..by.caller.clone() }, self.now());
+        let proof =
+            by.system.clone().map_or(Proof::Person { certificate: None }, |name| Proof::System { name, key: None });
+        let decided = self.authority().map(|authority| authority.delegated(&caller, &proof, function, at));
+        let (authorised, circumstances) = decided.transpose()?.unzip();
+        let mut admitted = Admitted {
+            visibility: self.cuts.of(&caller),
+            caller,
+            request: self.request_id(),
+            at,
+            source: None,
+            terms: Vec::new(),
+            signature: None,
+            claimed: None,
+            authorised,
+            proof,
+            handle: None,
+            gives_way: true,
+            connected_only: true,
+            follows_partners: false,
+            on_island: false,
+            circumstances,
+            remote: None,
+            forwarded: None,
+            in_browser: false,
+            told: Arc::default(),
+            permit: Weak::new(),
+            arrived: Instant::now(),
+            end: Instant::now() + within,
+        };
+        if let Some(authority) = self.authority() {
+            admitted.cut_by(authority);
+        }
+        Ok(admitted)
+    }
+}

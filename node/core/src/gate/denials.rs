@@ -1,0 +1,180 @@
+//! Reports denials that count against an account (R23) to the directory. All nodes thus share one count, and the entry
+//! that crosses the threshold suspends the account.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::denial::Denial;
+use model::access::people::scores::DenialKind;
+use model::audit::event::{EventHeader, EventKind, EventPayload};
+use model::base::ids::{RequestId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{DENIALS_MAX, DENIALS_QUEUE_MAX};
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::command::Command;
+use model::command::envelope::{Caller, Envelope};
+use model::command::people::denials::{Denied, RecordDenials};
+use prometheus::{IntCounter, IntGauge};
+use raft::group::Group;
+use raft::metrics::Registry;
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use crate::audit::Pipeline;
+use crate::runtime::gather::gather;
+
+/// The batching delay after the first denial.
+const LINGER: Duration = Duration::from_millis(100);
+const DEADLINE: Duration = Duration::from_secs(5);
+/// Attempts at one batch; each has the same request id, so it counts once.
+const ATTEMPTS: usize = 5;
+
+#[derive(Clone)]
+pub struct DenialMetrics {
+    waiting: IntGauge,
+    lost: IntCounter,
+}
+
+impl DenialMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let lost = "Denials that did not reach the directory, and so did not count against their account.";
+        let metrics = Self {
+            waiting: IntGauge::new("portcullis_denials_queue", "Denials waiting to be recorded in the directory.")?,
+            lost: IntCounter::new("portcullis_denials_lost_total", lost)?,
+        };
+        registry.register(Box::new(metrics.waiting.clone()))?;
+        registry.register(Box::new(metrics.lost.clone()))?;
+        Ok(metrics)
+    }
+}
+
+/// The queue of denials. Clones share it.
+#[derive(Clone)]
+pub struct Denials {
+    queue: mpsc::Sender<Denied>,
+    metrics: DenialMetrics,
+}
+
+/// What the reporting task needs.
+pub struct DenialReporter {
+    pub directory: Group,
+    pub pipeline: Pipeline,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+    /// This node.
+    pub caller: Caller,
+}
+
+/// How a denial counts. One caused by expiry is no attempt at misuse, and does not count.
+pub fn counts_as(denial: Denial) -> Option<DenialKind> {
+    match denial {
+        Denial::Function | Denial::Duty | Denial::SystemLink | Denial::Delegation => Some(DenialKind::Function),
+        Denial::Transaction | Denial::Station => Some(DenialKind::TransactionOrStation),
+        Denial::Redissemination => Some(DenialKind::Export),
+        Denial::LevelThree
+        | Denial::LevelFour
+        | Denial::BackgroundType
+        | Denial::EnhancedDocument
+        | Denial::Owner
+        | Denial::TransactionRecord
+        | Denial::Closed => Some(DenialKind::MissedId),
+        _ => None,
+    }
+}
+
+impl Denials {
+    /// Pass the returned receiver to [`Denials::keep`].
+    pub fn new(metrics: DenialMetrics) -> (Self, mpsc::Receiver<Denied>) {
+        let (queue, told) = mpsc::channel(DENIALS_QUEUE_MAX);
+        (Self { queue, metrics }, told)
+    }
+
+    /// Counts a denial against a caller.
+    pub fn tell(&self, caller: &Caller, kind: DenialKind) {
+        match self.queue.try_send(Denied { user: caller.user.clone(), kind }) {
+            Ok(()) => self.metrics.waiting.inc(),
+            Err(_) => self.metrics.lost.inc(),
+        }
+    }
+
+    /// Reports denials until the node has served its last call, then flushes the queue.
+    pub async fn keep(self, mut told: mpsc::Receiver<Denied>, teller: DenialReporter, served: CancellationToken) {
+        // Used only by an injected bug.
+        let mut held: Vec<Denied> = Vec::new();
+        while let Some(mut batch) = gather(&mut told, LINGER, DENIALS_MAX, &served).await {
+            let count = batch.len();
+            self.metrics.waiting.sub(count as i64);
+            if planted(KnownBug::DenialsCountedPerNode) {
+                held.append(&mut batch);
+                let enough = |user: &UserId| held.iter().filter(|one| one.user == *user).count() >= 3;
+                let users: Vec<UserId> = held.iter().map(|one| one.user.clone()).filter(enough).collect();
+                batch = held.extract_if(.., |one| users.contains(&one.user)).collect();
+                if batch.is_empty() {
+                    continue;
+                }
+            }
+            if !teller.tell(batch).await {
+                self.metrics.lost.inc_by(count as u64);
+            }
+        }
+    }
+}
+
+impl DenialReporter {
+    async fn tell(&self, denials: Vec<Denied>) -> bool {
+        let now = self.clock.now();
+        let request = RequestId::new(now, self.entropy.sixteen());
+        let header = EventHeader::new(EventKind::Denials, request, &self.caller, now);
+        let event = match self.pipeline.draft(header, &EventPayload::default()) {
+            Ok(event) => event,
+            Err(error) => {
+                tracing::error!(%error, "cannot record denials");
+                return false;
+            }
+        };
+        let command = Command::RecordDenials(RecordDenials { denials, event });
+        let envelope =
+            Envelope { request, caller: None, decision: None, time: UnixMillis(0), command, signature: None };
+        for _ in 0..ATTEMPTS {
+            match self.directory.propose(&envelope, DEADLINE).await {
+                Ok(model::command::Outcome::Refused(refusal)) => {
+                    tracing::error!(text = refusal.text, "the directory rejected a batch of denials");
+                    return false;
+                }
+                Ok(_) => return true,
+                Err(error) => tracing::debug!(%error, "retrying a batch of denials"),
+            }
+        }
+        false
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The count must not reveal hidden records, and a user whose training expired overnight is not suspended for
+    /// querying (R04).
+    #[test]
+    fn what_is_hidden_counts_as_a_miss_by_id_and_what_lapsed_does_not_count() {
+        for hidden in [Denial::LevelThree, Denial::LevelFour, Denial::BackgroundType, Denial::Closed, Denial::Owner] {
+            assert_eq!(counts_as(hidden), Some(DenialKind::MissedId), "{hidden}");
+        }
+        for lapsed in [
+            Denial::BackgroundMissing,
+            Denial::BackgroundStale,
+            Denial::Course,
+            Denial::Certification,
+            Denial::Ncic,
+            Denial::Agreement,
+            Denial::Nationality,
+            Denial::Suspended,
+            Denial::Consent,
+        ] {
+            assert_eq!(counts_as(lapsed), None, "{lapsed}");
+        }
+        assert_eq!(counts_as(Denial::Function), Some(DenialKind::Function));
+        assert_eq!(counts_as(Denial::Station), Some(DenialKind::TransactionOrStation));
+        assert_eq!(counts_as(Denial::Redissemination), Some(DenialKind::Export));
+    }
+}

@@ -1,0 +1,487 @@
+//! Daily quotas of distinct subjects. Before an answer is released, the caller is charged for the records not already
+//! shown within a day. The directory keeps the counts, so all nodes share one quota.
+//!
+//! Small charges are reported in the background. For a larger one, the answer waits until the directory confirms that
+//! it fits. So each node can show a fiftieth of a quota that the others do not know of, and no more if it cannot reach
+//! the directory. A lane never waits: records over its quota are shown in the minimal form that everybody sees.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use model::access::admission::{Buckets, Nanos};
+use model::access::budget::{Allowance, Budgets, Holder, Mark, Shown, Way};
+use model::access::function::Function;
+use model::access::people::Agency;
+use model::audit::event::EventDraft;
+use model::base::ids::{AgencyId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{
+    BEYOND_BUDGET_RATE, DECISION_VALID_MS, RATES_MAX, SHOWN_AHEAD_SHARE, SHOWN_AHEAD_SHARE_LANE, SHOWN_BATCH_MAX,
+    SHOWN_MARKS_MAX, SHOWN_QUEUE_MAX,
+};
+use model::base::time::UnixMillis;
+use model::command::people::shown::{RecordShown, Told};
+use model::command::{Command, Counted, Outcome};
+use prometheus::{IntCounterVec, IntGauge, Opts};
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::metrics::Registry;
+use raft::outbox::of_the_cluster;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::Admitted;
+use super::admission::{lock, nanos};
+use super::authority::Proof;
+use crate::runtime::cached::Cached;
+use crate::runtime::error::{ApiError, BUSY};
+
+/// The batching delay when no answer is waiting.
+const LINGER: Duration = Duration::from_millis(100);
+/// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry
+/// rewrites whole counters on every node.
+const TRIFLE_LINGER: Duration = Duration::from_millis(500);
+const TRIFLE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
+const DEADLINE: Duration = Duration::from_secs(5);
+/// The pause between retries while the directory is unavailable.
+const AGAIN: Duration = Duration::from_millis(100);
+/// After this long the local replica has the directory's reply, or is too stale to authorise anything.
+const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
+/// How long a holder's set of shown records is cached, since it is large.
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
+/// Holders in the cache. Beyond this, all are reloaded, as they soon would be anyway.
+const KNOWN_MAX: usize = 1_024;
+
+#[derive(Clone)]
+pub struct SpendingMetrics {
+    waiting: IntGauge,
+    spent: IntCounterVec,
+    refused: IntCounterVec,
+}
+
+impl SpendingMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let spent = "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
+        let refused = "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
+             was exhausted.";
+        let waiting = "Responses whose quota usage is waiting to be recorded in the directory.";
+        let metrics = Self {
+            waiting: IntGauge::new("portcullis_shown_queue", waiting)?,
+            spent: IntCounterVec::new(Opts::new("portcullis_budgets_spent_total", spent), &["way"])?,
+            refused: IntCounterVec::new(Opts::new("portcullis_budget_refused_total", refused), &["way"])?,
+        };
+        registry.register(Box::new(metrics.waiting.clone()))?;
+        // Start at zero: monitoring misses the first increase of a counter that appears with it.
+        Way::ALL.iter().for_each(|way| metrics.spent.with_label_values(&[way.code()]).reset());
+        registry.register(Box::new(metrics.spent.clone()))?;
+        registry.register(Box::new(metrics.refused.clone()))?;
+        Ok(metrics)
+    }
+
+    fn refused(&self, way: Way) {
+        self.refused.with_label_values(&[way.code()]).inc();
+    }
+}
+
+/// Charges answers to quotas. Clones share state.
+#[derive(Clone)]
+pub struct Spending(Arc<Inner>);
+
+/// The records shown to each holder, with the time of the read and their count.
+type Known = BTreeMap<(Holder, Way), (Instant, Arc<Shown>, u32)>;
+
+struct Inner {
+    directory: Group,
+    /// Multiplies the directory's quotas.
+    times: u32,
+    began: Instant,
+    queue: mpsc::Sender<Waiting>,
+    told: Mutex<BTreeMap<(Holder, Way), UnreportedUsage>>,
+    known: Mutex<Known>,
+    budgets: Cached<Budgets>,
+    agencies: Mutex<BTreeMap<AgencyId, (Instant, u32)>>,
+    /// Paces holders who may continue over their quota.
+    beyond: Mutex<Buckets<Holder>>,
+    metrics: SpendingMetrics,
+}
+
+/// A holder's usage that the local directory replica does not show yet.
+struct UnreportedUsage {
+    /// Records not yet reported to the directory.
+    ahead: u32,
+    /// The directory's last reported count.
+    counted: u32,
+    at: Instant,
+}
+
+/// A charge waiting to be reported.
+pub struct Waiting {
+    told: Told,
+    /// How many records it counts for.
+    many: u32,
+    /// When it is sent at the latest.
+    due: Instant,
+    done: oneshot::Sender<Counted>,
+}
+
+/// Whose budget an answer is charged to.
+pub struct Charged<'a> {
+    holder: Holder,
+    pub way: Way,
+    user: &'a UserId,
+    agency: &'a Agency,
+}
+
+/// A holder's quota usage.
+struct QuotaUsage {
+    shown: Arc<Shown>,
+    /// The records shown to the holder's agency, if it has a quota.
+    together: Option<Arc<Shown>>,
+    allowance: Allowance,
+    own: u32,
+    agency: u32,
+    ahead: u32,
+}
+
+/// What an answer adds to the counts of its holder and agency.
+struct News {
+    marks: Vec<Mark>,
+    own: u32,
+    agency: u32,
+}
+
+impl<'a> Charged<'a> {
+    /// The holder to charge. None if the function shows no records, or authentication is disabled.
+    pub fn of(admitted: &'a Admitted) -> Option<Self> {
+        let on = admitted.authorised.as_ref()?;
+        let is_system = matches!(admitted.proof, Proof::System { .. });
+        let way = Way::of(on.function?, is_system)?;
+        // A low-priority query by a user who may run batches counts as vetting.
+        let vets = admitted.gives_way && on.known.principal.holds(Function::BatchVetting, admitted.at);
+        let way = if vets { Way::Vetting } else { way };
+        let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
+        let own = match planted(KnownBug::BudgetPerNode) {
+            true => UserId::new(&format!("{user}@{}", admitted.caller.node)).ok()?,
+            false => user.clone(),
+        };
+        let holder = if is_system { Holder::System((agency.clone(), own)) } else { Holder::Account(own) };
+        Some(Self { holder, way, user, agency: &on.known.agency })
+    }
+
+    fn key(&self) -> (Holder, Way) {
+        (self.holder.clone(), self.way)
+    }
+}
+
+impl Spending {
+    /// Pass the returned receiver to [`Spending::keep`].
+    pub fn new(directory: Group, times: u32, metrics: SpendingMetrics) -> (Self, mpsc::Receiver<Waiting>) {
+        let (queue, waiting) = mpsc::channel(SHOWN_QUEUE_MAX);
+        let inner = Inner {
+            directory,
+            times,
+            began: Instant::now(),
+            queue,
+            told: Mutex::default(),
+            known: Mutex::default(),
+            budgets: Cached::default(),
+            agencies: Mutex::default(),
+            beyond: Mutex::new(Buckets::new(BEYOND_BUDGET_RATE, RATES_MAX)),
+            metrics,
+        };
+        (Self(Arc::new(inner)), waiting)
+    }
+
+    /// Refuses a caller whose quota is spent before searching, since even the existence of a match is a disclosure.
+    /// Vetting users and systems are delayed for their excess instead.
+    pub fn before(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        let Some(charged) = Charged::of(admitted) else { return Ok(()) };
+        match charged.way {
+            Way::Lane => Ok(()),
+            Way::Vetting => match lock(&self.0.beyond).wait(&charged.holder, self.now()) {
+                0 => Ok(()),
+                wait => {
+                    self.0.metrics.refused(Way::Vetting);
+                    let text = "daily record quota reached, so further records are throttled".to_string();
+                    Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
+                }
+            },
+            Way::Desk => {
+                let stands = self.stands(&charged, admitted.at)?;
+                let spent = stands.allowance.is_spent(stands.own, stands.agency);
+                if spent { Err(self.spent(&stands, admitted.at)) } else { Ok(()) }
+            }
+        }
+    }
+
+    /// Charges an answer's records, given by their marks, and fails if they exceed the quota. A reported charge counts
+    /// even if the answer is refused, so that refusals cannot be used to measure results.
+    pub async fn charge(
+        &self,
+        charged: &Charged<'_>,
+        marks: &BTreeSet<Mark>,
+        event: impl FnOnce() -> Result<EventDraft, ApiError>,
+        admitted: &Admitted,
+    ) -> Result<(), ApiError> {
+        let (now, left) = (admitted.at, admitted.left()?);
+        let stands = self.stands(charged, now)?;
+        let news = stands.news(marks.iter().copied(), now);
+        let QuotaUsage { allowance, own, agency, ahead, .. } = stands;
+        if news.marks.is_empty() {
+            // Another answer with the same records may have been refused since this one was let in.
+            let goes = charged.way == Way::Vetting || allowance.allows(own, agency);
+            return if goes { Ok(()) } else { Err(self.spent(&stands, now)) };
+        }
+        let many = news.own;
+        let room = allowance.allows(own.saturating_add(many), agency.saturating_add(news.agency));
+        let waits = !room || ahead.saturating_add(many) > allowance.own / SHOWN_AHEAD_SHARE;
+        let counted = self.tell(charged, (news, allowance), event()?, waits)?;
+        if !waits {
+            return Ok(());
+        }
+        let untold = || {
+            let reason = "timed out recording quota usage".to_string();
+            GroupError::Unavailable { group: self.0.directory.id(), reason }
+        };
+        let _parked = admitted.park();
+        let counted = tokio::time::timeout(left, counted).await.ok().and_then(Result::ok).ok_or_else(untold)?;
+        if allowance.allows(counted.own, counted.agency) {
+            return Ok(());
+        }
+        if charged.way == Way::Vetting {
+            // Work in progress is never aborted; the next request waits instead.
+            let mut beyond = lock(&self.0.beyond);
+            for _ in 0..many {
+                let _ = beyond.take(&charged.holder, self.now(), Nanos::MAX);
+            }
+            return Ok(());
+        }
+        let mut shown = Shown::clone(&stands.shown);
+        shown.add(&marks.iter().copied().collect::<Vec<_>>(), now);
+        Err(self.spent(&QuotaUsage { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..stands }, now))
+    }
+
+    /// The records over a lane officer's quota, which must be shown in minimal form.
+    pub fn beyond_at_the_lane(
+        &self,
+        charged: &Charged<'_>,
+        marks: &BTreeSet<Mark>,
+        event: impl FnOnce() -> Result<EventDraft, ApiError>,
+        now: UnixMillis,
+    ) -> Result<BTreeSet<Mark>, ApiError> {
+        let stands = self.stands(charged, now)?;
+        // Include those that would not be counted, or they would always be shown in full.
+        let mut new: Vec<Mark> = marks.iter().copied().filter(|mark| !stands.shown.has(*mark, now)).collect();
+        if new.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        let QuotaUsage { allowance, own, ahead, .. } = stands;
+        let ahead = (allowance.own / SHOWN_AHEAD_SHARE_LANE).max(1).saturating_sub(ahead);
+        let room = usize::try_from(allowance.own.saturating_sub(own).min(ahead)).unwrap_or(usize::MAX);
+        // Show as many in full as fit, so that the quota is used up and raises its alert.
+        let mut beyond = new.split_off(room.min(new.len()));
+        let news = stands.news(new.iter().copied(), now);
+        if !news.marks.is_empty() && self.tell(charged, (news, allowance), event()?, false).is_err() {
+            beyond.append(&mut new);
+        }
+        if !beyond.is_empty() {
+            self.0.metrics.refused(Way::Lane);
+        }
+        Ok(beyond.into_iter().collect())
+    }
+
+    fn spent(&self, stands: &QuotaUsage, now: UnixMillis) -> ApiError {
+        self.0.metrics.refused(Way::Desk);
+        let QuotaUsage { shown, allowance, own, .. } = stands;
+        let by_agency = *own < allowance.own;
+        let most = if by_agency { allowance.sparing } else { allowance.own };
+        ApiError::BudgetSpent { by_agency, until: shown.frees(most, now) }
+    }
+
+    /// Queues a charge for the directory, whose reply arrives on the receiver.
+    fn tell(
+        &self,
+        charged: &Charged<'_>,
+        (news, allowance): (News, Allowance),
+        event: EventDraft,
+        waits: bool,
+    ) -> Result<oneshot::Receiver<Counted>, ApiError> {
+        let (done, counted) = oneshot::channel();
+        let told = Told {
+            holder: charged.holder.clone(),
+            way: charged.way,
+            marks: news.marks,
+            budget: allowance.own,
+            agency: allowance.agency.map(|most| (charged.agency.id.clone(), most)),
+            event,
+        };
+        let Ok(place) = self.0.queue.try_reserve() else { return Err(ApiError::Overloaded { again: BUSY }) };
+        let mut lately = lock(&self.0.told);
+        let own =
+            lately.entry(charged.key()).or_insert_with(|| UnreportedUsage { ahead: 0, counted: 0, at: Instant::now() });
+        own.ahead = own.ahead.saturating_add(news.own);
+        let linger = match waits {
+            true => Duration::ZERO,
+            false if own.ahead <= allowance.own / TRIFLE_SHARE => TRIFLE_LINGER,
+            false => LINGER,
+        };
+        drop(lately);
+        self.0.metrics.waiting.inc();
+        place.send(Waiting { told, many: news.own, due: Instant::now() + linger, done });
+        Ok(counted)
+    }
+
+    fn stands(&self, charged: &Charged<'_>, now: UnixMillis) -> Result<QuotaUsage, ApiError> {
+        let directory = &self.0.directory;
+        let budgets =
+            self.0.budgets.read(directory, |state| Ok(state.budgets()?.map(|it| it.budgets).unwrap_or_default()))?;
+        let roles = match budgets.roles.is_empty() {
+            true => BTreeMap::new(),
+            false => directory.read(|state| state.profile(charged.user))?.map(|it| it.roles).unwrap_or_default(),
+        };
+        let (shown, own) = self.shown_to((charged.holder.clone(), charged.way), now)?;
+        let allowance = budgets.allowance(charged.way, charged.agency, roles.keys(), self.0.times);
+        let of_agency = || self.shown_to((Holder::Agency(charged.agency.id.clone()), charged.way), now);
+        let (together, agency) = allowance.agency.map(|_| of_agency()).transpose()?.unzip();
+        let counted = lock(&self.0.agencies).get(&charged.agency.id).copied();
+        let counted = counted.filter(|(at, _)| at.elapsed() < KNOWN_AFTER).map_or(0, |(_, counted)| counted);
+        let agency = agency.map_or(0, |agency| agency.max(counted));
+        let (ahead, counted) = match lock(&self.0.told).get(&charged.key()) {
+            Some(lately) if lately.at.elapsed() < KNOWN_AFTER => (lately.ahead, lately.counted),
+            Some(lately) => (lately.ahead, 0),
+            None => (0, 0),
+        };
+        let own = own.max(counted).saturating_add(ahead);
+        Ok(QuotaUsage { shown, together, allowance, own, agency, ahead })
+    }
+
+    /// What a holder was shown, and how many records that is.
+    fn shown_to(&self, key: (Holder, Way), now: UnixMillis) -> Result<(Arc<Shown>, u32), ApiError> {
+        if let Some((_, shown, count)) = lock(&self.0.known).get(&key).filter(|(at, ..)| at.elapsed() < LOOK_AGAIN) {
+            return Ok((shown.clone(), *count));
+        }
+        let shown = Arc::new(self.0.directory.read(|state| state.shown(&key.0, key.1))?);
+        let (count, mut known) = (shown.count(now), lock(&self.0.known));
+        if known.len() >= KNOWN_MAX {
+            known.clear();
+        }
+        known.insert(key, (Instant::now(), shown.clone(), count));
+        Ok((shown, count))
+    }
+
+    fn now(&self) -> Nanos {
+        nanos(self.0.began.elapsed())
+    }
+
+    /// Reports charges until the node has served its last call, then flushes the queue.
+    pub async fn keep(self, mut waiting: mpsc::Receiver<Waiting>, served: CancellationToken) {
+        let mut held: Option<Waiting> = None;
+        loop {
+            let first = match held.take() {
+                Some(first) => Some(first),
+                None => tokio::select! {
+                    biased;
+                    next = waiting.recv() => next,
+                    () = served.cancelled() => None,
+                },
+            };
+            let Some(first) = first else { return };
+            let (mut marks, mut due) = (first.told.marks.len(), first.due);
+            let mut batch = vec![first];
+            while batch.len() < SHOWN_BATCH_MAX {
+                let next = match waiting.try_recv() {
+                    Ok(next) => Some(next),
+                    Err(_) if due <= Instant::now() => None,
+                    Err(_) => tokio::select! {
+                        biased;
+                        next = waiting.recv() => next,
+                        () = tokio::time::sleep_until(due) => None,
+                        () = served.cancelled() => None,
+                    },
+                };
+                let Some(next) = next else { break };
+                if marks + next.told.marks.len() > SHOWN_MARKS_MAX {
+                    held = Some(next);
+                    break;
+                }
+                marks += next.told.marks.len();
+                due = due.min(next.due);
+                batch.push(next);
+            }
+            self.0.metrics.waiting.sub(batch.len() as i64);
+            self.tell_all(batch, &served).await;
+        }
+    }
+
+    /// Reports a batch, with retries. A charge that never arrives stays counted on this node.
+    async fn tell_all(&self, batch: Vec<Waiting>, served: &CancellationToken) {
+        let whose = |one: &Waiting| {
+            let agency = one.told.agency.as_ref().map(|(agency, _)| agency.clone());
+            ((one.told.holder.clone(), one.told.way), one.many, agency)
+        };
+        let whose: Vec<_> = batch.iter().map(whose).collect();
+        let (told, waiting): (Vec<Told>, Vec<_>) = batch.into_iter().map(|one| (one.told, one.done)).unzip();
+        let command = of_the_cluster(Command::RecordShown(RecordShown { told }));
+        let all = loop {
+            match self.0.directory.propose(&command, DEADLINE).await {
+                Ok(Outcome::Counted(all)) => break all,
+                Ok(other) => {
+                    tracing::error!(outcome = other.name(), "quota usage was not counted");
+                    return;
+                }
+                Err(GroupError::Refused { reason, .. }) => {
+                    tracing::error!(reason, "cannot record quota usage");
+                    return;
+                }
+                Err(error) if served.is_cancelled() => {
+                    tracing::warn!(%error, "the latest quota usage was not recorded");
+                    return;
+                }
+                Err(error) => tracing::debug!(%error, "retrying a quota usage update"),
+            }
+            tokio::time::sleep(AGAIN).await;
+        };
+        let now = Instant::now();
+        let mut lately = lock(&self.0.told);
+        for (((key, many, agency), counted), done) in whose.into_iter().zip(all).zip(waiting) {
+            if counted.is_news {
+                self.0.metrics.spent.with_label_values(&[key.1.code()]).inc();
+                let way = key.1.code();
+                tracing::warn!(
+                    event = "alarm",
+                    way,
+                    "a daily record quota is exhausted; see the `budget-spent` audit event"
+                );
+            }
+            lock(&self.0.known).remove(&key);
+            if let Some(own) = lately.get_mut(&key) {
+                own.ahead = own.ahead.saturating_sub(many);
+                (own.counted, own.at) = (counted.own, now);
+            }
+            if let Some(agency) = agency {
+                lock(&self.0.agencies).insert(agency, (now, counted.agency));
+            }
+            // There may be no waiter.
+            let _ = done.send(counted);
+        }
+        lately.retain(|_, own| own.ahead > 0 || own.at.elapsed() < KNOWN_AFTER);
+    }
+}
+
+impl QuotaUsage {
+    fn news(&self, marks: impl Iterator<Item = Mark> + Clone, now: UnixMillis) -> News {
+        let new_to = |shown: &Shown| {
+            let new = shown.new_of(marks.clone(), now);
+            let many = u32::try_from(new.len()).unwrap_or(u32::MAX).saturating_mul(shown.each(now));
+            (new, many)
+        };
+        let (mut marks, own) = new_to(&self.shown);
+        let (to_agency, agency) = self.together.as_deref().map(new_to).unwrap_or_default();
+        marks.extend(to_agency);
+        marks.sort_unstable();
+        marks.dedup();
+        News { marks, own, agency }
+    }
+}

@@ -1,0 +1,19 @@
+//! What every part of a node uses: its environment, identity, health and errors.
+
+pub mod cached;
+pub mod env;
+pub mod error;
+pub mod gather;
+#[cfg(feature = "rocksdb")]
+pub mod gauges;
+pub mod identity;
+pub mod journal;
+pub mod node_error;
+pub mod queries;
+pub mod searches;
+pub mod steps;
+pub mod topology;
+#[cfg(feature = "rocksdb")]
+pub mod traces;
+pub mod vault;
+pub mod vitals;

@@ -1,0 +1,234 @@
+//! A screening query with its match policies: the searches that they need, and each record's threshold.
+
+use model::base::ids::{Purpose, SourceList};
+use model::base::time::UnixMillis;
+use model::identity::birth_date::is_doubtful;
+use model::records::lookout::Lookout;
+use model::screening::calibration::ListSize;
+use model::screening::policy::{Pass, Policies, Weighing};
+use model::screening::screen::{Outcome, Query, Score};
+use search::entity::Alternatives;
+use search::grade::{Grade, Grader};
+use search::presented::Probe;
+use search::{Explained, PreparedQuery, PreparedRecord, Scored, Tables};
+
+use crate::gate::cut::Visibility;
+
+/// What decides between hits, possible matches and the rest.
+#[derive(Debug, Clone)]
+pub struct Rules {
+    pub policies: Policies,
+    pub purpose: Purpose,
+    /// The calibration of the default policy. None: its threshold alone decides.
+    pub list_size: Option<ListSize>,
+}
+
+impl Rules {
+    /// Whether the default policy grades every record.
+    fn grade_all(&self) -> bool {
+        let mut lists = self.policies.policies.iter().flat_map(|policy| &policy.lists).map(Some).chain([None]);
+        self.list_size.is_some() && lists.all(|list| self.policies.is_default(list, &self.purpose))
+    }
+}
+
+/// A query prepared for all replicas.
+pub struct ScreeningQuery {
+    pub limit: usize,
+    /// The original query, including fields that are not scored.
+    pub query: Query,
+    /// The evaluation time.
+    pub at: UnixMillis,
+    pub searches: Vec<Search>,
+    /// The caller's visibility filter.
+    pub visibility: Visibility,
+    /// Whether matches hidden from the caller are audited.
+    pub audits_denied: bool,
+    /// Whether lookouts that are off primary are ignored.
+    pub primary_only: bool,
+    /// Whether possible matches are wanted beside the hits.
+    pub with_possible: bool,
+    rules: Rules,
+    /// The caller's own threshold.
+    asked: Option<Score>,
+    /// Empty unless it is about an entity.
+    alternatives: Alternatives,
+}
+
+/// One of a query's searches.
+pub struct Search {
+    pass: Pass,
+    /// The reading to search for, including fields that are not scored.
+    pub probe: Probe,
+    pub query: Query,
+    pub prepared: PreparedQuery,
+}
+
+impl ScreeningQuery {
+    /// A query and its further readings. A threshold of the caller's applies to all records; the probes have none.
+    pub fn new(
+        (main, others): (&Probe, &[Probe]),
+        at: UnixMillis,
+        asked: Option<Score>,
+        rules: Rules,
+        visibility: Visibility,
+        tables: &Tables,
+    ) -> Self {
+        let (passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
+        let is_graded = asked.is_none() && rules.grade_all();
+        for probe in std::iter::once(main).chain(others) {
+            searches.extend(passes.iter().map(|pass| {
+                let query = pass.of(&probe.query);
+                let prepared = PreparedQuery::new(&query, tables);
+                Search {
+                    pass: *pass,
+                    probe: probe.clone(),
+                    prepared: if is_graded { prepared.graded() } else { prepared },
+                    query,
+                }
+            }));
+        }
+        let (query, primary_only) = (main.query.clone(), visibility.at_the_lane());
+        Self {
+            limit: query.limit,
+            query,
+            at,
+            searches,
+            visibility,
+            audits_denied: false,
+            primary_only,
+            with_possible: false,
+            rules,
+            asked,
+            alternatives: Default::default(),
+        }
+    }
+
+    /// The same query for an entity: each record is scored with the date and the nationality that agree best.
+    pub(crate) fn with_alternatives(self, alternatives: &Alternatives) -> Self {
+        let Alternatives { birth_dates, nationalities, .. } = alternatives;
+        let wider = |search: Search| Search {
+            prepared: search.prepared.with_alternatives(birth_dates, nationalities),
+            ..search
+        };
+        Self { searches: self.searches.into_iter().map(wider).collect(), alternatives: alternatives.clone(), ..self }
+    }
+
+    /// 0 unless it is about an entity.
+    pub(crate) fn names_of_entity(&self) -> usize {
+        self.alternatives.names.len()
+    }
+
+    /// A reading of this query, then the same with each other date and nationality, and without a date that is
+    /// doubtful.
+    pub(crate) fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
+        let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
+        let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });
+        let of_country = countries.iter().map(|code| Query { nationality: Some(code.clone()), ..query.clone() });
+        let undated =
+            query.birth_date.filter(|date| is_doubtful(*date)).map(|_| Query { birth_date: None, ..query.clone() });
+        [query.clone()].into_iter().chain(undated).chain(dated).chain(of_country)
+    }
+
+    /// The same query, which also returns possible matches.
+    pub fn with_possible(self) -> Self {
+        let wider = |search: Search| Search { prepared: search.prepared.with_namesakes(), ..search };
+        Self { with_possible: true, searches: self.searches.into_iter().map(wider).collect(), ..self }
+    }
+
+    /// The same query with room for every hit.
+    pub fn unlimited(self) -> Self {
+        Self { limit: usize::MAX, ..self }
+    }
+
+    /// The same query, with hidden matches audited if the filter hides anything.
+    pub fn auditing_denied(self) -> Self {
+        Self { audits_denied: self.visibility.leaves_out(), ..self }
+    }
+
+    /// The same query for a lane, also on a node without authentication.
+    pub fn on_primary(self) -> Self {
+        Self { primary_only: true, ..self }
+    }
+
+    /// Whether it needs the index of names.
+    pub fn has_name(&self) -> bool {
+        self.searches.iter().any(|search| search.query.name.is_some())
+    }
+
+    /// The calibration of the default policy, if that may apply.
+    pub fn calibration(&self) -> Option<ListSize> {
+        self.rules.list_size.filter(|_| self.asked.is_none())
+    }
+
+    /// The version of its policies.
+    pub fn policy_version(&self) -> u64 {
+        self.rules.policies.version
+    }
+
+    /// The query as it applies to the records of one list, and the fields that are scored.
+    pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
+        let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
+        (Pass { weighing, threshold: self.asked.unwrap_or(threshold) }.of(&self.query), weighing)
+    }
+
+    /// Whether this is the search that judges the records of a list.
+    pub fn is_judged_by(&self, search: &Search, list: Option<&SourceList>) -> bool {
+        self.rules.policies.hold(list, &self.rules.purpose).0 == search.pass.weighing
+    }
+
+    /// Grades a scored record of a list.
+    pub fn grade(
+        &self,
+        search: &Search,
+        list: Option<&SourceList>,
+        (lookout, record): (&Lookout, &PreparedRecord),
+        scored: &Scored,
+        tables: &Tables,
+    ) -> Grade {
+        let Rules { policies, purpose, list_size } = &self.rules;
+        let threshold = self.asked.unwrap_or(policies.hold(list, purpose).1);
+        match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
+            _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
+            Some(list_size) => {
+                let grader = Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables };
+                grader.grade(lookout, record, scored)
+            }
+            None if scored.score >= threshold && scored.score > Score::default() => Grade::Hit,
+            None => Grade::Nothing,
+        }
+    }
+
+    /// The threshold for a record of a list, and why the record is a hit, a possible match or neither.
+    pub fn explain(
+        &self,
+        list: Option<&SourceList>,
+        held: (&Lookout, &PreparedRecord),
+        tables: &Tables,
+    ) -> (Score, Explained) {
+        let graded = self.searches.iter().filter(|search| self.is_judged_by(search, list)).map(|search| {
+            let scored = search::score(&search.query, &search.prepared, held.0, held.1, tables);
+            (search, self.grade(search, list, held, &scored, tables))
+        });
+        let best = graded.min_by_key(|(_, grade)| *grade != Grade::Hit);
+        let (main, weighing) = self.beside(list);
+        let query = Query { threshold: main.threshold, ..best.map_or(main, |(search, _)| search.query.clone()) };
+        let mut explained = search::explain(&query, &PreparedQuery::new(&query, tables), held, weighing, tables);
+        match best.map(|(_, grade)| grade) {
+            Some(Grade::Possible(doubt)) => {
+                explained.outcome = Outcome::Possible;
+                explained.reason += &format!("; the default policy shows it as possible: {}", doubt.text());
+            }
+            Some(Grade::Nothing) if explained.outcome == Outcome::Found => {
+                explained.outcome = Outcome::BelowThreshold;
+                explained.reason += "; the default policy rejects it, because both name and birth date differ";
+            }
+            _ => {}
+        }
+        (query.threshold, explained)
+    }
+
+    /// Whether only the caller's own low threshold makes this score a hit. That must not reveal a hidden lookout.
+    pub fn is_below_policy(&self, list: Option<&SourceList>, score: Score) -> bool {
+        self.asked.is_some() && score < self.rules.policies.hold(list, &self.rules.purpose).1
+    }
+}

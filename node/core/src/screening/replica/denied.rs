@@ -1,0 +1,87 @@
+//! Finds the matches that are hidden from the caller, for the audit log only (F60). It runs after the hits are found,
+//! on the same snapshot and with the same scoring. It never changes or fails an answer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use model::access::admit::Hidden;
+use model::audit::denied::DeniedRecord;
+use model::base::ids::RecordId;
+use model::base::limits::DENIED_MAX;
+use model::records::record::StoredRecord;
+use model::screening::screen::Score;
+use raft::storage;
+use search::{Best, Candidate, IndexError, Lead, Leads, Views};
+use tokio::time::Instant;
+
+use super::hits::{Judged, Judging, Source};
+use crate::screening::question::ScreeningQuery;
+
+/// The longest that this delays an answer. Records not scored by then are not audited.
+pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
+
+/// The records that would be hits if the caller saw them: the best, and perhaps others. `views` is by source, or empty;
+/// `leads` is by search.
+pub(super) fn denied(
+    question: &ScreeningQuery,
+    (sources, views): (&[Source<'_>], &[Views]),
+    leads: &[Leads<'_>],
+    until: Instant,
+) -> storage::Result<Vec<DeniedRecord>> {
+    let (mut denied, mut best, mut met) = (Vec::new(), Best::new(DENIED_MAX), BTreeSet::new());
+    let waits = || Instant::now() < until;
+    for (mut judging, leads) in Judging::all(question, &sources[0].judge.tables).into_iter().zip(leads) {
+        for (group, source) in sources.iter().enumerate() {
+            let hidden = leads
+                .hidden
+                .iter()
+                .filter(|lead| lead.group == group && source.queued.binary_search(&lead.id).is_err());
+            let hidden: BTreeMap<RecordId, Lead> = hidden.map(|lead| (lead.id, *lead)).collect();
+            let mut found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();
+            match views
+                .get(group)
+                .map(|it| it.hidden_of_level_4(&judging.search.prepared, question.visibility.sought(), &waits))
+            {
+                Some(Ok(of_level_4)) => found.extend(of_level_4),
+                None | Some(Err(IndexError::GivenUp)) => {}
+                Some(Err(error)) => tracing::error!(%error, "cannot search the level 4 index for the audit log"),
+            }
+            for candidate in source.candidates(judging.search, found)? {
+                if !best.may_take(candidate) || !waits() {
+                    break;
+                }
+                if let Some(lead) = hidden.get(&candidate.id)
+                    && leads
+                        .score(*lead, &mut judging.scorer, question.calibration())
+                        .is_none_or(|it| !best.may_take(it.into()))
+                {
+                    continue;
+                }
+                let withheld =
+                    source.kept.in_force(candidate.id)?.and_then(|record| question.visibility.withhold(record));
+                let Some(withheld) = withheld else { continue };
+                // A record that cannot be decrypted would fail the answer of a caller who sees it.
+                let judged = withheld.for_the_audit(|record| source.judge.judge(&mut judging, record, source.queued));
+                if let Ok(Some(Judged { hit, .. })) = judged
+                    && met.insert(hit.id)
+                {
+                    best.take(hit.id, hit.score);
+                    denied.push(DeniedRecord::new(hit.id, hit.version, hit.score, withheld.denial()));
+                }
+            }
+        }
+    }
+    Ok(denied)
+}
+
+/// The audit entry for a record outside the index, if it is hidden from the caller and has a score.
+pub fn denied_record(
+    question: &ScreeningQuery,
+    record: Hidden<StoredRecord>,
+    score: impl FnOnce(&StoredRecord) -> Option<Score>,
+) -> Option<DeniedRecord> {
+    let withheld = question.visibility.withhold(record)?;
+    let (id, version, score) =
+        withheld.for_the_audit(|record| Some((record.header.id, record.header.version, score(record)?)))?;
+    Some(DeniedRecord::new(id, version, score, withheld.denial()))
+}

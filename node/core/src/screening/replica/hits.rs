@@ -1,0 +1,243 @@
+//! Judges stored records for a query. The index, the tokens of numbers and the feed only say which records to look at.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use model::access::admit::Hidden;
+use model::base::ids::{GroupId, RecordId, Token};
+use model::base::known_bugs::{KnownBug, planted};
+use model::identity::written::reversed_plate_keys;
+use model::records::life::Presence;
+use model::records::lookout::Lookout;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
+use model::screening::overrides::StoredOverride;
+use model::screening::screen::{Hit, Score};
+use raft::machine::State;
+use raft::storage;
+use search::grade::Grade;
+use search::{Candidate, NameFound, PreparedRecord, Scored, Scorer, Tables, is_candidate};
+use tokio::time::Instant;
+
+use super::selection::{Failure, Selection};
+use crate::records::{DATASET, Records};
+use crate::runtime::error::ApiError;
+use crate::screening::question::{ScreeningQuery, Search};
+
+/// Decrypted records kept in memory.
+const OPENED_MAX: usize = 8_192;
+
+/// What an answer reads from one snapshot of a group's state.
+pub trait Kept {
+    /// A lookout that is in force.
+    fn in_force(&self, id: RecordId) -> storage::Result<Option<Hidden<StoredRecord>>>;
+    /// The records that hold a number.
+    fn with_token(&self, token: Token) -> storage::Result<Vec<RecordId>>;
+    /// The overrides of a record.
+    fn overrides(&self, id: RecordId) -> storage::Result<Vec<StoredOverride>>;
+}
+
+impl Kept for State<'_> {
+    fn in_force(&self, id: RecordId) -> storage::Result<Option<Hidden<StoredRecord>>> {
+        let in_force = |record: &StoredRecord| {
+            let header = &record.header;
+            header.kind == RecordKind::Lookout
+                && (header.state == RecordState::Active || planted(KnownBug::RemovedIsStillFound))
+        };
+        Ok(self.record(DATASET, id)?.filter(in_force).map(Hidden::new))
+    }
+
+    fn with_token(&self, token: Token) -> storage::Result<Vec<RecordId>> {
+        let found = State::with_token(self, token, usize::MAX)?;
+        Ok(found.into_iter().filter(|(dataset, _)| *dataset == DATASET).map(|(_, id)| id).collect())
+    }
+
+    fn overrides(&self, id: RecordId) -> storage::Result<Vec<StoredOverride>> {
+        State::overrides(self, DATASET, id)
+    }
+}
+
+/// A record, decrypted and prepared for scoring.
+pub struct Opened {
+    version: u64,
+    pub lookout: Lookout,
+    pub prepared: Arc<PreparedRecord>,
+}
+
+/// Scores records, and caches the decrypted ones.
+pub struct Judge {
+    pub group: GroupId,
+    pub tables: Arc<Tables>,
+    pub records: Records,
+    opened: Mutex<BTreeMap<RecordId, Arc<Opened>>>,
+}
+
+/// A hit and its grounds.
+pub(super) struct Judged {
+    pub(super) hit: Hit,
+    pub(super) grounds: Grounds,
+}
+
+/// The evidence for a hit.
+pub(super) struct Grounds {
+    /// The index of the search that scored it.
+    pub search: usize,
+    pub opened: Arc<Opened>,
+    pub name: Option<NameFound>,
+}
+
+/// A running search of a query.
+pub(super) struct Judging<'a> {
+    question: &'a ScreeningQuery,
+    pub search: &'a Search,
+    place: usize,
+    pub scorer: Scorer<'a>,
+}
+
+impl<'a> Judging<'a> {
+    /// One for each search.
+    pub fn all(question: &'a ScreeningQuery, tables: &'a Tables) -> Vec<Self> {
+        let new = |(place, search): (usize, &'a Search)| Self {
+            question,
+            search,
+            place,
+            scorer: Scorer::new(&search.query, &search.prepared, tables),
+        };
+        question.searches.iter().enumerate().map(new).collect()
+    }
+}
+
+/// The records of one group at one moment.
+pub(super) struct Source<'a> {
+    pub judge: &'a Judge,
+    pub kept: &'a dyn Kept,
+    /// What changed since its index's view, sorted.
+    pub queued: &'a [RecordId],
+    /// Whether index and feed find the numbers, so that no token is looked up.
+    pub is_indexed: bool,
+}
+
+impl Source<'_> {
+    /// Adds what the index does not know to a search's candidates. Each comes once, those first that may score highest.
+    pub fn candidates(&self, search: &Search, mut all: Vec<Candidate>) -> storage::Result<Vec<Candidate>> {
+        let best = |id| Candidate { id, most: Score::MAX };
+        if !self.is_indexed {
+            let ring = self.judge.records.keys().ring();
+            let reversed = search.query.plate.as_deref().map(reversed_plate_keys).unwrap_or_default();
+            for key in search.prepared.number_keys().iter().chain(&reversed) {
+                all.extend(self.kept.with_token(ring.token(key))?.into_iter().map(best));
+            }
+        }
+        all.extend(self.queued.iter().copied().map(best));
+        all.sort_unstable_by_key(|candidate| (Reverse(candidate.most), candidate.id));
+        let mut seen = BTreeSet::new();
+        all.retain(|candidate| seen.insert(candidate.id));
+        Ok(all)
+    }
+}
+
+impl Judge {
+    pub fn new(group: GroupId, tables: Arc<Tables>, records: Records) -> Self {
+        Self { group, tables, records, opened: Mutex::default() }
+    }
+
+    /// The matches among given records, without an index; see [`Selection::add_stored`].
+    pub fn hits(
+        &self,
+        kept: &impl Kept,
+        question: &ScreeningQuery,
+        until: Instant,
+        found: Vec<Vec<Candidate>>,
+        queued: &[RecordId],
+    ) -> storage::Result<Result<Vec<Hit>, ApiError>> {
+        let sources = [Source { judge: self, kept, queued, is_indexed: false }];
+        let mut selection = Selection::new(question, &sources, until);
+        Failure::split(selection.add_stored(&found).and_then(|()| Ok(selection.finish()?.0)))
+    }
+
+    /// Scores a record for a query, and returns it if it matches.
+    pub(super) fn judge(
+        &self,
+        judging: &mut Judging<'_>,
+        record: &StoredRecord,
+        queued: &[RecordId],
+    ) -> Result<Option<Judged>, ApiError> {
+        let Judging { question, search, place, scorer } = judging;
+        let header = &record.header;
+        let source = header.source.as_ref();
+        let list = source.map(|source| &source.list);
+        if !question.is_judged_by(search, list) {
+            return Ok(None);
+        }
+        let opened = self.open(record)?;
+        let mut scored = scorer.score(&opened.lookout, &opened.prepared);
+        match question.grade(search, list, (&opened.lookout, &opened.prepared), &scored, &self.tables) {
+            Grade::Hit => {}
+            // A weak match of a mere guess at a number says nothing.
+            Grade::Possible(doubt)
+                if question.with_possible && (search.query.name.is_some() || search.probe.query == question.query) =>
+            {
+                doubt.apply(&mut scored)
+            }
+            Grade::Possible(_) | Grade::Nothing => return Ok(None),
+        }
+        let Scored { score, evidence, name, document_state, .. } = scored;
+        // A record that changed after indexing must be one that the index would return now (SameAnswer). Check this
+        // last, since a record's keys cost more than its score.
+        if queued.binary_search(&header.id).is_ok() && !is_candidate(&search.prepared, &opened.prepared, &self.tables) {
+            return Ok(None);
+        }
+        let Presence { on_primary, overdue } = header.life.presence(question.at);
+        let on_primary = on_primary && !(overdue && planted(KnownBug::DeadlineByOwnClock));
+        let hit = Hit {
+            id: header.id,
+            version: header.version,
+            source: source.map(|source| source.list.to_string()),
+            source_ref: source.map(|source| source.reference.clone()),
+            name: opened.lookout.display_name().to_string(),
+            score,
+            action: opened.lookout.action,
+            reason: opened.lookout.reason.clone(),
+            evidence,
+            sentence: String::new(),
+            overridden: None,
+            document_state,
+            minimal: false,
+            overdue,
+            off_primary: !on_primary,
+            wishes: opened.lookout.wishes(),
+        };
+        Ok(Some(Judged { hit, grounds: Grounds { search: *place, opened, name } }))
+    }
+
+    /// The error of a query that ran out of time on too many candidates.
+    pub fn too_slow(&self) -> ApiError {
+        let reason = "the query matched too many records to check in time; narrow it".to_string();
+        raft::error::GroupError::Unavailable { group: self.group, reason }.into()
+    }
+
+    /// Decrypts a record, or takes it from the cache.
+    pub fn open(&self, record: &StoredRecord) -> Result<Arc<Opened>, ApiError> {
+        let (id, version) = (record.header.id, record.header.version);
+        let mut kept = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(opened) = kept.get(&id).filter(|opened| opened.version == version) {
+            return Ok(opened.clone());
+        }
+        drop(kept);
+        let lookout = self.records.open(record)?;
+        let prepared = Arc::new(PreparedRecord::new(&lookout, &self.tables));
+        let opened = Arc::new(Opened { version, lookout, prepared });
+        kept = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        if kept.len() >= OPENED_MAX {
+            // Ids are uniform, so dropping the next one in order is dropping a random one.
+            let next = kept.range(id..).next().or_else(|| kept.iter().next()).map(|(id, _)| *id);
+            next.map(|next| kept.remove(&next));
+        }
+        kept.insert(id, opened.clone());
+        Ok(opened)
+    }
+}
+
+#[cfg(test)]
+#[path = "hits_test.rs"]
+mod tests;

@@ -1,0 +1,171 @@
+//! Answers queries from several replicas in one pass: words are expanded once, and one selection spans all groups.
+
+use model::audit::denied::DeniedRecord;
+use model::base::ids::{GroupId, RecordId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::screening::screen::Hit;
+use raft::error::GroupError;
+use raft::machine::State;
+use raft::routing::Share;
+use raft::storage;
+use search::{IndexError, Leads, Views};
+use tokio::time::Instant;
+
+use super::Replica;
+use super::denied::{SEARCH_MAX, denied};
+use super::hits::Source;
+use super::selection::{Failure, Selection};
+use crate::runtime::error::ApiError;
+use crate::screening::question::{ScreeningQuery, Search};
+
+/// Attempts to find index and feed without a gap.
+const VIEW_ATTEMPTS: usize = 5;
+/// With more unindexed changes, waiting for the indexer costs less than scoring them.
+const JOINT_FEED_MAX: usize = 32;
+
+/// The answers of some groups, each at one moment.
+#[derive(Default)]
+pub struct GroupHits {
+    /// The groups that were searched, each with its applied index.
+    pub positions: Vec<(GroupId, u64)>,
+    /// By query.
+    pub hits: Vec<Vec<Hit>>,
+    /// Hidden matches, for the queries that audit them.
+    pub denied: Vec<DeniedRecord>,
+    /// When the hits were ready, if a search for hidden matches followed.
+    pub answered: Option<Instant>,
+    /// Whether a group has gained slots since the query was routed.
+    pub has_gained: bool,
+}
+
+/// One pass over some groups.
+struct Pass<'a> {
+    groups: &'a [(Replica, Share)],
+    questions: &'a [ScreeningQuery],
+    until: Instant,
+    /// Of each group, taken before its state. Empty if numbers are looked up in the state and there are no names.
+    views: Vec<Views>,
+    /// A group with more unindexed changes is left out.
+    feed_max: usize,
+}
+
+/// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
+/// one at fault.
+pub fn ask_together(groups: &[(Replica, Share)], questions: &[ScreeningQuery], until: Instant) -> GroupHits {
+    // Half of the time is kept for that, so that one slow group does not cost the hits of all.
+    let until = until - until.saturating_duration_since(Instant::now()) / 2;
+    // In the state a plate takes over a hundred lookups, because old records may have number and jurisdiction reversed.
+    let by_index =
+        questions.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());
+    let views = groups.iter().filter(|_| by_index).map(|(replica, _)| replica.0.index.views()).collect();
+    Pass { groups, questions, until, views, feed_max: JOINT_FEED_MAX }.with_states(&[]).unwrap_or_default()
+}
+
+impl Replica {
+    /// Searches this replica alone, however far its index lags. Numbers are found even while the index is rebuilt.
+    pub fn ask(&self, share: &Share, questions: &[ScreeningQuery], until: Instant) -> Result<GroupHits, ApiError> {
+        let groups = &[(self.clone(), share.clone())];
+        for _ in 0..VIEW_ATTEMPTS {
+            let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.0.index.views()));
+            let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
+            let found = share.read_watch(|state| Failure::split(pass.run(&[state])))??;
+            if !found.positions.is_empty() {
+                return Ok(found);
+            }
+        }
+        Err(GroupError::Unavailable { group: share.id(), reason: "its search index is being rebuilt".into() }.into())
+    }
+}
+
+impl Pass<'_> {
+    /// Opens the states of the remaining groups, one within the other, and runs.
+    fn with_states(&self, open: &[State<'_>]) -> Option<GroupHits> {
+        match self.groups.get(open.len()) {
+            None => self.run(open).ok(),
+            Some((_, share)) => share.read_watch(|state| Ok(self.with_states(&[open, &[state]].concat()))).ok()?,
+        }
+    }
+
+    /// The records that changed since a group's view. None if the state does not continue the view, or they are too
+    /// many.
+    fn queued(&self, group: usize, state: State<'_>, applied: u64) -> storage::Result<Option<Vec<RecordId>>> {
+        let (Some(views), (replica, share)) = (self.views.get(group), &self.groups[group]) else {
+            return Ok(Some(Vec::new()));
+        };
+        if views.reaches() > applied || views.covered() < applied && state.feed_trimmed()? > views.covered() {
+            return Ok(None);
+        }
+        let mut queued = Vec::new();
+        if views.covered() < applied && !planted(KnownBug::QueueNotSearched) {
+            queued
+                .extend(state.feed(views.covered(), self.feed_max.saturating_add(1))?.iter().map(|fed| fed.change.id));
+        }
+        if queued.len() > self.feed_max {
+            return Ok(None);
+        }
+        replica.0.metrics.pending(share.id(), queued.len());
+        queued.sort_unstable();
+        queued.dedup();
+        Ok(Some(queued))
+    }
+
+    fn run(&self, states: &[State<'_>]) -> Result<GroupHits, Failure> {
+        let (mut found, mut ready, mut views) = (GroupHits::default(), Vec::new(), Vec::new());
+        for (group, ((replica, share), state)) in self.groups.iter().zip(states).enumerate() {
+            let applied = state.position()?.applied.map_or(0, |id| id.index);
+            if let Some(queued) = self.queued(group, *state, applied)? {
+                found.positions.push((share.id(), applied));
+                found.has_gained |= share.has_gained(*state)?;
+                views.extend(self.views.get(group).cloned());
+                ready.push((replica, state, queued));
+            }
+        }
+        let Some((first, ..)) = ready.first() else { return Ok(found) };
+        let is_indexed = !views.is_empty();
+        // A record from an earlier release has no tokens for the further readings of its numbers. Only the index knows
+        // them.
+        let hints = Vec::from_iter(ready.iter().filter(|_| !is_indexed).map(|(replica, ..)| replica.0.index.views()));
+        let sources = ready.iter().map(|(replica, state, queued)| Source {
+            judge: &replica.0.judge,
+            kept: *state,
+            queued,
+            is_indexed,
+        });
+        let (sources, mut left_out): (Vec<_>, _) = (sources.collect(), Vec::new());
+        for question in self.questions {
+            let find = |views| {
+                find_leads(question, views, self.until).map_err(|error| match error {
+                    IndexError::GivenUp => first.0.judge.too_slow(),
+                    error => ApiError::Internal(error.to_string()),
+                })
+            };
+            let mut leads = find(&views)?;
+            let hinted = find(&hints)?.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
+            let mut selection = Selection::new(question, &sources, self.until);
+            selection.add_stored(&Vec::from_iter(hinted))?;
+            selection.add_leads(&mut leads)?;
+            let (hits, effort) = selection.finish()?;
+            first.0.metrics.searched(effort);
+            found.hits.push(hits);
+            left_out.extend(question.audits_denied.then_some((question, leads)));
+        }
+        found.answered = (!left_out.is_empty()).then(Instant::now);
+        for (question, leads) in left_out {
+            let until = self.until.min(Instant::now() + SEARCH_MAX);
+            found.denied.extend(denied(question, (&sources, &views), &leads, until)?);
+        }
+        Ok(found)
+    }
+}
+
+/// The leads of each search of a query.
+pub(super) fn find_leads<'a>(
+    question: &ScreeningQuery,
+    views: &'a [Views],
+    until: Instant,
+) -> Result<Vec<Leads<'a>>, IndexError> {
+    let find = |search: &Search| {
+        Leads::find(views, &search.prepared, question.visibility.sought(), &|| Instant::now() < until)
+    };
+    question.searches.iter().map(find).collect()
+}

@@ -1,0 +1,81 @@
+//! What an island's queries would have matched: the lookouts now in force, through the index, and one by one those that
+//! came and went since its replica's position (decision 15).
+
+use std::collections::BTreeMap;
+
+use model::base::ids::RecordId;
+use model::records::feed::Change;
+use model::records::record::RecordState;
+use model::screening::screen::Hit;
+use raft::routing::{Routing, Share};
+use tokio::time::Instant;
+
+use super::again::Then;
+use super::{GroupHits, Replica};
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::screening::question::ScreeningQuery;
+
+/// Versions that are read and compared at a time.
+const AT_A_TIME: usize = 512;
+
+/// A hit, and the range of log entries in which its version was in force. It starts at 0 if that precedes every
+/// replica's position.
+pub struct Lasted {
+    pub hit: Hit,
+    pub from: u64,
+    pub until: Option<u64>,
+}
+
+impl Replica {
+    /// Each query's hits among the versions in force at any time after entry `copied`, and the entry up to which that
+    /// is complete.
+    pub fn met_since(
+        &self,
+        (routing, share): (&Routing, &Share),
+        questions: &[ScreeningQuery],
+        copied: u64,
+        until: Instant,
+    ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
+        let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
+        let applied = positions.first().map_or(0, |(_, applied)| *applied);
+        let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;
+        let in_force = |hit: Hit| {
+            let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
+            Lasted { hit, from, until: None }
+        };
+        let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
+        // The last version that this group made of a lookout that has moved is not among its hits, or has been replaced
+        // elsewhere.
+        for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
+            let here = share.read_watch(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
+            if here != made.last().map(|(_, version)| *version) {
+                made.push((applied, Change::GONE));
+            }
+        }
+        // A judge takes one version of a record at a time, so work in rounds, oldest replaced version first.
+        let rounds = changes.values().map(Vec::len).max().unwrap_or(0);
+        for round in 1..rounds {
+            let replaced = changes.iter().filter_map(|(id, all)| Some((*id, (all.get(round - 1)?, all.get(round)?.0))));
+            for part in replaced.collect::<Vec<_>>().chunks(AT_A_TIME) {
+                let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
+                let mut records = BTreeMap::new();
+                for (id, ((_, version), _)) in &lasted {
+                    let record =
+                        routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, *id, *version))?;
+                    records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
+                }
+                let ids: Vec<RecordId> = records.keys().copied().collect();
+                let then = Then::of(records);
+                for (question, met) in questions.iter().zip(&mut met) {
+                    let hits = self.0.judge.hits(&then, question, until, Vec::new(), &ids)??;
+                    met.extend(hits.into_iter().filter_map(|hit| {
+                        let ((from, _), until) = lasted.get(&hit.id)?;
+                        Some(Lasted { hit, from: *from, until: Some(*until) })
+                    }));
+                }
+            }
+        }
+        Ok((met, applied))
+    }
+}

@@ -1,0 +1,209 @@
+//! Selects the matches of one query across groups, best first. A lead is scored from memory only if its bound can
+//! change the answer, and read from storage only if its score can. The stored record always decides.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+
+use model::access::admit::Seen;
+use model::access::grants::visible;
+use model::base::ids::RecordId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::records::record::StoredRecord;
+use model::screening::primary::{narrow, priority};
+use model::screening::screen::Hit;
+use raft::storage::{self, StorageError};
+use search::{Candidate, Lead, Leads, WordTeller, sentence};
+use tokio::time::Instant;
+
+use super::bar::{Bar, best_case};
+use super::hits::{Grounds, Judged, Judging, Source};
+use crate::gate::cut::Visibility;
+use crate::runtime::error::ApiError;
+use crate::screening::index_metrics::Effort;
+use crate::screening::question::ScreeningQuery;
+
+/// Hits beyond the limit that are held before the worst of them are dropped.
+const HITS_HELD_MAX: usize = 1_024;
+
+/// Why a search failed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Failure {
+    #[error(transparent)]
+    Damage(#[from] StorageError),
+    #[error(transparent)]
+    Refused(#[from] ApiError),
+}
+
+impl Failure {
+    /// The result as a read of the state returns it. The outer error stops the node.
+    pub fn split<T>(result: Result<T, Self>) -> storage::Result<Result<T, ApiError>> {
+        match result {
+            Ok(value) => Ok(Ok(value)),
+            Err(Self::Refused(error)) => Ok(Err(error)),
+            Err(Self::Damage(error)) => Err(error),
+        }
+    }
+}
+
+/// One query at work.
+pub(super) struct Selection<'a> {
+    question: &'a ScreeningQuery,
+    /// At least one.
+    sources: &'a [Source<'a>],
+    until: Instant,
+    searches: Vec<Judging<'a>>,
+    bar: Bar,
+    hits: Vec<Hit>,
+    grounds: BTreeMap<RecordId, Grounds>,
+    /// By source.
+    judged: BTreeSet<(usize, RecordId)>,
+    hidden: usize,
+    effort: Effort,
+}
+
+impl<'a> Selection<'a> {
+    pub fn new(question: &'a ScreeningQuery, sources: &'a [Source<'a>], until: Instant) -> Self {
+        let searches = Judging::all(question, &sources[0].judge.tables);
+        let bar = Bar::new(question.limit, question.with_possible);
+        let (hits, grounds, judged, hidden, effort) = Default::default();
+        Self { question, sources, until, searches, bar, hits, grounds, judged, hidden, effort }
+    }
+
+    /// Judges every record that is queued, has the token of a number, or is among `found`, which is by search.
+    pub fn add_stored(&mut self, found: &[Vec<Candidate>]) -> Result<(), Failure> {
+        for (group, source) in self.sources.iter().enumerate() {
+            let mut searches = BTreeMap::<RecordId, Vec<usize>>::new();
+            for (place, search) in self.question.searches.iter().enumerate() {
+                for candidate in source.candidates(search, found.get(place).cloned().unwrap_or_default())? {
+                    searches.entry(candidate.id).or_default().push(place);
+                }
+            }
+            let before = self.effort.fetched;
+            searches.into_iter().try_for_each(|(id, places)| self.judge(group, id, &places))?;
+            self.effort.scored += self.effort.fetched - before;
+        }
+        Ok(())
+    }
+
+    /// Follows the leads of each search. Call it after [`Self::add_stored`], since the lead of a queued record is
+    /// stale.
+    pub fn add_leads(&mut self, leads: &mut [Leads<'_>]) -> Result<(), Failure> {
+        if leads.len() > 1 {
+            leads.iter_mut().for_each(|leads| leads.shown.sort_by_key(|lead| (lead.group, lead.id)));
+        }
+        let rank = |lead: &Lead| (!lead.may_hit, best_case(lead, !lead.may_hit));
+        let all = leads
+            .iter()
+            .enumerate()
+            .flat_map(|(place, leads)| leads.shown.iter().enumerate().map(move |(at, lead)| (rank(lead), place, at)));
+        let mut bounded: Vec<_> = all.collect();
+        bounded.sort_unstable_by_key(|(rank, ..)| Reverse(*rank));
+        let mut scored = BinaryHeap::new();
+        loop {
+            let best_scored = scored.peek().map(|Reverse(best)| *best);
+            if let Some((_, place, at)) = bounded.pop_if(|next| best_scored.is_none_or(|best| *next < best)) {
+                if let Some(lead) = self.score(&leads[place], place, at)? {
+                    leads[place].shown[at] = lead;
+                    scored.push(Reverse((rank(&lead), place, at)));
+                }
+                continue;
+            }
+            let Some(Reverse((_, place, at))) = scored.pop() else { return Ok(()) };
+            let lead = leads[place].shown[at];
+            if self.bar.admits(&lead) {
+                let has =
+                    |all: &[Lead]| all.binary_search_by_key(&(lead.group, lead.id), |it| (it.group, it.id)).is_ok();
+                let places = (0..leads.len()).filter(|other| *other == place || has(&leads[*other].shown));
+                self.judge(lead.group, lead.id, &places.collect::<Vec<_>>())?;
+            }
+        }
+    }
+
+    fn score(&mut self, leads: &Leads<'_>, place: usize, at: usize) -> Result<Option<Lead>, ApiError> {
+        let lead = leads.shown[at];
+        if !self.bar.admits(&lead) {
+            return Ok(None);
+        }
+        self.check_time()?;
+        self.effort.scored += match &self.question.visibility {
+            Visibility::Gated { grants, .. } => usize::from(visible(grants, leads.labels(&lead))),
+            Visibility::Ungated => 1,
+        };
+        Ok(leads.score(lead, &mut self.searches[place].scorer, self.question.calibration()))
+    }
+
+    /// Reads a record and judges it by these searches. If several match, the most severe is kept.
+    fn judge(&mut self, group: usize, id: RecordId, places: &[usize]) -> Result<(), Failure> {
+        if !self.judged.insert((group, id)) {
+            return Ok(());
+        }
+        self.check_time()?;
+        let (question, Source { judge, kept, queued, .. }) = (self.question, &self.sources[group]);
+        let Some(record) = kept.in_force(id)? else { return Ok(()) };
+        let on_primary = record.presence(question.at).on_primary;
+        if !on_primary && question.primary_only {
+            return Ok(());
+        }
+        let (seen, mut best) = (question.visibility.show(record, on_primary), None::<Judged>);
+        self.effort.fetched += usize::from(matches!(seen, Seen::Full(_)));
+        self.hidden += usize::from(matches!(seen, Seen::Nothing) && planted(KnownBug::HiddenTakesAPlace));
+        for place in places {
+            let mut by_search = |record: &StoredRecord| judge.judge(&mut self.searches[*place], record, queued);
+            let judged = match &seen {
+                Seen::Full(record) => by_search(record.get()),
+                Seen::Primary(record) => record.minimal(|record| {
+                    let list = record.header.source.as_ref().map(|source| &source.list);
+                    let judged = by_search(record)?.filter(|judged| !question.is_below_policy(list, judged.hit.score));
+                    Ok(judged.map(|judged| Judged { hit: judged.hit.on_primary(), ..judged }))
+                }),
+                Seen::Nothing => Ok(None),
+            };
+            let Some(mut judged) = judged? else { continue };
+            let query = &question.searches[*place].probe.query;
+            judge.mark(*kept, (question, query), self.until, std::slice::from_mut(&mut judged.hit))??;
+            best = best.filter(|best| priority(&best.hit) <= priority(&judged.hit)).or(Some(judged));
+        }
+        if let Some(judged) = best {
+            self.keep(judged);
+        }
+        Ok(())
+    }
+
+    fn keep(&mut self, Judged { hit, grounds }: Judged) {
+        self.bar.raise(&hit);
+        self.grounds.insert(hit.id, grounds);
+        self.hits.push(hit);
+        if self.hits.len() >= self.question.limit.saturating_add(HITS_HELD_MAX) {
+            narrow(&mut self.hits, self.question.limit);
+            self.grounds.retain(|id, _| self.hits.iter().any(|hit| hit.id == *id));
+        }
+    }
+
+    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit, with
+    /// its explanation.
+    pub fn finish(mut self) -> Result<(Vec<Hit>, Effort), ApiError> {
+        let (question, mut hits) = (self.question, std::mem::take(&mut self.hits));
+        narrow(&mut hits, question.limit);
+        if self.hidden > 0 {
+            hits.truncate(question.limit.saturating_sub(self.hidden));
+        }
+        let tables = &self.sources[0].judge.tables;
+        let tellers = question.searches.iter().map(|search| WordTeller::new(&search.query, &search.prepared, tables));
+        let mut tellers: Vec<WordTeller<'_>> = tellers.collect();
+        for hit in &mut hits {
+            self.check_time()?;
+            if let Some(Grounds { search, opened, name }) = self.grounds.get(&hit.id) {
+                tellers[*search].tell(&opened.lookout, &opened.prepared, name.as_ref(), &mut hit.evidence);
+            }
+            hit.sentence = sentence(&hit.evidence);
+            if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && question.query.name.is_none() {
+                hit.sentence += &format!(" {} records bear this number.", self.judged.len());
+            }
+        }
+        Ok((hits, self.effort))
+    }
+
+    fn check_time(&self) -> Result<(), ApiError> {
+        if Instant::now() < self.until { Ok(()) } else { Err(self.sources[0].judge.too_slow()) }
+    }
+}

@@ -1,0 +1,118 @@
+//! A search of several groups from memory gives the answer of an exhaustive scan, and reads few records.
+
+use model::records::lookout::DocumentState;
+use model::screening::calibration::ListSize;
+use model::screening::primary::shorten_both;
+use search::presented::Probe;
+use search::{PreparedQuery, RowChange, Vocabularies};
+
+use super::*;
+use crate::screening::question::Rules;
+
+/// A lookout with its action, and whether it is unindexed, off primary and reports its document.
+type Listed = (Content, Action, [bool; 3]);
+
+/// Records spread over groups, and all of them in one world.
+struct Groups {
+    judge: Judge,
+    groups: [(World, Compartments, Vec<RecordId>); 3],
+    whole: World,
+}
+
+impl Groups {
+    fn new(listed: Vec<Listed>) -> Self {
+        let (judge, shared, mut whole) = (judge(), Vocabularies::default(), World::default());
+        let index = || Compartments::open_with(Place::Memory, tables(), &shared).expect("opens");
+        let mut groups = [(); 3].map(|()| (World::default(), index(), Vec::new()));
+        for (n, (content, action, [is_queued, is_off, is_stolen])) in (0..).zip(listed) {
+            let plain = stored(&judge, n, &content, &of_level(AccessLevel::One, &[]));
+            let mut lookout = Lookout { action, ..judge.records.open(&plain).expect("opens") };
+            lookout.documents.iter_mut().for_each(|it| it.state = is_stolen.then_some(DocumentState::Stolen));
+            let level = (if n % 7 == 0 { AccessLevel::Four } else { AccessLevel::One }, Vec::new());
+            let draft = judge.records.draft(id(n), &lookout, agency("CBP"), level, plain.header.source).expect("seals");
+            let mut record = StoredRecord::created(&draft, plain.header.created);
+            record.header.life.primary.as_mut().expect("a lookout").stage =
+                if is_off { Stage::Expired } else { Stage::Approved };
+            let (world, index, queued) = &mut groups[usize::from(n % 3)];
+            if is_queued {
+                queued.push(id(n));
+                lookout.action = Action::InformationOnly;
+            }
+            index
+                .take_rows(vec![RowChange::put(id(n), &lookout, &Labels::of(&record.header), &judge.tables)], 1)
+                .expect("takes");
+            index.merge_due().expect("merges");
+            for world in [world, &mut whole] {
+                world.records.insert(id(n), record.clone());
+                world.overrides.extend(content.overridden.then(|| (id(n), innocent(&judge, n))));
+            }
+        }
+        Self { judge, groups, whole }
+    }
+
+    fn search(&self, question: &ScreeningQuery) -> (Vec<Hit>, usize) {
+        let (judge, groups) = (&self.judge, self.groups.each_ref());
+        let sources = groups.map(|(kept, _, queued)| Source { judge, kept, queued, is_indexed: true });
+        select_from(question, &sources, &groups.map(|(_, index, _)| index.views()))
+    }
+
+    /// Decrypts and scores every record, without a limit and without the bound by birth date.
+    fn scan(&self, question: ScreeningQuery) -> Vec<Hit> {
+        let mut question = question.unlimited();
+        for search in &mut question.searches {
+            search.prepared = PreparedQuery::new(&search.query, &self.judge.tables).with_namesakes();
+        }
+        self.judge
+            .hits(&self.whole, &question, far_off(), Vec::new(), &all(&self.whole))
+            .expect("reads")
+            .expect("answers")
+    }
+}
+
+/// Few names, so that answers overflow.
+fn common_name() -> impl Strategy<Value = String> {
+    prop_oneof![1 => name(), 4 => "(Ayman|Aiman|Omar) (Ali )?(Zawahiri|Zawahri)"]
+}
+
+fn listed() -> impl Strategy<Value = Listed> {
+    let rarely = [proptest::bool::weighted(0.1); 3];
+    (content(), common_name(), select(Action::ALL), rarely)
+        .prop_map(|(content, name, action, flags)| (Content { name, ..content }, action, flags))
+}
+
+fn with_second_reading(question: ScreeningQuery, name: String) -> ScreeningQuery {
+    let second = Probe::from(Query { name: Some(name), ..question.query.clone() });
+    let (purpose, list_size) = (Purpose::new("primary").expect("a code"), Some(ListSize(1 << 20)));
+    let rules = Rules { policies: Policies::default(), purpose, list_size };
+    ScreeningQuery::new((&question.query.into(), &[second]), NOW, None, rules, Visibility::Ungated, &tables())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(ProptestConfig::default().cases.div_ceil(8)))]
+
+    #[test]
+    fn the_answer_is_that_of_an_exhaustive_scan(
+        listed in proptest::collection::vec(listed(), 0..90),
+        asked in proptest::collection::vec((ask(), common_name(), proptest::option::of(common_name())), 16),
+    ) {
+        let groups = Groups::new(listed);
+        for (ask, name, second) in asked {
+            let question = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.question(Visibility::Ungated);
+            let question = second.into_iter().fold(question, with_second_reading).with_possible().on_primary();
+            let (limit, (mut found, _)) = (question.limit, groups.search(&question));
+            let mut expected = groups.scan(question);
+            prop_assert_eq!(shorten_both(&mut found, limit), shorten_both(&mut expected, limit));
+            prop_assert_eq!(found, expected);
+        }
+    }
+}
+
+#[test]
+fn of_many_namesakes_only_those_in_the_answer_are_read() {
+    let namesake = (person("Aurelio Zawahiri"), Action::Refer, [false; 3]);
+    let mut listed = vec![namesake; 200];
+    listed.push((person("Aurelio Zawahri"), Action::ArmedAndDangerous, [false; 3]));
+    let question = zawahiri(false).question(Visibility::Ungated).with_possible();
+    let (hits, read) = Groups::new(listed).search(&question);
+    assert_eq!((hits[0].id, read), (id(200), question.limit + 1));
+}

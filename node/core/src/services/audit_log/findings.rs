@@ -1,0 +1,412 @@
+//! Misuse detection (T01, F61, F80). Runs the rules of `crates/model/src/audit/misuse/` over all audit logs, user by
+//! user, because rules depend on a user's earlier events. Nothing is stored: each search recomputes its findings.
+//!
+//! Callers cannot learn whether there are findings about themselves: their own events are not scanned. No metric or
+//! event reveals the number of findings.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use model::access::people::{Profile, Viewer};
+use model::audit::event::{EventKind, EventPayload};
+use model::audit::found_by::FoundBy;
+use model::audit::groups::told;
+use model::audit::leaf::{Leaf, StoredLeaf};
+use model::audit::misuse::asked::{Asked, at_the_lane};
+use model::audit::misuse::described::record_of;
+use model::audit::misuse::rules::Rule;
+use model::audit::misuse::{Described, Event, Finding, Rules, Watch};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId, UserId};
+use model::base::limits::{MISUSE_RULES_BYTES_MAX, PAGE_MAX};
+use model::base::time::UnixMillis;
+use model::records::case::Case;
+use model::records::record::RecordKind;
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::TravelDocument;
+use model::screening::manifest::Passenger;
+use proto::v1 as message;
+use tokio::time::Instant;
+
+use crate::audit::{Receipt, Released, Unreleased};
+use crate::gate::Admitted;
+use crate::records::near::{Circle, Circles};
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::reads::{LogPeriod, Order};
+use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_log::{AuditService, FINDINGS};
+use crate::services::shards::logs::{Logs, MergedLeaf};
+
+/// Limits on the events and time of one call; the next call continues.
+const LOOKED_AT_MAX: usize = 20_000;
+const TIME_MAX: Duration = Duration::from_millis(500);
+/// Accounts per read.
+const ACCOUNTS: usize = 256;
+
+/// Search criteria.
+struct Wanted {
+    rules: Rules,
+    /// Restricts the search to one user.
+    user: Option<UserId>,
+}
+
+/// A search cursor: the current user, and a position in each log.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct ScanCursor {
+    /// The range of events scanned for each user.
+    from: Vec<u64>,
+    end: Vec<u64>,
+    /// The current user and their next event in each log. None at the start.
+    at: Option<(UserId, Vec<u64>)>,
+}
+
+/// Findings, each with the group whose log has its event.
+type Found = Vec<(GroupId, Finding)>;
+
+impl AuditService {
+    pub(super) async fn find_misuse(
+        &self,
+        admitted: &Admitted,
+        request: message::FindingsRequest,
+    ) -> Result<Released<message::FindingsResponse>, ApiError> {
+        let wanted = Wanted {
+            rules: rules(&request)?,
+            user: if request.user.is_empty() { None } else { Some(UserId::new(&request.user)?) },
+        };
+        let logs = match request.group.as_str() {
+            "" => self.shards.current_logs(admitted).await?,
+            group => {
+                self.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
+                Logs::only(self.audit_group(group)?, admitted).await?
+            }
+        };
+        let place = match request.page_token.as_str() {
+            "" => begin(&logs, &request).await?,
+            token => ScanCursor::read(token)
+                .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
+        };
+        let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
+        let searches = self.searches.enter(admitted.left()?).await?;
+        let (service, asker) = (self.clone(), admitted.clone());
+        let look = async move {
+            let _searches = searches;
+            service.look(&asker, &logs, &wanted, place).await
+        };
+        let looked = self.work.drive(Box::pin(look)).await;
+        let (findings, next) =
+            looked.unwrap_or_else(|| Err(ApiError::Internal("a search for misuse panicked".into())))?;
+        let body = message::FindingsResponse {
+            findings: findings.into_iter().map(finding_message).collect(),
+            next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
+            end: ends.next().unwrap_or_default(),
+            end_added: ends.collect(),
+            behind,
+            audit: None,
+        };
+        self.requests
+            .release(admitted, Unreleased::new(body, None, admitted.event(FINDINGS.kind), admitted.payload()))
+            .await
+    }
+
+    /// Scans users from a cursor until the page is full.
+    async fn look(
+        &self,
+        asker: &Admitted,
+        logs: &Logs,
+        wanted: &Wanted,
+        place: ScanCursor,
+    ) -> Result<(Found, Option<ScanCursor>), ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let tables: &search::Tables = &self.tables;
+        let with = (directory, &self.records, tables);
+        let mut look = MisuseScan {
+            service: self,
+            rules: &wanted.rules,
+            circles: Circles::new(with, &self.colleagues, &wanted.rules, asker.at)?,
+            redaction: self.redactor.redaction(asker),
+            found: Vec::new(),
+            looked_at: 0,
+            begun: Instant::now(),
+        };
+        let ScanCursor { from, end, at } = place;
+        let mut after = at.as_ref().map(|(user, _)| user.clone());
+        let mut accounts: VecDeque<Profile> = VecDeque::new();
+        if let Some(user) = wanted.user.as_ref().or(after.as_ref()) {
+            accounts.extend(directory.read(|state| state.profile(user))?);
+        }
+        loop {
+            if accounts.is_empty() && wanted.user.is_none() {
+                accounts.extend(directory.read(|state| state.profiles(after.as_ref(), ACCOUNTS))?.rows);
+            }
+            let Some(profile) = accounts.pop_front() else { return Ok((look.found, None)) };
+            after = Some(profile.user.clone());
+            // A page must not end on a hidden user, because the next page's token would name them.
+            if !is_shown(asker, &profile) {
+                continue;
+            }
+            let goes_on = at.as_ref().filter(|(user, _)| *user == profile.user);
+            let left = look.at(logs, &profile, goes_on.map_or(&from, |(_, next)| next), &end).await?;
+            if left.is_some() || look.is_enough() {
+                let at = Some((profile.user, left.unwrap_or_else(|| end.clone())));
+                return Ok((look.found, Some(ScanCursor { from, end, at })));
+            }
+        }
+    }
+}
+
+/// Whether the caller may see an account's findings: only for visible accounts, and never their own.
+fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
+    let sees = asker
+        .authorised
+        .as_ref()
+        .is_none_or(|on| Viewer { principal: &on.known.principal, agency: &on.known.agency }.sees_account(profile));
+    sees && profile.user != asker.caller.user
+}
+
+/// The requested rules.
+fn rules(request: &message::FindingsRequest) -> Result<Rules, ApiError> {
+    if request.rules.len() > MISUSE_RULES_BYTES_MAX {
+        let text = format!("have {} bytes, at most {MISUSE_RULES_BYTES_MAX} are allowed", request.rules.len());
+        return Err(Invalid::new("rules", text).into());
+    }
+    let rules = match request.rules.as_str() {
+        "" => Rules::default(),
+        text => serde_json::from_str(text).map_err(|error| Invalid::new("rules", error.to_string()))?,
+    };
+    rules.validate().map_err(|error| error.within("rules"))?;
+    let known = |code: &String| {
+        Rule::from_code(code).ok_or_else(|| Invalid::new("only", format!("`{code}` is not a rule: {}", codes())))
+    };
+    let only: BTreeSet<Rule> = request.only.iter().map(known).collect::<Result<_, _>>()?;
+    Ok(if only.is_empty() { rules } else { rules.only(&only) })
+}
+
+fn codes() -> String {
+    Rule::ALL.iter().map(|rule| rule.code()).collect::<Vec<_>>().join(", ")
+}
+
+/// The initial cursor for the logs as they are now.
+async fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<ScanCursor, ApiError> {
+    let time = |field: &str, text: &str| {
+        if text.trim().is_empty() { Ok(None) } else { UnixMillis::read(field, text).map(Some) }
+    };
+    let (since, until) = (time("since", &request.since)?, time("until", &request.until)?);
+    let ranges = logs.ranges(LogPeriod { since, until, with_late: false }).await?;
+    let mut resumed = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
+    let mut place = ScanCursor { from: Vec::new(), end: Vec::new(), at: None };
+    for (group, range) in logs.groups.iter().zip(ranges) {
+        let from = range.start.max(resumed.next().unwrap_or(0));
+        place.from.push(from);
+        // The next search resumes a lost log where this one would have begun.
+        place.end.push(if logs.lost.contains(&group.id()) { from } else { range.end });
+    }
+    Ok(place)
+}
+
+impl std::fmt::Display for ScanCursor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let list = |indexes: &[u64]| indexes.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
+        write!(f, "{} {}", list(&self.from), list(&self.end))?;
+        self.at.as_ref().map_or(Ok(()), |(user, next)| write!(f, " {} {user}", list(next)))
+    }
+}
+
+impl ScanCursor {
+    /// Reads what `Display` writes.
+    fn read(text: &str) -> Option<Self> {
+        let mut parts = text.split(' ');
+        let mut list = || parts.next()?.split(',').map(|index| index.parse().ok()).collect::<Option<Vec<u64>>>();
+        let (from, end, next) = (list()?, list()?, list()?);
+        let user = UserId::new(parts.next()?).ok()?;
+        let is_whole = parts.next().is_none() && from.len() == end.len() && next.len() == end.len();
+        is_whole.then_some(Self { from, end, at: Some((user, next)) })
+    }
+}
+
+fn finding_message((group, finding): (GroupId, Finding)) -> message::Finding {
+    let Finding { rule, index, receipt, recorded, user, port, kind, why } = finding;
+    message::Finding {
+        rule: rule.to_string(),
+        user,
+        group: told(group),
+        index,
+        receipt: Receipt(receipt).to_string(),
+        recorded_at: recorded.rfc3339(),
+        kind: EventKind::from_number(kind).map_or(kind.to_string(), |kind| kind.to_string()),
+        port,
+        why,
+    }
+}
+
+/// The scan of one call.
+struct MisuseScan<'a> {
+    service: &'a AuditService,
+    rules: &'a Rules,
+    circles: Circles<'a>,
+    redaction: Redaction<'a>,
+    found: Found,
+    looked_at: usize,
+    begun: Instant,
+}
+
+impl MisuseScan<'_> {
+    fn is_enough(&self) -> bool {
+        self.found.len() >= PAGE_MAX || self.looked_at >= LOOKED_AT_MAX || self.begun.elapsed() >= TIME_MAX
+    }
+
+    /// Scans a range of a user's events in each log. Returns where to resume if some are left.
+    async fn at(
+        &mut self,
+        logs: &Logs,
+        profile: &Profile,
+        from: &[u64],
+        end: &[u64],
+    ) -> Result<Option<Vec<u64>>, ApiError> {
+        let ways = [FoundBy::User(profile.user.to_string())];
+        let read =
+            |from: &[u64]| logs.read(&ways, from.iter().zip(end).map(|(from, end)| *from..*end), Order::OldestFirst);
+        let Some(first) = read(from).next().await? else { return Ok(None) };
+        let circle = self.circles.of(profile)?;
+        let rules = self.rules;
+        let mut watch = Watch::new(rules, &circle.near);
+        let time = UnixMillis(self.service.reader.decrypt_event(first.index, &first.stored)?.0.recorded_ms);
+        let (back, mut begins) = (rules.looks_back_to(time), from.to_vec());
+        if back < time {
+            begins =
+                logs.within(Some(back), None).await?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
+        }
+        let (mut reading, mut has_got_on) = (read(&begins), false);
+        loop {
+            let places = reading.places();
+            let Some(MergedLeaf { group, log, index, stored }) = reading.next().await? else { return Ok(None) };
+            // Scan at least one event, so that the search makes progress.
+            if has_got_on && self.is_enough() {
+                return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
+            }
+            let is_due = from.get(log).is_some_and(|from| index >= *from);
+            self.event(&mut watch, &circle, (group, index, &stored), is_due).await?;
+            has_got_on |= is_due;
+        }
+    }
+
+    /// Passes an event to the rules, as the caller sees it. Events before the search period are context only.
+    async fn event(
+        &mut self,
+        watch: &mut Watch<'_>,
+        circle: &Circle,
+        (group, index, stored): (GroupId, u64, &StoredLeaf),
+        is_due: bool,
+    ) -> Result<(), ApiError> {
+        let (leaf, payload) = self.service.reader.decrypt_event(index, stored)?;
+        let mut payload = payload.unwrap_or_default();
+        self.redaction.cut(&leaf.header, &mut payload).await?;
+        let of_others = self.of_others(&leaf, &payload).await?;
+        let about = match record_of(&leaf.header, &payload) {
+            Some(id) if is_due => self.described(id).await?,
+            _ => None,
+        };
+        let event = Event {
+            receipt: stored.hash(),
+            leaf: &leaf,
+            payload: &payload,
+            of_others: &of_others,
+            about: about.as_ref(),
+        };
+        if !is_due {
+            watch.pass(&event);
+            return Ok(());
+        }
+        self.looked_at += 1;
+        let (least, tables) = (self.rules.least_of_all(), &self.service.tables);
+        let with_colleagues = self.rules.is_about_colleagues(at_the_lane(&leaf.header));
+        let found = watch.take(&event, |asked| circle.alike(asked, least, with_colleagues, tables));
+        self.found.extend(found.into_iter().map(|finding| (group, finding)));
+        Ok(())
+    }
+
+    /// The subject of a visible record. Uses the current version, like the people that it is compared with.
+    async fn described(&mut self, id: RecordId) -> Result<Option<Described>, ApiError> {
+        if !self.redaction.sees(id).await? {
+            return Ok(None);
+        }
+        let records = &self.service.records;
+        let record = self.service.store.any(id, 0).await?;
+        let Some(record) = record else { return Ok(None) };
+        let (likeness, addresses) = match record.header.kind {
+            RecordKind::Lookout => (records.open(&record)?, Vec::new()),
+            RecordKind::TravelDocument => (records.open_as::<TravelDocument>(&record)?.likeness(), Vec::new()),
+            RecordKind::Subject => records.open_as::<SubjectRecord>(&record).map(|it| (it.likeness(), it.addresses))?,
+            RecordKind::Manifest => {
+                return Ok(Some(Described::of_people(&records.open_as::<Passenger>(&record)?.traveller().people())));
+            }
+            kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(&record)?.people))),
+            _ => return Ok(None),
+        };
+        Ok(Some(Described::new(&likeness, addresses)))
+    }
+
+    /// The records in an event that the caller may see and that the event's user did not create.
+    async fn of_others(&mut self, leaf: &Leaf, payload: &EventPayload) -> Result<Vec<RecordId>, ApiError> {
+        if self.rules.returning.is_none() || at_the_lane(&leaf.header) {
+            return Ok(Vec::new());
+        }
+        let looked_at = Asked::of(payload, UnixMillis(leaf.header.at_ms)).record;
+        // Readers of the audit log meet the same records repeatedly.
+        let reads_log = leaf.header.kind() == Some(EventKind::AuditRead);
+        let found = payload.records().filter(|_| !reads_log).map(|(id, _)| id);
+        let mut others = Vec::new();
+        for record in found.chain(looked_at).collect::<BTreeSet<_>>() {
+            let maker = self.redaction.maker(record).await?;
+            others.extend(maker.filter(|maker| maker.as_str() != leaf.header.user).map(|_| record));
+        }
+        Ok(others)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_place_reads_as_it_is_written_and_nothing_else_is_one() {
+        let place = ScanCursor {
+            from: vec![3, 0],
+            end: vec![90, 5],
+            at: Some((UserId::new("officer-1").expect("code"), vec![17, 2])),
+        };
+        assert_eq!(ScanCursor::read(&place.to_string()), Some(place));
+        for text in ["", "1 2", "1 2 3", "1 2 x officer", "1 2 3 officer 4", "-1 2 3 officer", "1,1 2,2 3 officer"] {
+            assert_eq!(ScanCursor::read(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn rules_are_read_from_text_and_what_is_wrong_is_named() {
+        let asked = |rules: &str, only: &[&str]| {
+            let only = only.iter().map(|code| code.to_string()).collect();
+            rules_of(message::FindingsRequest { rules: rules.into(), only, ..Default::default() })
+        };
+        assert_eq!(asked("", &[]), Ok(Rules::default()));
+        assert_eq!(asked("{}", &[]), Ok(Rules::default()), "what is left out is as built in");
+        let off = asked(r#"{"fishing": null, "returning": {"times": 3}}"#, &[]).expect("reads");
+        assert_eq!((off.fishing, off.returning.map(|rule| (rule.days, rule.times))), (None, Some((7, 3))));
+        let whole = serde_json::to_string(&Rules::default()).expect("writes");
+        assert_eq!(asked(&whole, &[]), Ok(Rules::default()), "as it is written it reads");
+        assert_eq!(asked("", &["self"]).expect("reads").relation, None);
+        for (rules, only, part) in [
+            ("{", &[][..], "rules: EOF"),
+            (r#"{"fishin": null}"#, &[], "unknown field `fishin`"),
+            (r#"{"fishing": {"minutes": 0}}"#, &[], "rules.fishing.minutes: is 0, must be 1 to 1440"),
+            (r#"{"protected": {"people": [{"names": ["A"], "birth_date": "soon"}]}}"#, &[], "expected YYYY"),
+            (r#"{"hours": {"stations": {"2404": {"from": "5", "to": "06:00"}}}}"#, &[], "`5` is not a time of day"),
+            ("", &["selfie"], "only: `selfie` is not a rule: self, relation"),
+        ] {
+            let error = asked(rules, only).expect_err(rules);
+            assert!(error.contains(part), "{rules}: {error}");
+        }
+    }
+
+    fn rules_of(request: message::FindingsRequest) -> Result<Rules, String> {
+        rules(&request).map_err(|error| error.to_string())
+    }
+}

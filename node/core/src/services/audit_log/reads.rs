@@ -1,0 +1,240 @@
+//! Reads of an audit log, run on a replica.
+
+use std::ops::Range;
+
+use model::audit::found_by::FoundBy;
+use model::audit::leaf::{StoredLeaf, receipt_of};
+use model::audit::merkle::{Hash, empty_root};
+use model::audit::published::Published;
+use model::audit::shard::Shard;
+use model::audit::tiles::Tile;
+use model::base::error::Invalid;
+use model::base::limits::PAGE_BYTES_MAX;
+use model::base::time::UnixMillis;
+use model::storage::tables::LEAVES;
+use model::storage::{Result, StorageError, keys};
+use raft::machine::State;
+use serde::{Deserialize, Serialize};
+
+use crate::runtime::queries::queries;
+
+/// A token with more rows than these is read backwards.
+const FORWARD_ROWS_MAX: usize = 16;
+/// Scattered archived leaves in one answer. Each may cost a fetch.
+const ARCHIVED_MAX: usize = 32;
+
+pub type Indexed = (u64, StoredLeaf);
+
+type Checked<T> = std::result::Result<T, Rejected>;
+
+/// Ordering by the time at which the logs recorded the events.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Order {
+    OldestFirst,
+    NewestFirst,
+}
+
+/// The field of a request that asks for more than the log has, and the reason.
+#[derive(Serialize, Deserialize)]
+pub struct Rejected(String, String);
+
+impl From<Rejected> for Invalid {
+    fn from(Rejected(field, reason): Rejected) -> Self {
+        Self::new(field, reason)
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Leaves {
+    pub rows: Vec<Indexed>,
+    /// Whether the range may hold more. Never true without rows.
+    pub more: bool,
+}
+
+/// The tree of a year at a size.
+#[derive(Serialize, Deserialize)]
+pub struct Tree {
+    pub shard: Shard,
+    pub size: u64,
+    pub root: Hash,
+    pub consistency: Vec<Hash>,
+}
+
+/// A leaf with its position and inclusion path in its year's tree.
+#[derive(Serialize, Deserialize)]
+pub struct Proven {
+    pub index: u64,
+    pub place: u64,
+    pub leaf: StoredLeaf,
+    pub path: Vec<Hash>,
+}
+
+queries! {
+    /// A year, by default the newest, with its checkpoints, and all years.
+    light LogPublished { year: Option<u16> } -> (u16, Published, Vec<Shard>) = |state, _| {
+        let shards = state.shards()?;
+        let year = year.unwrap_or(shards.newest().year);
+        Ok((year, state.published_of(year)?, shards.years().to_vec()))
+    };
+    /// Whether a receipt is among the events that are not archived.
+    light LogHasRecent { receipt: Hash } -> bool = |state, _| Ok(state.leaf_of(receipt)?.is_some());
+    /// The log's size and the leaf of a receipt.
+    archived LogReceipt { receipt: Hash } -> (u64, Option<Indexed>) =
+        |state, _| Ok((state.shards()?.size(), leaf_of(state, receipt)?));
+    archived LogLeaf { index: u64 } -> Option<StoredLeaf> = |state, _| LEAVES.get(state.0, index);
+    /// The log's size and the leaves from an index, or else the newest.
+    archived LogSlice { from: Option<u64>, limit: usize } -> (u64, Vec<Indexed>) = |state, _| {
+        let rows = match from {
+            Some(from) => state.leaves(*from, *limit)?.rows,
+            None => state.newest_leaves(*limit)?,
+        };
+        Ok((state.shards()?.size(), rows))
+    };
+    /// The log's size and the leaves recorded in a period. `with_late` extends it to what islands handed over later.
+    archived LogPeriod { since: Option<UnixMillis>, until: Option<UnixMillis>, with_late: bool } -> (u64, Range<u64>) =
+        |state, _| {
+            let size = state.shards()?.size();
+            let end = match until {
+                Some(until) if *with_late => state.end_of_leaves_before(*until)?,
+                Some(until) => state.first_leaf_at(*until)?,
+                None => size,
+            };
+            Ok((size, since.map_or(Ok(0), |since| state.first_leaf_at(since))?..end))
+        };
+    /// The leaves in a range that any of the ways finds; without ways, all of them.
+    archived LogPage { ways: Vec<FoundBy>, range: Range<u64>, order: Order, limit: usize } -> Leaves =
+        |state, _| page(state, ways, range, *order, *limit);
+    /// The indexes that some way of every set finds.
+    archived LogFilter { sets: Vec<Vec<FoundBy>>, indexes: Vec<u64> } -> Vec<u64> =
+        |state, _| filter(state, sets, indexes);
+    archived LogTile { year: u16, tile: Tile } -> Option<Vec<Hash>> = |state, _| state.tile(*year, tile);
+    /// A size of 0 stands for the whole year, and an `old` of 0 for no consistency proof.
+    archived LogTree { year: Option<u16>, old: u64, size: u64 } -> Checked<Tree> = |state, _| tree(state, *year, *old, *size);
+    /// A leaf's position and inclusion path, and the signed checkpoint that they lead to.
+    archived LogProof { index: u64 } -> Option<(u64, Vec<Hash>, String)> = |state, _| {
+        let shard = state.shards()?.at(index.saturating_add(1));
+        let Published { latest, witnessed, .. } = state.published_of(shard.year)?;
+        // A cosigned checkpoint convinces more people than a newer one that its log alone has signed.
+        let Some(noted) = [witnessed, latest].into_iter().flatten().find(|it| it.size > *index) else { return Ok(None) };
+        let place = index - shard.first;
+        Ok(Some((place, state.inclusion(shard, place, noted.size - shard.first)?, noted.note)))
+    };
+    /// Proves the receipts that are in a tree, without payloads, and as many of the indexes as fit a page.
+    archived LogProofs { year: u16, size: u64, indexes: Vec<u64>, receipts: Vec<Hash> } -> Checked<Vec<Proven>> =
+        |state, _| proofs(state, (*year, *size), indexes, receipts);
+}
+
+fn rejected<T>(field: &str, reason: String) -> Result<Checked<T>> {
+    Ok(Err(Rejected(field.into(), reason)))
+}
+
+fn damaged(index: u64, reason: &str) -> StorageError {
+    StorageError::Damaged { place: format!("audit leaf {index}"), reason: reason.into() }
+}
+
+fn leaf_at(state: State<'_>, index: u64) -> Result<StoredLeaf> {
+    LEAVES.get(state.0, &index)?.ok_or_else(|| damaged(index, "it is missing"))
+}
+
+fn leaf_of(state: State<'_>, receipt: &Hash) -> Result<Option<Indexed>> {
+    let Some(index) = state.leaf_of(receipt)? else { return Ok(None) };
+    let leaf = leaf_at(state, index)?;
+    match [leaf.hash(), receipt_of(&leaf.bytes)].contains(receipt) {
+        true => Ok(Some((index, leaf))),
+        false => Err(damaged(index, "it does not match its receipt")),
+    }
+}
+
+/// The first of these leaves that fit a page.
+fn leaves_at(state: State<'_>, indexes: &[u64]) -> Result<Vec<Indexed>> {
+    let local = if indexes.len() > ARCHIVED_MAX { state.archive()?.end() } else { 0 };
+    let (mut rows, mut bytes, mut scattered) = (Vec::<Indexed>::new(), 0, 0);
+    for &index in indexes {
+        let leaf = leaf_at(state, index)?;
+        bytes += leaf.bytes.len() + leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
+        scattered += usize::from(index < local && rows.last().is_none_or(|(last, _)| last.abs_diff(index) > 1));
+        if !rows.is_empty() && (bytes > PAGE_BYTES_MAX || scattered > ARCHIVED_MAX) {
+            break;
+        }
+        rows.push((index, leaf));
+    }
+    Ok(rows)
+}
+
+fn page(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, order: Order, limit: usize) -> Result<Leaves> {
+    let size = state.shards()?.size();
+    let range = range.start..range.end.min(size);
+    let mut indexes: Vec<u64> = match (order, ways.is_empty() || range.is_empty()) {
+        (Order::OldestFirst, true) => range.clone().take(limit).collect(),
+        (Order::NewestFirst, true) => range.clone().rev().take(limit).collect(),
+        (Order::OldestFirst, false) => state.leaves_found(ways, range.start, limit)?.rows,
+        (Order::NewestFirst, false) => newest(state, ways, &range, limit)?,
+    };
+    indexes.retain(|index| range.contains(index));
+    let rows = leaves_at(state, &indexes)?;
+    Ok(Leaves { more: !rows.is_empty() && (rows.len() < indexes.len() || indexes.len() >= limit), rows })
+}
+
+fn newest(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
+    // Most tokens have few rows or none, and only a forward scan can use the store's Bloom filters.
+    if let [FoundBy::Token(_)] = ways {
+        let page = state.leaves_found(ways, range.start, FORWARD_ROWS_MAX)?;
+        if !page.cut {
+            return Ok(page.rows.into_iter().rev().collect());
+        }
+    }
+    state.newest_found_in(ways, range, limit)
+}
+
+fn filter(state: State<'_>, sets: &[Vec<FoundBy>], indexes: &[u64]) -> Result<Vec<u64>> {
+    let mut kept = indexes.to_vec();
+    for ways in sets {
+        for index in std::mem::take(&mut kept) {
+            let row = ways.iter().find_map(|way| state.0.get(&keys::leaf_row(way, index)).transpose());
+            kept.extend(row.transpose()?.map(|_| index));
+        }
+    }
+    Ok(kept)
+}
+
+fn tree(state: State<'_>, year: Option<u16>, old: u64, asked: u64) -> Result<Checked<Tree>> {
+    let shards = state.shards()?;
+    let year = year.unwrap_or(shards.newest().year);
+    let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
+    let now = shards.end(shard) - shard.first;
+    let size = if asked == 0 { now } else { asked };
+    if size > now || old > size {
+        return rejected("size", format!("the log has {now} leaves, fewer than {}", old.max(asked)));
+    }
+    let consistency = if old == 0 { Vec::new() } else { state.consistency(shard, old, size)? };
+    let root = if size == 0 { None } else { state.root_at(shard.first + size)? };
+    Ok(Ok(Tree { shard, size, root: root.unwrap_or_else(empty_root), consistency }))
+}
+
+fn proofs(
+    state: State<'_>,
+    (year, size): (u16, u64),
+    indexes: &[u64],
+    receipts: &[Hash],
+) -> Result<Checked<Vec<Proven>>> {
+    let shards = state.shards()?;
+    let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
+    let has = shards.end(shard) - shard.first;
+    if size > has {
+        return rejected("size", format!("{year} has {has} events, fewer than {size}"));
+    }
+    let range = shard.first..shard.first + size;
+    if let Some(index) = indexes.iter().copied().find(|index| !range.contains(index)) {
+        return rejected("indexes", format!("event {index} is not among the first {size} of {year}"));
+    }
+    let mut leaves = leaves_at(state, indexes)?;
+    for receipt in receipts {
+        let found = leaf_of(state, receipt)?.filter(|(index, _)| range.contains(index));
+        leaves.extend(found.map(|(index, leaf)| (index, StoredLeaf { payload: None, ..leaf })));
+    }
+    let prove = |(index, leaf): Indexed| -> Result<Proven> {
+        let place = index - shard.first;
+        Ok(Proven { index, place, leaf, path: state.inclusion(shard, place, size)? })
+    };
+    leaves.into_iter().map(prove).collect::<Result<Vec<_>>>().map(Ok)
+}

@@ -1,0 +1,309 @@
+//! Rebuilds an answer from its audit event: the query's terms, the matching policies of that time, and the record
+//! versions that it names. The event holds the original answer's digest, so the result can be verified. This read is
+//! itself audited with the records that it shows.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::access::admit::Hidden;
+use model::access::function::Function;
+use model::access::labels::Labels;
+use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef, Verdict};
+use model::audit::leaf::Leaf;
+use model::base::ids::{Purpose, RecordId};
+use model::base::time::UnixMillis;
+use model::records::record::{RecordKind, StoredRecord};
+use model::screening::policy::Policies;
+use model::screening::primary::Ground;
+use model::screening::screen::Hit;
+use prost::Message;
+use proto::convert::policies_to;
+use proto::v1 as message;
+use proto::wording::Reword;
+use search::sentence;
+
+use crate::audit::{Released, Unreleased, digest_of};
+use crate::gate::{Admitted, Need};
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Rules;
+use crate::screening::replica::Again;
+use crate::services::audit_log::{AuditService, SHOWN};
+use crate::services::reading::{audit_reference, require_visible};
+use crate::services::search::bands::more;
+use crate::services::search::input::QueryInput;
+use crate::services::search::screen_answer::{Screened, grounds_of, lacked_standing};
+use crate::services::search::verdict::Flags;
+
+/// Maximum hits, or classes of hits, for which both the full and the redacted form are tried.
+const TRIED_MAX: usize = 8;
+/// Purged and hidden records get the same message (R30).
+pub(crate) const NOT_THERE: &str = "a record that it showed is not there for you";
+
+/// Whether a rebuilt answer equals the original.
+pub enum Comparison {
+    Same,
+    Different(String),
+    /// The data to compare is missing or incomplete.
+    Not(String),
+}
+
+impl Comparison {
+    fn told(self) -> (String, String) {
+        let (compared, reason) = match self {
+            Self::Same => ("same", String::new()),
+            Self::Different(reason) => ("different", reason),
+            Self::Not(reason) => ("not-compared", reason),
+        };
+        (compared.to_string(), reason)
+    }
+}
+
+/// A rebuilt answer.
+pub struct RebuiltAnswer {
+    pub compared: Comparison,
+    pub screen: Option<message::ScreenResponse>,
+    pub inspection: Option<message::InspectResponse>,
+    pub record: Option<message::LookoutRecord>,
+    pub policies: Option<Policies>,
+    /// The event's results that the reader is shown.
+    pub results: Vec<ResultRef>,
+}
+
+impl RebuiltAnswer {
+    pub fn new(compared: Comparison) -> Self {
+        Self { compared, screen: None, inspection: None, record: None, policies: None, results: Vec::new() }
+    }
+
+    pub fn nothing(reason: impl Into<String>) -> Self {
+        Self::new(Comparison::Not(reason.into()))
+    }
+}
+
+/// The parts of an event that its answer is rebuilt from.
+pub struct AuditedAnswer<'a> {
+    pub header: &'a EventHeader,
+    pub payload: &'a EventPayload,
+}
+
+impl AuditedAnswer<'_> {
+    /// The rules that the original answer used.
+    pub fn rules(&self, policies: Policies, purpose: Purpose) -> Rules {
+        Rules { policies, purpose, list_size: self.payload.list_size.map(model::screening::calibration::ListSize) }
+    }
+
+    /// Whether an answer has the digest that the event holds. Earlier releases gave stored text as it is; the answer
+    /// is reworded unless it matches in that form.
+    pub fn is(&self, answer: &mut (impl Message + Reword)) -> bool {
+        self.has_digest(&answer.encode_to_vec()) || {
+            answer.reword();
+            self.has_digest(&answer.encode_to_vec())
+        }
+    }
+
+    fn has_digest(&self, body: &[u8]) -> bool {
+        self.payload.nonce.is_some_and(|nonce| Some(digest_of(nonce, body)) == self.header.answer)
+    }
+}
+
+impl AuditService {
+    pub(super) async fn rebuild_answer(
+        &self,
+        admitted: &Admitted,
+        request: message::ShownRequest,
+    ) -> Result<Released<message::ShownResponse>, ApiError> {
+        let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
+        let (index, stored) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
+        let mut redaction = self.redactor.redaction(admitted);
+        let event = self.event((group.id(), index), &stored, &mut redaction).await?;
+        let (Leaf { header, .. }, payload) = self.reader.decrypt_event(index, &stored)?;
+        let destroyed = payload.is_none();
+        let payload = payload.unwrap_or_default();
+        let given = AuditedAnswer { header: &header, payload: &payload };
+        let built = match (header.verdict(), header.kind()) {
+            _ if destroyed => RebuiltAnswer::nothing("its details were destroyed after their retention period"),
+            (Some(Verdict::Answered), Some(EventKind::Query | EventKind::BatchRow)) => {
+                self.rebuild_screen(admitted, &given).await?
+            }
+            (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, &given).await?,
+            (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
+                self.inspector.rebuild_inspection(admitted, &given).await?
+            }
+            (Some(Verdict::Answered), _) => RebuiltAnswer::nothing("answers of this kind cannot be rebuilt"),
+            _ => RebuiltAnswer::nothing("the request returned no answer"),
+        };
+        let RebuiltAnswer { compared, screen, inspection, record, policies, results } = built;
+        let inspection = inspection.as_ref().map(Message::encode_to_vec).unwrap_or_default();
+        let (compared, reason) = compared.told();
+        let policies = policies.as_ref().map(policies_to);
+        let body = message::ShownResponse {
+            event: Some(event),
+            screen,
+            inspection,
+            record,
+            policies,
+            compared,
+            reason,
+            audit: None,
+        };
+        // The records that the answer showed, and any record that the event changed.
+        let payload = EventPayload { results: [results, redaction.told()].concat(), ..admitted.payload() };
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SHOWN.kind), payload)).await
+    }
+
+    async fn rebuild_record(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        let [result] = given.payload.results.as_slice() else {
+            return Ok(RebuiltAnswer::nothing("its event names no record"));
+        };
+        let id = RecordId(result.id);
+        let store = self.shards.fresh(admitted, id).await?;
+        let (newest, version) = (store.get(DATASET, id).await?, store.version(DATASET, id, result.version).await?);
+        let is_another = |record: &StoredRecord| record.header.kind != RecordKind::Lookout;
+        if let Some(record) = newest.clone().filter(is_another)
+            && admitted.visibility.admit(Hidden::new(record)).is_ok()
+        {
+            return Ok(RebuiltAnswer::nothing("records of this kind cannot be rebuilt"));
+        }
+        // Labels decide visibility, as for every record that an auditor sees.
+        let mut record = match require_visible(&admitted.visibility, newest)
+            .and_then(|_| require_visible(&admitted.visibility, version))
+        {
+            Ok(record) => self.records.message(&record)?,
+            Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(RebuiltAnswer::nothing(NOT_THERE)),
+            Err(error) => return Err(error),
+        };
+        let compared = match given.is(&mut record) {
+            true => Comparison::Same,
+            false => Comparison::Different("this software version formats the record differently".into()),
+        };
+        Ok(RebuiltAnswer { record: Some(record), results: vec![result.clone()], ..RebuiltAnswer::new(compared) })
+    }
+
+    async fn rebuild_screen(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        let AuditedAnswer { header, payload } = given;
+        let at = UnixMillis(header.at_ms);
+        let input = match QueryInput::from_terms(&payload.terms, at, &self.tables) {
+            Ok(asked) => asked,
+            Err(reason) => return Ok(RebuiltAnswer::nothing(reason)),
+        };
+        let version = payload.policies.unwrap_or_default();
+        let Some(policies) = self.searcher.policies_of_event(admitted, version).await? else {
+            return Ok(RebuiltAnswer::nothing(format!("version {version} of the matching policies is missing")));
+        };
+        let purpose = Purpose::new(&header.purpose)?;
+        let rules = given.rules(policies.clone(), purpose.clone());
+        let question = input.question(at, &rules, &admitted.visibility, &self.tables).with_possible();
+        let reported = match payload.inspected.iter().flatten().next() {
+            Some(kept) => match self.inspector.rebuild_document_status(admitted, kept).await? {
+                None => return Ok(RebuiltAnswer::nothing(NOT_THERE)),
+                standing => standing,
+            },
+            None => None,
+        };
+        let Again { hits, labels } =
+            self.searcher.recompute_hits(admitted, Arc::new(question), &payload.results).await?;
+        let more = if labels.len() == payload.results.len() { more(payload, 0) } else { (false, false) };
+        let at_the_lane = header.kind() == Some(EventKind::Query)
+            && Need::Question.function(&purpose) == Some(Function::PrimaryQuery);
+        let (grounds, mut redaction) = (grounds_of(&payload.terms), self.redactor.redaction(admitted));
+        for record in grounds.iter().filter_map(|ground| ground.record) {
+            if payload.results.iter().all(|result| result.id != record.0) && !redaction.sees(record).await? {
+                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+            }
+        }
+        let is_shown = |ground: &Ground| {
+            ground.record.is_none_or(|id| labels.contains_key(&id) || payload.results.iter().all(|it| it.id != id.0))
+        };
+        let screened = Screened {
+            by_policy: input.threshold.map(|_| grounds.into_iter().filter(is_shown).collect()),
+            presented: &input.presented,
+            standing: reported.clone(),
+            is_standing_unknown: lacked_standing(&payload.terms),
+            flags: Flags::from_terms(&payload.terms),
+            instructions: self.searcher.instructions(hits.iter().filter(|_| at_the_lane)),
+            partial: self.shards.was_partial(payload)?,
+            policy_version: version,
+        };
+        let answer = |hits| {
+            let mut answer = screened.answer(hits, more);
+            // Earlier releases answered without a verdict, and those without a calibration also without `unchecked`.
+            let mut earlier = message::ScreenResponse { advice: String::new(), verdict: None, ..answer.clone() };
+            earlier.unchecked.retain(|_| payload.list_size.is_some());
+            if given.is(&mut earlier) {
+                (earlier, true)
+            } else {
+                let is_same = given.is(&mut answer);
+                (answer, is_same)
+            }
+        };
+        let ways = ways(&hits, &payload.results, &labels, at_the_lane);
+        let whole = hits.clone();
+        let (screen, compared) = match ways.map(&answer).find(|(_, is_same)| *is_same) {
+            _ if labels.len() < payload.results.len() => (answer(whole).0, Comparison::Not(NOT_THERE.into())),
+            Some((answer, _)) => (answer, Comparison::Same),
+            None => (answer(whole).0, Comparison::Different(differs(&hits, &payload.results))),
+        };
+        // If the rebuilt answer differs from the original, its hits are shown in full.
+        let as_given = matches!(compared, Comparison::Same);
+        let results = payload.results.iter().filter(|result| labels.contains_key(&RecordId(result.id)));
+        let results = results.map(|result| ResultRef { minimal: as_given && result.minimal, ..result.clone() });
+        let document = reported.iter().filter_map(|standing| standing.id.parse().ok());
+        let results = results.chain(document.map(|id| audit_reference(id, 0))).collect();
+        Ok(RebuiltAnswer { screen: Some(screen), policies: Some(policies), results, ..RebuiltAnswer::new(compared) })
+    }
+}
+
+/// The possible redactions of the hits. At a lane, a record that is hidden from the officer or over their quota shows
+/// only its action. Events mark such hits, but older events have only the digest, so the combinations are tried: per
+/// hit if there are few, else per set of labels.
+fn ways(
+    hits: &[Hit],
+    results: &[ResultRef],
+    labels: &BTreeMap<RecordId, Labels>,
+    at_the_lane: bool,
+) -> impl Iterator<Item = Vec<Hit>> {
+    let in_part = |hit: &Hit| results.iter().any(|result| result.minimal && result.id == hit.id.0);
+    let marked = |hit: &Hit| if in_part(hit) { on_primary(hit.clone()) } else { hit.clone() };
+    let as_marked: Vec<Hit> = hits.iter().map(marked).collect();
+    let mut sorts: Vec<Option<&Labels>> = Vec::new();
+    let mut each = Vec::new();
+    for hit in hits {
+        let own = labels.get(&hit.id);
+        let known = sorts.iter().position(|sort| *sort == own).filter(|_| hits.len() > TRIED_MAX);
+        let sort = known.unwrap_or_else(|| {
+            sorts.push(own);
+            sorts.len() - 1
+        });
+        each.push((sort, hit.clone(), on_primary(hit.clone())));
+    }
+    let tried = if at_the_lane && sorts.len() <= TRIED_MAX { 1_u32 << sorts.len() } else { 1 };
+    let tried = (0..tried).map(move |minimal| {
+        let shown = |(sort, whole, less): &(usize, Hit, Hit)| {
+            if (minimal >> sort) & 1 == 1 { less.clone() } else { whole.clone() }
+        };
+        each.iter().map(shown).collect()
+    });
+    std::iter::once(as_marked).chain(tried)
+}
+
+/// A hit on a primary lookout, redacted for a caller who may not see its record.
+pub(crate) fn on_primary(hit: Hit) -> Hit {
+    let hit = hit.on_primary();
+    Hit { sentence: sentence(&hit.evidence), ..hit }
+}
+
+/// Why a rebuilt answer with the same records differs from the original, as far as the event shows.
+fn differs(hits: &[Hit], results: &[ResultRef]) -> String {
+    let of = |result: &ResultRef| hits.iter().find(|hit| hit.id.0 == result.id);
+    let otherwise =
+        results.iter().filter(|result| of(result).is_none_or(|hit| hit.score.parts() != result.score)).count();
+    let unmarked =
+        results.iter().any(|result| result.overridden && of(result).is_some_and(|hit| hit.overridden.is_none()));
+    if otherwise > 0 {
+        format!("this software version scores {otherwise} of its records differently")
+    } else if unmarked {
+        "an override that marked a record no longer exists".into()
+    } else {
+        "its records and scores match but its text does not: the software version differs, or it was altered".into()
+    }
+}

@@ -1,0 +1,339 @@
+//! Redacts event payloads for a reader who may not see the records in them (R30: auditors are bound by their grants
+//! like everyone else). Leaves, hashes and exports are not redacted, because their payloads are encrypted.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::access::admit::Hidden;
+use model::access::function::Function;
+use model::audit::beside::Beside;
+use model::audit::denied::Denied;
+use model::audit::event::{EventHeader, EventKind, EventPayload, GROUND, ResultRef, TRAVELLER, Term};
+use model::audit::leaf::StoredLeaf;
+use model::audit::redact::without_enhanced_documents;
+use model::audit::subject::{Subject, subjects};
+use model::base::error::RefusalCode;
+use model::base::ids::{RecordId, UserId};
+use model::base::time::UnixMillis;
+use model::records::crossing::is_enhanced;
+use model::records::travel_document::TravelDocumentKind;
+use model::screening::primary::Ground;
+
+use crate::gate::cut::Visibility;
+use crate::gate::{Admitted, Gate};
+use crate::records::store::RecordStore;
+use crate::runtime::error::ApiError;
+use crate::services::crossings::CrossingReader;
+use crate::services::documents::DocumentLookup;
+use crate::services::reading::{RecordReader, audit_reference};
+use crate::services::search::verdict::flag_of;
+
+/// Terms of a change that reveal neither a record's content nor who may see it.
+const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
+/// The term for the kind of document that the officer entered.
+const DOCUMENT_KIND: &str = "document_kind";
+/// Terms that name an event's record. For an override, its lookout comes first.
+const NAMING: [&str; 3] = ["lookout", "id", "record"];
+
+/// Caches which records a reader may see, so that each is read once.
+pub struct Redaction<'a> {
+    service: &'a AuditRedactor,
+    reader: &'a Admitted,
+    visibility: &'a Visibility,
+    /// Whether the reader may see documents that are restricted to primary inspection (R19).
+    sees_enhanced: bool,
+    /// The creator of each record; None if the record is hidden or missing.
+    seen: BTreeMap<RecordId, Option<UserId>>,
+    told: BTreeSet<RecordId>,
+}
+
+/// Hides from a reader of the audit log what the reader may not see.
+#[derive(Clone)]
+pub struct AuditRedactor {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) reader: Arc<RecordReader>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) crossings: Arc<CrossingReader>,
+}
+
+impl AuditRedactor {
+    /// Begins to redact events for a reader.
+    pub fn redaction<'a>(&'a self, reader: &'a Admitted) -> Redaction<'a> {
+        Redaction::new(self, reader)
+    }
+}
+
+impl<'a> Redaction<'a> {
+    fn new(service: &'a AuditRedactor, reader: &'a Admitted) -> Self {
+        let sees_enhanced = service.crossings.sees_enhanced_documents(reader);
+        Self {
+            service,
+            reader,
+            visibility: &reader.visibility,
+            sees_enhanced,
+            seen: BTreeMap::new(),
+            told: BTreeSet::new(),
+        }
+    }
+
+    /// Removes what a payload reveals of hidden records: the names and reasons that a change wrote, why access was
+    /// refused, and which records were found or shown.
+    pub async fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
+        if self.visibility.is_ungated() {
+            return Ok(());
+        }
+        payload.terms.retain(|term| term.field != model::audit::review::REVIEW);
+        // Hide even the fact that something was denied.
+        if let Some(denied) = payload.denied.take() {
+            let mut told = Vec::new();
+            for record in denied.records() {
+                if self.sees(record.id()).await? {
+                    told.push(record.clone());
+                }
+            }
+            payload.denied = Some(Denied::of(told));
+        }
+        let (kind, at) = (header.kind(), UnixMillis(header.at_ms));
+        let named = NAMING.iter().find_map(|name| payload.terms.iter().find(|term| term.field == *name));
+        let named = named.and_then(|term| term.value.parse().ok());
+        let sees_named = if let Some(id) = named { Some(self.sees(id).await?) } else { None };
+        match kind {
+            Some(kind) if kind.writes() => {
+                let about = named.or(header.changes.first().map(|changed| RecordId(changed.id)));
+                // A refused change never became a visible record.
+                let shown = if let Some(id) = about { self.sees(id).await? } else { false };
+                let says_something = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
+                match shown {
+                    true => self.told.extend(about.filter(|_| says_something)),
+                    false => payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str())),
+                }
+                if kind == EventKind::Dispose {
+                    self.cut_documents(payload, at).await?;
+                }
+            }
+            Some(EventKind::Inspect) => self.cut_inspection(payload, at).await?,
+            Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
+            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
+            Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
+            // A query that was compared with a hidden record reveals that record's subject.
+            Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
+                payload.terms.retain(|term| !NAMING.contains(&term.field.as_str()));
+            }
+            // The target of a misuse search is hidden from readers who may not read findings, and from the target.
+            Some(EventKind::FindingsRead) if !self.service.gate.may_use(self.reader, Function::FindingsRead) => {
+                payload.terms.clear();
+            }
+            Some(EventKind::AuditRead) if header.user == self.reader.caller.user.as_str() => {}
+            Some(EventKind::FindingsRead | EventKind::AuditRead) => {
+                let reader = self.reader.caller.user.as_str();
+                payload.terms.retain(|term| term.field != "of_user" || term.value != reader);
+            }
+            _ => {}
+        }
+        // For a hidden or missing record, the reader sees only what the original caller was told.
+        let missed = header.code.as_deref() == Some(RefusalCode::NoRecordAvailable.code());
+        match sees_named {
+            Some(true) => {}
+            _ if missed => payload.text = Some(ApiError::NoRecord.to_string()),
+            Some(false) => payload.text = None,
+            None => {}
+        }
+        self.cut_beside(sees_named, payload).await?;
+        self.cut_results(kind, sees_named, payload).await
+    }
+
+    /// Filters an answer's related records, and removes them all if they were found through a hidden record.
+    async fn cut_beside(&mut self, sees_named: Option<bool>, payload: &mut EventPayload) -> Result<(), ApiError> {
+        payload.inspected = None;
+        let Some(beside) = payload.beside.take().filter(|_| sees_named != Some(false)) else { return Ok(()) };
+        let mut records = Vec::new();
+        for id in beside.records {
+            if self.sees(id).await? {
+                records.push(id);
+            }
+        }
+        payload.beside = Beside::of(records, beside.queries);
+        Ok(())
+    }
+
+    /// Filters the records that an event found or showed. Results of a new event kind are treated as records.
+    async fn cut_results(
+        &mut self,
+        kind: Option<EventKind>,
+        sees_named: Option<bool>,
+        payload: &mut EventPayload,
+    ) -> Result<(), ApiError> {
+        if kind == Some(EventKind::LinkShow) {
+            self.cut_walk(payload).await?;
+        }
+        match kind {
+            // Accounts, privileges and cases.
+            Some(EventKind::UserView | EventKind::PowersView | EventKind::DisclosureView) => {}
+            // Overrides of the requested lookout.
+            Some(EventKind::OverrideList) if sees_named == Some(true) => {}
+            Some(EventKind::OverrideList) => payload.results.clear(),
+            // The matches of a hidden lookout reveal its subject.
+            Some(EventKind::LookBack) if sees_named != Some(true) => payload.results.clear(),
+            _ => {
+                let mut shown = Vec::new();
+                for result in std::mem::take(&mut payload.results) {
+                    if self.sees(RecordId(result.id)).await? {
+                        shown.push(result);
+                    }
+                }
+                payload.possible.iter_mut().for_each(|ids| ids.retain(|id| shown.iter().any(|it| it.id == id.0)));
+                payload.results = shown;
+            }
+        }
+        Ok(())
+    }
+
+    /// Keeps only the start of a link traversal that met a hidden record, which may be all that connects the others.
+    async fn cut_walk(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
+        let mut is_whole = true;
+        for result in &payload.results {
+            is_whole &= self.sees(RecordId(result.id)).await?;
+        }
+        if !is_whole {
+            payload.results.truncate(1);
+        }
+        Ok(())
+    }
+
+    /// Whether the reader sees all records that the request named. Otherwise their connection must stay hidden.
+    async fn sees_ends(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+        let ends = payload.terms.iter().filter(|term| NAMING.contains(&term.field.as_str()));
+        let ends: Vec<RecordId> = ends.filter_map(|term| term.value.parse().ok()).collect();
+        for end in ends {
+            if !self.sees(end).await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Whether the reader may find an event by one of its records: not if a hidden record led to it.
+    pub async fn finds_by(
+        &mut self,
+        record: RecordId,
+        header: &EventHeader,
+        (index, stored): (u64, &StoredLeaf),
+    ) -> Result<bool, ApiError> {
+        let service = self.service;
+        let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
+        match header.kind() {
+            Some(EventKind::LinkCreate | EventKind::LookBack) => self.sees_ends(&opened()?).await,
+            Some(EventKind::LinkShow) => {
+                let mut payload = opened()?;
+                self.cut_walk(&mut payload).await?;
+                Ok(subjects(&payload, UnixMillis(header.at_ms)).contains(&Subject::Record(record)))
+            }
+            _ => Ok(true),
+        }
+    }
+
+    /// The terms without the grounds that hidden lookouts gave.
+    async fn visible_terms(&mut self, all: &[Term]) -> Result<Vec<Term>, ApiError> {
+        let mut terms = Vec::new();
+        for term in all {
+            let ground = if term.field == GROUND { term.value.parse::<Ground>().ok() } else { None };
+            let hidden = match ground.and_then(|ground| ground.record) {
+                Some(record) => !self.sees(record).await?,
+                None => false,
+            };
+            if !hidden {
+                terms.push(term.clone());
+            }
+        }
+        Ok(terms)
+    }
+
+    /// Removes an inspection's results from hidden records, and documents that are restricted to primary (R19).
+    async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+        let mut terms = self.visible_terms(&payload.terms).await?;
+        // These flags come from the crossings and manifest entries that the answer showed.
+        let is_local = |term: &Term| flag_of(term).is_some_and(|(_, flag)| !flag.is_from_partner());
+        if terms.iter().any(is_local) {
+            for id in payload.beside.iter().flat_map(|beside| &beside.records) {
+                if !self.sees(*id).await? {
+                    terms.retain(|term| !is_local(term));
+                }
+            }
+        }
+        payload.terms = terms;
+        self.cut_documents(payload, at).await
+    }
+
+    /// Removes documents that are restricted to primary inspection, and their results (R19).
+    async fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+        if self.sees_enhanced {
+            return Ok(());
+        }
+        let (mut terms, mut whose) = (Vec::new(), BTreeSet::new());
+        for of_one in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
+            terms.extend_from_slice(of_one);
+            if self.tells_of_enhanced(of_one, at).await? {
+                // Regardless of the kind that the officer entered.
+                let value = TravelDocumentKind::EnhancedLicence.to_string();
+                terms.push(Term { field: DOCUMENT_KIND.to_string(), value });
+                let traveller = of_one.first().filter(|term| term.field == TRAVELLER);
+                whose.extend(traveller.and_then(|term| term.value.parse::<u16>().ok()));
+            }
+        }
+        without_enhanced_documents(&mut terms);
+        let is_of_one = |ground: Ground| ground.record.is_none() && whose.contains(&ground.whom);
+        terms.retain(|term| term.field != GROUND || !term.value.parse::<Ground>().is_ok_and(is_of_one));
+        payload.terms = terms;
+        Ok(())
+    }
+
+    /// Whether terms name an enhanced document, by the entered kind or by the issuer's record of the number.
+    async fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
+        if terms.iter().any(|term| term.field == DOCUMENT_KIND && is_enhanced(&term.value)) {
+            return Ok(true);
+        }
+        for subject in subjects(&EventPayload { terms: terms.to_vec(), ..EventPayload::default() }, at) {
+            if let Subject::Number(number) = subject
+                && self.service.documents.is_primary_only(&number).await?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether an event still contains these names and numbers after hidden documents are removed.
+    pub async fn tells_of(&self, index: u64, stored: &StoredLeaf, asked: &[Subject]) -> Result<bool, ApiError> {
+        if self.sees_enhanced {
+            return Ok(true);
+        }
+        let (leaf, Some(mut payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
+        let at = UnixMillis(leaf.header.at_ms);
+        self.cut_documents(&mut payload, at).await?;
+        let told = subjects(&payload, at);
+        Ok(asked.iter().all(|subject| told.contains(subject)))
+    }
+
+    /// The records whose content the reader was shown, without versions, for the audit event of this read.
+    pub fn told(&self) -> Vec<ResultRef> {
+        self.told.iter().map(|id| audit_reference(*id, 0)).collect()
+    }
+
+    /// Whether the reader may see a record.
+    pub async fn sees(&mut self, id: RecordId) -> Result<bool, ApiError> {
+        Ok(self.visibility.is_ungated() || self.maker(id).await?.is_some())
+    }
+
+    /// A record's creator, if the reader may see the record.
+    pub async fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
+        if let Some(maker) = self.seen.get(&id) {
+            return Ok(maker.clone());
+        }
+        let record = self.service.store.any(id, 0).await?;
+        let seen = record.and_then(|record| self.visibility.admit(Hidden::new(record)).ok());
+        let maker = seen.map(|record| record.get().header.created.by.clone());
+        self.seen.insert(id, maker.clone());
+        Ok(maker)
+    }
+}

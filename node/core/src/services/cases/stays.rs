@@ -1,0 +1,126 @@
+//! Applies the reference tables to an admission: the rules of its class, and its port's time zone.
+
+use std::sync::Arc;
+
+use model::access::reference::{PortZones, TableName};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
+use model::records::admission::{ClassFault, settle_class};
+use model::records::case::i94::{AdmitUntil, I94};
+use model::records::case::{Case, Day, Details, Step};
+use model::records::crossing::Crossing;
+use proto::v1 as message;
+use proto::v1::case_details::Of;
+
+use crate::runtime::error::ApiError;
+use crate::services::cases::visibility::CaseReader;
+use crate::services::primary::lane::within;
+use crate::services::reference::Codes;
+
+pub(crate) fn warning(field: &str, text: impl Into<String>) -> message::Warning {
+    message::Warning { field: field.into(), text: text.into() }
+}
+
+fn class_fault(crossing: &Crossing) -> Option<ClassFault> {
+    settle_class(&mut crossing.clone())
+}
+
+/// The warning for an admission whose class is missing or does not fit the nationality.
+pub fn class_warning(crossing: &Crossing) -> Option<message::Warning> {
+    class_fault(crossing).map(|fault| warning("class_of_admission", fault.warning()))
+}
+
+/// Refuses an inspection that is concluded with such an admission.
+pub fn require_class(case: &Case) -> Result<(), ApiError> {
+    if let (Details::Secondary(inspection), [person]) = (&case.details, &case.people[..])
+        && let Some(outcome) = &inspection.outcome
+        && let Some(fault) = class_fault(&outcome.crossing(inspection.crossing.clone(), person))
+    {
+        return Err(within(fault.error().into(), "conclude"));
+    }
+    Ok(())
+}
+
+impl CaseReader {
+    /// The ports' time zones, from this node's copy of the directory.
+    pub fn port_zones(&self) -> Result<Arc<PortZones>, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        Ok(self.zones.read(directory, |state| Ok(PortZones::new(state.table(TableName::Ports)?.as_ref())))?)
+    }
+
+    /// The time by which a case's days are counted: its port's clock for an I-94, and UTC for other kinds.
+    pub(super) fn clock_of(&self, case: &Case, at: UnixMillis) -> Result<UnixMillis, ApiError> {
+        Ok(if matches!(case.details, Details::I94(_)) { self.port_zones()?.wall_clock(&case.port, at) } else { at })
+    }
+
+    /// The I-94 that a crossing at a time calls for, and the warnings about it.
+    pub fn stay_of(
+        &self,
+        codes: &mut Codes<'_>,
+        (id, crossing): (RecordId, &Crossing),
+        until: Option<AdmitUntil>,
+        at: UnixMillis,
+    ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
+        if crossing.class_of_admission.is_none() && until.is_none() {
+            return Ok((None, Vec::new()));
+        }
+        let (zones, port) = (self.port_zones()?, &crossing.port);
+        let rules = codes.class_rules(crossing.class_of_admission.as_deref().unwrap_or_default())?;
+        let Some(i94) = rules.i94(id, crossing, until, zones.day(port, at))? else { return Ok((None, Vec::new())) };
+        let mut warnings = Vec::new();
+        if i94.until.is_none() {
+            let text = format!("class {} has no usual term: set the admit-until date on the I-94", i94.class);
+            warnings.push(warning("admit_until", text));
+        }
+        if zones.of(port).is_none() {
+            let text = format!("port {port} has no time zone in the table `ports`, so the I-94's dates are in UTC");
+            warnings.push(warning("admit_until", text));
+        }
+        Ok((Some(i94), warnings))
+    }
+
+    /// Settles the class in the conclusion of an inspection, and refuses one whose I-94 could not be issued at sign-off.
+    pub fn check_admission(&self, case: &Case, step: &mut Step, at: UnixMillis) -> Result<(), ApiError> {
+        let (Step::Conclude(outcome), Details::Secondary(inspection), [person]) =
+            (step, &case.details, &case.people[..])
+        else {
+            return Ok(());
+        };
+        let mut crossing = outcome.crossing(inspection.crossing.clone(), person);
+        if settle_class(&mut crossing) == Some(ClassFault::NotForCitizens) {
+            outcome.admit_until = None;
+        }
+        outcome.class_of_admission.clone_from(&crossing.class_of_admission);
+        self.stay_of(
+            &mut Codes::new(&self.groups, &self.gate),
+            (inspection.crossing_id, &crossing),
+            outcome.admit_until,
+            at,
+        )
+        .map(drop)
+    }
+}
+
+impl Codes<'_> {
+    /// Gives an I-94 that was entered without a term the usual one of its class.
+    pub fn with_usual_term(&mut self, details: &message::CaseDetails) -> Result<message::CaseDetails, ApiError> {
+        let mut details = details.clone();
+        if let Some(Of::I94(it)) = &mut details.of
+            && it.admit_until.trim().is_empty()
+            && let Ok(arrived) = Day::read("arrived", &it.arrived)
+        {
+            let class = it.class_of_admission.trim();
+            match self.class_rules(class)?.usual_term(arrived) {
+                Some(until) => it.admit_until = until.to_string(),
+                // Otherwise the built-in term would be filled in.
+                None if AdmitUntil::usual(class, arrived).is_some() => {
+                    let reason = "is missing, and this class has no usual term";
+                    return Err(Invalid::new("details.i94.admit_until", reason.into()).into());
+                }
+                None => {}
+            }
+        }
+        Ok(details)
+    }
+}

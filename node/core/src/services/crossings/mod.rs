@@ -1,0 +1,178 @@
+//! Reads crossings with the visibility of the caller.
+
+use std::sync::{Arc, LazyLock};
+
+use access::Object;
+use model::access::labels::Labels;
+use model::base::ids::{RecordId, Token};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
+use model::base::time::UnixMillis;
+use model::records::correction::{Corrected, VERSIONS_MAX};
+use model::records::crossing::{Crossing, Wanted, Way};
+use model::records::record::{AccessLevel, RecordKind, RecordState, StoredRecord};
+use model::storage::view::Timed;
+
+use crate::gate::{Admitted, Gate};
+use crate::records::store::RecordStore;
+use crate::records::{CROSSINGS, Records};
+use crate::runtime::error::ApiError;
+use crate::services::documents::DocumentLookup;
+use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::writing::require_visible_as;
+
+/// Maximum rows per read.
+const ROWS: usize = 100;
+
+/// Reads crossings with the visibility of the caller.
+#[derive(Clone)]
+pub struct CrossingReader {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) documents: Arc<DocumentLookup>,
+}
+
+impl CrossingReader {
+    /// Whether a crossing was removed by the partner that sent it, and not voided here. It is shown no more.
+    pub(super) fn was_withdrawn(&self, newest: &StoredRecord) -> bool {
+        newest.header.state != RecordState::Active
+            && !self.records.open_as::<Corrected>(newest).is_ok_and(|it| !it.reason.is_empty())
+    }
+
+    /// A crossing as it stood at a time, for an answer that is built again.
+    pub(super) async fn seen_crossing_at(
+        &self,
+        admitted: &Admitted,
+        (id, at): (RecordId, UnixMillis),
+        with_enhanced: bool,
+    ) -> Result<Option<VisibleCrossing>, ApiError> {
+        let versions = self.store.history(CROSSINGS, id, 0, VERSIONS_MAX).await?.rows;
+        if versions.first().is_some_and(|newest| self.was_withdrawn(newest)) {
+            return Ok(None);
+        }
+        let then = versions.iter().find(|it| it.header.updated.at <= at).or(versions.last()).cloned();
+        self.open_crossing(admitted, then, with_enhanced).await
+    }
+
+    /// Whether the caller may see tribal cards and enhanced licences, which the policies restrict to one agency at
+    /// primary (R19).
+    pub(super) fn sees_enhanced_documents(&self, admitted: &Admitted) -> bool {
+        let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
+        let level = AccessLevel::One;
+        let labels = Labels::new(CROSSINGS, agency, level, &[], user);
+        let object = Object { labels, level, creator: user.clone(), enhanced_document: true, owner_approves: false };
+        self.gate.would_open(admitted, object)
+    }
+
+    /// The newest matching crossings on this node; none for empty criteria.
+    pub(super) async fn newest_crossings(
+        &self,
+        admitted: &Admitted,
+        wanted: &Wanted,
+        limit: usize,
+    ) -> Result<Vec<VisibleCrossing>, ApiError> {
+        Ok(self.crossings_after(admitted, wanted, (None, None), limit).await?.0)
+    }
+
+    /// A page of matching crossings after a position and no older than a time, and the next position. It ends when it
+    /// is full and another crossing follows, or at the scan limit.
+    pub(super) async fn crossings_after(
+        &self,
+        admitted: &Admitted,
+        wanted: &Wanted,
+        range: (Option<UnixMillis>, Option<Timed>),
+        size: usize,
+    ) -> Result<(Vec<VisibleCrossing>, Option<Timed>), ApiError> {
+        self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size).await
+    }
+
+    /// The same for crossings that match one of these keys and pass the filter in their visible form.
+    pub(super) async fn crossings_by(
+        &self,
+        admitted: &Admitted,
+        (ways, is_wanted): (&[Way], &(impl Fn(&Crossing) -> bool + Sync)),
+        (from, mut after): (Option<UnixMillis>, Option<Timed>),
+        size: usize,
+    ) -> Result<(Vec<VisibleCrossing>, Option<Timed>), ApiError> {
+        let ring = self.records.keys().ring();
+        let tokens: Vec<Token> = ways.iter().map(|way| ring.crossing(way)).collect();
+        let (mut found, mut looked_at, mut bytes) = (Vec::new(), 0, 0);
+        if tokens.is_empty() {
+            return Ok((found, None));
+        }
+        let (chunk, with_enhanced) = (ROWS.min(size + 1), LazyLock::new(|| self.sees_enhanced_documents(admitted)));
+        loop {
+            admitted.left()?;
+            let rows = self.store.timeline(&tokens, after, chunk).await?;
+            let is_last = rows.len() < chunk;
+            let wanted = Vec::from_iter(rows.iter().map(|place| (CROSSINGS, place.id, None)));
+            let records = self.store.get_many(&wanted).await?;
+            for (place, record) in rows.into_iter().zip(records) {
+                if from.is_some_and(|from| place.at < from) {
+                    return Ok((found, None));
+                }
+                if looked_at == LIST_LOOKED_AT_MAX {
+                    return Ok((found, after));
+                }
+                looked_at += 1;
+                let seen = self.open_crossing(admitted, record, *with_enhanced).await?;
+                if let Some(one) = seen.filter(|one| is_wanted(&one.crossing)) {
+                    bytes += one.stored.sealed.ciphertext.len();
+                    if found.len() == size || (bytes > PAGE_BYTES_MAX && !found.is_empty()) {
+                        return Ok((found, after));
+                    }
+                    found.push(one);
+                }
+                after = Some(place);
+            }
+            if is_last {
+                return Ok((found, None));
+            }
+        }
+    }
+
+    /// A visible crossing. A document restricted to primary is removed unless the caller may see it (R19).
+    pub async fn seen_crossing(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+        with_enhanced: bool,
+    ) -> Result<Option<VisibleCrossing>, ApiError> {
+        self.open_crossing(admitted, self.store.get(CROSSINGS, id).await?, with_enhanced).await
+    }
+
+    /// The same for a record that has been fetched.
+    pub(super) async fn open_crossing(
+        &self,
+        admitted: &Admitted,
+        record: Option<StoredRecord>,
+        with_enhanced: bool,
+    ) -> Result<Option<VisibleCrossing>, ApiError> {
+        self.open_any_crossing(admitted, record.filter(|it| it.header.state == RecordState::Active), with_enhanced)
+            .await
+    }
+
+    /// The same for any version, even a void one.
+    pub(super) async fn open_any_crossing(
+        &self,
+        admitted: &Admitted,
+        record: Option<StoredRecord>,
+        with_enhanced: bool,
+    ) -> Result<Option<VisibleCrossing>, ApiError> {
+        let Ok(record) = require_visible_as(&admitted.visibility, RecordKind::Crossing, record) else {
+            return Ok(None);
+        };
+        let record = record.into_inner();
+        let mut crossing = self.records.open_as::<Crossing>(&record)?;
+        if !with_enhanced {
+            crossing = crossing.without_enhanced_document();
+            // The issuer's record may restrict the document, whatever kind the officer entered.
+            if let Some(document) = &crossing.document
+                && self.documents.is_primary_only(&document.number).await?
+            {
+                crossing.document = None;
+            }
+        }
+        Ok(Some(VisibleCrossing { header: record.header.clone(), crossing, stored: record }))
+    }
+}

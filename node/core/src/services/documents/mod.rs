@@ -1,0 +1,259 @@
+//! The status of a document that a traveller presents.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use access::Object;
+use futures_util::future::join_all;
+use model::access::admit::{Hidden, Seen};
+use model::base::ids::{GroupId, RecordId, Token};
+use model::base::time::UnixMillis;
+use model::cluster::slots::SlotSet;
+use model::records::record::{RecordHeader, RecordKind, StoredRecord};
+use model::records::travel_document::{
+    DocumentStatus, ShownDocument, StandingState, TravelDocument, key_of, meant, standing,
+};
+use proto::v1 as message;
+use raft::error::GroupError;
+use raft::groups::Groups;
+
+use crate::gate::cut::Visibility;
+use crate::gate::{Admitted, Gate};
+use crate::records::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
+use crate::records::store::RecordStore;
+use crate::records::{DATASET, Records};
+use crate::runtime::error::ApiError;
+use crate::services::shards::Shards;
+use crate::services::shards::reach::{is_up, out_of_reach};
+
+/// A document that a group holds, as much of it as the caller may be told at the lane.
+struct Held {
+    /// Set if the caller may read the record.
+    id: Option<RecordId>,
+    document: TravelDocument,
+}
+
+/// Whether the caller may be told of an enhanced document.
+type Opens<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
+
+/// The documents that other nodes returned, with the slots that each group was asked for.
+pub type IssuerRecords = BTreeMap<GroupId, (SlotSet, ByNumber)>;
+
+/// The documents with one number.
+#[derive(Default)]
+pub struct Documents {
+    pub records: Vec<StoredRecord>,
+    /// Why even a reported document may be missing.
+    silent: Option<ApiError>,
+    /// A group of which only the reported documents are known.
+    pub unchecked: Option<GroupId>,
+}
+
+impl Documents {
+    /// Counts an unchecked group as one that did not answer.
+    pub fn strict(self) -> Self {
+        Self { silent: self.silent.or(self.unchecked.map(out_of_reach)), unchecked: None, records: self.records }
+    }
+
+    /// Whether one is an enhanced document; an error if that cannot be told.
+    pub fn has_enhanced(self) -> Result<bool, ApiError> {
+        let found = self.records.iter().any(|record| record.header.kind == RecordKind::EnhancedDocument);
+        self.strict().silent.filter(|_| !found).map_or(Ok(found), Err)
+    }
+}
+
+/// Looks up the status of travel documents.
+#[derive(Clone)]
+pub struct DocumentLookup {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) shards: Arc<Shards>,
+}
+
+impl DocumentLookup {
+    /// The active documents among these records. Lookouts and subject records have the same tokens.
+    pub async fn documents_among(&self, ids: Vec<RecordId>) -> Result<Vec<StoredRecord>, ApiError> {
+        let mut found = Vec::new();
+        for id in ids {
+            found.extend(self.store.get(DATASET, id).await?);
+        }
+        found.retain(is_active_document);
+        Ok(found)
+    }
+
+    /// The status of a presented document. At a lane the caller gets the status even of a hidden document, like the
+    /// action of a hidden lookout. Documents restricted to primary are not revealed elsewhere (R19).
+    ///
+    /// A group that does not answer is an error, unless another group has already reported the document as unusable.
+    pub async fn document_standing(
+        &self,
+        admitted: &Admitted,
+        shown: &ShownDocument,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        self.standing_for(admitted, shown, &self.fetch_documents(&shown.number, Some(admitted)).await?)
+    }
+
+    /// The same among documents that have been read.
+    pub(super) fn standing_for(
+        &self,
+        admitted: &Admitted,
+        shown: &ShownDocument,
+        known: &Documents,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        let opens = |header: &RecordHeader| self.gate.would_open(admitted, Object::of(header));
+        self.standing_among(shown, admitted.at, (&admitted.visibility, &opens), known)
+    }
+
+    /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may know.
+    /// It reads only the watch set. The search that goes with it has checked that this is fresh.
+    pub fn first_reported(
+        &self,
+        admitted: &Admitted,
+        documents: &[ShownDocument],
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        for shown in documents {
+            let mut known = self.known_documents(&shown.number, None, &IssuerRecords::new())?;
+            // A replica must answer as a mirror does (SameAnswer).
+            if self.groups.layout()?.is_some() {
+                let is_valid = |document: TravelDocument| document.status == DocumentStatus::Valid;
+                known.records.retain(|record| !self.records.open_as::<TravelDocument>(record).is_ok_and(is_valid));
+            }
+            let standing = self.standing_for(admitted, shown, &known)?;
+            if is_reported(&standing) {
+                return Ok(Some(standing));
+            }
+        }
+        Ok(None)
+    }
+
+    /// [`Self::document_standing`] for an answer that was given at a time, by what is known now.
+    pub async fn document_standing_now(
+        &self,
+        (visibility, with_enhanced): (&Visibility, bool),
+        shown: &ShownDocument,
+        at: UnixMillis,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        let known = self.fetch_documents(&shown.number, None).await?;
+        self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
+    }
+
+    /// None for what cannot be the number of a document.
+    pub(super) fn document_number_token(&self, number: &str) -> Option<Token> {
+        key_of(number).ok().map(|key| self.records.keys().ring().token(&key))
+    }
+
+    /// The documents with a number, asking in parallel the groups whose documents are not all here.
+    async fn fetch_documents(&self, number: &str, fresh_for: Option<&Admitted>) -> Result<Documents, ApiError> {
+        let query = PartyRows { histories: Vec::new(), numbers: Vec::from_iter(self.document_number_token(number)) };
+        let (routing, mut fetched) = (self.shards.routing()?, IssuerRecords::new());
+        let remote = Vec::from_iter(routing.shares().filter(|it| !it.group().has_all_documents() && is_up(it.group())));
+        let calls = Vec::from_iter(remote.iter().map(|share| share.query(&query)));
+        let answers = join_all(calls).await;
+        for (share, answer) in remote.iter().zip(answers) {
+            fetched.extend(answer.ok().map(|(_, documents)| (share.id(), (share.slots(), documents))));
+        }
+        Ok(self.known_documents(number, fresh_for, &fetched)?.strict())
+    }
+
+    /// The documents with a number that are on this node or were fetched. With `fresh_for`, a watch set that is too stale
+    /// for that request counts as not answering.
+    pub(super) fn known_documents(
+        &self,
+        number: &str,
+        fresh_for: Option<&Admitted>,
+        fetched: &IssuerRecords,
+    ) -> Result<Documents, ApiError> {
+        let Some(token) = self.document_number_token(number) else { return Ok(Documents::default()) };
+        let routing = self.shards.routing()?;
+        let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
+        for share in routing.shares() {
+            let (group, had_all) = (share.group(), share.group().has_all_documents());
+            let remote = fetched.get(&share.id()).filter(|it| it.0 == share.slots()).and_then(|it| it.1.get(&token));
+            let age = fresh_for.map(|admitted| self.shards.copy_age(admitted, group)).transpose();
+            let local = || share.read_watch(|state| documents_in(state, token));
+            match age.and_then(|_| remote.cloned().map_or_else(local, Ok)) {
+                Ok(records) => known.records.extend(records),
+                Err(error @ (GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
+                    known.silent = Some(error.into());
+                }
+                Err(error) => return Err(error.into()),
+            }
+            // The copy may have been replaced during the read.
+            let is_local = had_all && group.has_all_documents();
+            if remote.is_none() && !is_local {
+                known.unchecked = Some(share.id());
+            }
+        }
+        Ok(known)
+    }
+
+    fn standing_among(
+        &self,
+        shown: &ShownDocument,
+        at: UnixMillis,
+        (visibility, opens): (&Visibility, &Opens<'_>),
+        known: &Documents,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        let (mut held, mut silent) = (Vec::new(), known.silent.clone());
+        for record in &known.records {
+            match self.document_held(visibility, opens, record.clone()) {
+                Ok(found) => held.extend(found),
+                Err(error @ ApiError::Group(GroupError::Unavailable { .. })) => silent = Some(error),
+                Err(error) => return Err(error),
+            }
+        }
+        let documents: Vec<&TravelDocument> = held.iter().map(|held| &held.document).collect();
+        let found = meant(&documents, shown).map(|at| &held[at]);
+        let stands = standing(found.map(|held| &held.document), shown, at);
+        if let Some(error) = silent.filter(|_| !stands.state.is_reported()) {
+            return Err(error);
+        }
+        let document = found.map(|held| &held.document);
+        Ok(message::DocumentStanding {
+            state: stands.state.to_string(),
+            id: found.and_then(|held| held.id).map(|id| id.to_string()).unwrap_or_default(),
+            kind: document.map(|document| document.kind.to_string()).unwrap_or_default(),
+            expires: document.and_then(|document| document.expires).map(|date| date.to_string()).unwrap_or_default(),
+            holder_differs: stands.holder_differs,
+        })
+    }
+
+    /// A document, if the caller may be told of it.
+    fn document_held(
+        &self,
+        visibility: &Visibility,
+        opens: &Opens<'_>,
+        record: StoredRecord,
+    ) -> Result<Option<Held>, ApiError> {
+        let RecordHeader { id, kind, .. } = record.header;
+        let enhanced = kind == RecordKind::EnhancedDocument;
+        if enhanced && !opens(&record.header) {
+            return Ok(None);
+        }
+        Ok(match visibility.show(Hidden::new(record), true) {
+            Seen::Full(record) => {
+                Some(Held { id: Some(id).filter(|_| !enhanced), document: self.records.open_as(record.get())? })
+            }
+            Seen::Primary(record) => {
+                Some(Held { id: None, document: record.minimal(|record| self.records.open_as(record))? })
+            }
+            Seen::Nothing => None,
+        })
+    }
+
+    /// Whether the issuer's record restricts a number to primary inspection, whatever kind the officer entered (R19).
+    pub async fn is_primary_only(&self, number: &str) -> Result<bool, ApiError> {
+        // The document may be in a slot that this node currently lacks.
+        if self.shards.routing()?.whole().is_err() {
+            return Ok(key_of(number).is_ok());
+        }
+        self.fetch_documents(number, None).await?.has_enhanced()
+    }
+}
+
+/// Whether a document must not be used.
+pub(super) fn is_reported(standing: &message::DocumentStanding) -> bool {
+    StandingState::from_code(&standing.state).is_some_and(StandingState::is_reported)
+}

@@ -1,0 +1,217 @@
+//! Images of records (F19.5). Every call is authorised against the record, and a view's event names that record.
+//! Quotas, the accounting of disclosures and audit searches therefore treat viewing an image as viewing its record.
+
+use std::sync::Arc;
+
+use access::{Act, Object};
+use model::access::admit::Visible;
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, RequestId};
+use model::base::limits::IMAGES_MAX;
+use model::command::Command;
+use model::command::attach_image::AttachImage;
+use model::command::remove::{RemoveRecord, held};
+use model::identity::ssn;
+use model::keys::seal::Scope;
+use model::records::image::{Image, may_have_images};
+use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use proto::v1 as message;
+
+use crate::audit::Released;
+use crate::gate::{Admitted, Gate, Need};
+use crate::records::store::RecordStore;
+use crate::records::{Heading, RecordType, Records, unopened};
+use crate::rpcs;
+use crate::runtime::error::ApiError;
+use crate::services::reading::RecordReader;
+use crate::services::requests::{Call, Requests, request_id};
+use crate::services::shards::Shards;
+use crate::services::writing::{RecordWriter, change_answer, require_visible_as};
+
+pub(super) fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
+    text.parse().map_err(|_| Invalid::new(field, "expected 32 hexadecimal digits".into()))
+}
+
+/// The function that a call needs for the images of a kind of record.
+pub(super) fn function_for(call: Call, kind: RecordKind) -> Function {
+    match (call.kind == EventKind::ImageWrite, kind) {
+        (false, RecordKind::Crossing) => Function::QueryHistory,
+        (false, _) => Function::RecordView,
+        (true, RecordKind::Crossing) => Function::CrossingRecord,
+        (true, kind) if kind.is_case() => Function::CaseWrite,
+        (true, _) => Function::RecordUpdate,
+    }
+}
+
+/// A record that can have images, and the request as authorised for that record.
+type Pictured<T> = Result<(Admitted, T), ApiError>;
+
+/// Serves the images attached to records.
+#[derive(Clone)]
+pub struct ImageService {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) reader: Arc<RecordReader>,
+    pub(crate) writer: Arc<RecordWriter>,
+}
+
+rpcs! { images_server::Images for ImageService, |service, admitted, call, it| {
+    attach as ATTACH: Call::new("image_attach", EventKind::ImageWrite, Function::RecordUpdate),
+        audit ["id" = it.record.clone(), "caption" = ssn::guarded_text(it.caption.trim())]
+        => service.attach_image(admitted, it).await;
+    detach as DETACH: Call::new("image_detach", EventKind::ImageWrite, Function::RecordUpdate),
+        audit ["id" = it.record.clone(), "image" = it.image.clone()]
+        => service.detach_image(admitted, it).await;
+    list as LIST: Call::new("image_list", EventKind::ImageView, Function::RecordView),
+        audit ["id" = it.record.clone()]
+        => service.list_images(admitted, it).await;
+    get as GET: Call::new("image_get", EventKind::ImageView, Function::RecordView),
+        audit ["id" = it.record.clone(), "image" = it.image.clone()]
+        => service.get_image(admitted, it).await;
+} }
+
+impl ImageService {
+    /// A visible record that can have images, from a linearizable read.
+    async fn pictured(&self, call: Call, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
+        let id = id_of("record", record)?;
+        let record = self.shards.fresh(admitted, id).await?.any(id, 0).await?;
+        // Any other kind reads as missing, and a document restricted to primary is hidden (R19).
+        let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
+        let kind = kind.unwrap_or(RecordKind::TravelDocument);
+        let function = function_for(call, kind);
+        let entitled = self.gate.also_as(admitted, function).ok_or(ApiError::Hidden(Denial::Function));
+        let seen = entitled.and_then(|entitled| require_visible_as(&entitled.visibility, kind, record));
+        // Missing and hidden records of every kind are refused alike.
+        let (mut admitted, need) = (admitted.clone(), if seen.is_ok() { Need::Function(function) } else { call.need });
+        self.gate.authorise(&mut admitted, need).await?;
+        Ok((admitted, seen?))
+    }
+
+    /// The same, if the caller may read it.
+    async fn pictured_to_read(&self, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
+        let (admitted, record) = self.pictured(GET, admitted, record).await?;
+        self.reader.readable(&admitted, &record)?;
+        Ok((admitted, record))
+    }
+
+    /// The same, if the caller may change it.
+    async fn pictured_to_change(&self, admitted: &Admitted, record: &str) -> Pictured<StoredRecord> {
+        let (admitted, record) = self.pictured(ATTACH, admitted, record).await?;
+        let record = record.into_inner();
+        self.gate.may(&admitted, Act::Update, Object::of(&record.header))?;
+        let is_gated_lookout = record.header.kind == RecordKind::Lookout && admitted.authorised.is_some();
+        if is_gated_lookout && !self.gate.may_use(&admitted, Function::LookoutUpdate) {
+            return Err(ApiError::denied(Denial::Function));
+        }
+        Ok((admitted, record))
+    }
+
+    /// The images or biometric references of a record that the caller sees, oldest first.
+    pub(super) async fn attachments<T: RecordType>(&self, record: RecordId) -> Result<Vec<T::Message>, ApiError> {
+        let all = self.store.attached(record, self.records.keys().ring().pictured(record)).await?;
+        let of_kind = all.iter().filter(|it| it.header.kind == T::KIND);
+        of_kind.map(|it| Ok(self.records.open_as::<T>(it)?.message(&it.header))).collect()
+    }
+
+    /// An image of this record. Another record's image reads as missing.
+    async fn image_of(&self, record: &RecordHeader, image: &str) -> Result<(RecordHeader, Image), ApiError> {
+        let id = id_of("image", image)?;
+        let stored = self.store.get(record.dataset, id).await?;
+        let stored = stored.filter(|stored| stored.header.kind == RecordKind::Image).ok_or(ApiError::NoRecord)?;
+        let image: Image = self.records.open_as(&stored)?;
+        if image.record != record.id {
+            return Err(ApiError::NoRecord);
+        }
+        Ok((stored.header, image))
+    }
+
+    async fn attach_image(
+        &self,
+        admitted: &Admitted,
+        request: message::AttachImageRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let own = request_id(&request.request_id)?;
+        let (ref admitted, StoredRecord { header: record, .. }) =
+            self.pictured_to_change(admitted, &request.record).await?;
+        let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &request.content)?;
+        let keys = self.records.keys();
+        let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
+        let there = self.attachments::<Image>(record.id).await?;
+        if there.len() >= IMAGES_MAX && there.iter().all(|other| other.id != id.to_string()) {
+            return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
+        }
+        let heading = Heading::beside(&record, id, RecordKind::Image);
+        keys.ready_for(record.dataset, admitted.left()?).await?;
+        let draft = self.records.encrypt(heading, &image)?;
+        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &request.content);
+        let content = content.map_err(|error| unopened("a new image", &error))?;
+        let event = self.writer.change_event(admitted, ATTACH.kind, own)?;
+        let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
+        change_answer(self.writer.propose_about(id, admitted, own, command).await?, Vec::new())
+    }
+
+    async fn detach_image(
+        &self,
+        admitted: &Admitted,
+        request: message::DetachImageRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let own = request_id(&request.request_id)?;
+        let (ref admitted, record) = self.pictured_to_change(admitted, &request.record).await?;
+        let (image, _) = self.image_of(&record.header, &request.image).await?;
+        self.detach_from(admitted, (DETACH, own), &record, image).await
+    }
+
+    /// Takes an image or biometric reference off a record that the caller may change.
+    pub(super) async fn detach_from(
+        &self,
+        admitted: &Admitted,
+        (call, own): (Call, RequestId),
+        record: &StoredRecord,
+        RecordHeader { id, state, dataset, .. }: RecordHeader,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        // If it is already detached, the log decides whether this request is a retry.
+        if state == RecordState::Active {
+            if record.header.state != RecordState::Active {
+                return Err(ApiError::NoRecord);
+            }
+            held(record).map_or(Ok(()), Err)?;
+        }
+        let event = self.writer.change_event(admitted, call.kind, own)?;
+        let remove = RemoveRecord { dataset, id, expected_version: None, event };
+        let outcome = self.writer.propose_about(id, admitted, own, Command::RemoveRecord(remove)).await?;
+        change_answer(outcome, Vec::new())
+    }
+
+    async fn list_images(
+        &self,
+        admitted: &Admitted,
+        request: message::ListImagesRequest,
+    ) -> Result<Released<message::ListImagesResponse>, ApiError> {
+        let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
+        let images = self.attachments::<Image>(record.get().header.id).await?;
+        self.reader
+            .release_showing(admitted, LIST, &[record], message::ListImagesResponse { images, audit: None })
+            .await
+    }
+
+    async fn get_image(
+        &self,
+        admitted: &Admitted,
+        request: message::GetImageRequest,
+    ) -> Result<Released<message::GetImageResponse>, ApiError> {
+        let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
+        let (header, image) = self.image_of(&record.get().header, &request.image).await?;
+        let stored = self.store.image(header.dataset, header.id).await?;
+        let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
+        let content = self.records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
+        let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
+        let body = message::GetImageResponse { image: Some(image.message(&header)), content, audit: None };
+        self.reader.release_showing(admitted, GET, &[record], body).await
+    }
+}

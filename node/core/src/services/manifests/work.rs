@@ -1,0 +1,32 @@
+//! What a node keeps in memory for manifests.
+
+use std::sync::Arc;
+
+use prometheus::{IntCounter, IntGauge};
+use raft::metrics::Registry;
+use tokio::sync::Mutex;
+
+/// One for each slot, so that a writer that waits for a lost group holds up no flight of another.
+pub const TURNS: usize = model::base::limits::SLOTS as usize;
+
+/// What a node keeps in memory for manifests; clones share it.
+#[derive(Clone)]
+pub struct ManifestWork {
+    /// Writers of one flight take turns, so that only those on different nodes can collide.
+    pub turns: Arc<[Mutex<()>; TURNS]>,
+    pub quarantined: IntCounter,
+    pub lag: IntGauge,
+}
+
+impl ManifestWork {
+    /// Registers the metrics.
+    pub fn new(registry: &Registry) -> prometheus::Result<Self> {
+        let quarantined =
+            IntCounter::new("portcullis_manifests_quarantined_total", "Carriers' messages that could not be read.")?;
+        let help = "The time since the expected travellers of the groups that this node leads were known to be screened up to date.";
+        let lag = IntGauge::new("portcullis_manifests_lag_seconds", help)?;
+        registry.register(Box::new(quarantined.clone()))?;
+        registry.register(Box::new(lag.clone()))?;
+        Ok(Self { turns: Arc::new(std::array::from_fn(|_| Mutex::new(()))), quarantined, lag })
+    }
+}

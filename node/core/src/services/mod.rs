@@ -1,0 +1,25 @@
+//! The core services, and those that the back-office crates share. Each holds only what it needs; see `wiring`.
+
+pub mod audit_log;
+pub mod cases;
+pub mod crossings;
+pub mod documents;
+pub mod images;
+pub mod manifests;
+pub mod monitoring;
+pub mod offline;
+pub mod overrides;
+pub mod partners;
+mod parts;
+pub mod primary;
+pub mod reading;
+pub mod reference;
+pub mod requests;
+pub mod screening;
+pub mod search;
+pub mod shards;
+mod wiring;
+pub mod writing;
+
+pub use parts::Parts;
+pub use wiring::Core;

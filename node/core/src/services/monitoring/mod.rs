@@ -1,0 +1,184 @@
+//! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
+
+use std::time::Duration;
+
+use prometheus::{HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, TextEncoder};
+use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry, SECONDS};
+
+use crate::audit::island::IslandMetrics;
+use crate::audit::{AuditMetrics, PublishMetrics};
+use crate::backup::BackupMetrics;
+use crate::cluster::retention::RetentionMetrics;
+use crate::config::Config;
+use crate::gate::{AccessMetrics, AdmissionMetrics, DenialMetrics, Seen, SpendingMetrics};
+use crate::keys::KeyMetrics;
+use crate::keys::passwords::Hashing;
+use crate::records::notices;
+use crate::runtime::searches::Searches;
+use crate::runtime::vitals::Vitals;
+pub use crate::screening::index_metrics::SearchMetrics;
+use crate::services::manifests::work::ManifestWork;
+
+const REFERENCE_HEAD: &str = "\
+# Metrics
+
+Written by `portcullis-node metrics`. A node serves them on `/metrics`; `group` is `directory`, `records-N` or `audit-N`. A counter with
+labels appears with its first event, and those of backups only with `--backup-dir`. What to watch is in the
+[operator guide](../operate/running-nodes.md#metrics).
+";
+
+/// All metrics of a node.
+#[derive(Clone)]
+pub struct Metrics {
+    pub registry: Registry,
+    pub log: LogMetrics,
+    pub groups: GroupMetrics,
+    pub peers: PeerMetrics,
+    pub audit: AuditMetrics,
+    pub island: IslandMetrics,
+    pub publish: PublishMetrics,
+    pub search: SearchMetrics,
+    pub searches: Searches,
+    pub access: AccessMetrics,
+    pub denials: DenialMetrics,
+    pub admission: AdmissionMetrics,
+    pub seen: Seen,
+    pub spending: SpendingMetrics,
+    pub hashing: Hashing,
+    pub keys: KeyMetrics,
+    pub retention: RetentionMetrics,
+    pub manifests: ManifestWork,
+    pub vitals: Vitals,
+    pub notices_lost: IntCounter,
+    pub looks_back: IntGauge,
+    pub sources: IntGaugeVec,
+    pub calibration: IntGauge,
+    calls: IntCounterVec,
+    seconds: HistogramVec,
+    overridden: IntCounter,
+    ready: IntGauge,
+    pub info: IntGaugeVec,
+}
+
+/// The outcomes that the alert `PortcullisQuestionsFail` counts.
+const ALERTED_OUTCOMES: [&str; 7] =
+    ["unavailable", "audit-unavailable", "island-closed", "outcome-unknown", "deadline", "busy", "internal"];
+
+impl Metrics {
+    /// Says which node this is, for queries that join its labels to other series.
+    pub fn introduce(&self, Config { node, region, zone, port, .. }: &Config) -> Result<(), prometheus::Error> {
+        let labels = [&node.to_string(), env!("CARGO_PKG_VERSION"), region, zone, port];
+        self.info.get_metric_with_label_values::<&str>(&labels).map(|info| info.set(1))
+    }
+
+    /// A registry with every metric. `searches` is the number of concurrent searches.
+    pub fn new(searches: usize) -> Result<Self, prometheus::Error> {
+        let registry = Registry::default();
+        let seconds = HistogramOpts::new("portcullis_call_seconds", "Request duration, including the audit write.");
+        let metrics = Self {
+            log: LogMetrics::new(&registry)?,
+            groups: GroupMetrics::new(&registry)?,
+            peers: PeerMetrics::new(&registry)?,
+            audit: AuditMetrics::new(&registry)?,
+            island: IslandMetrics::new(&registry)?,
+            publish: PublishMetrics::new(&registry)?,
+            search: SearchMetrics::new(&registry)?,
+            searches: Searches::new(searches, &registry)?,
+            access: AccessMetrics::new(&registry)?,
+            denials: DenialMetrics::new(&registry)?,
+            admission: AdmissionMetrics::new(&registry)?,
+            seen: Seen::new(&registry)?,
+            spending: SpendingMetrics::new(&registry)?,
+            hashing: Hashing::new(searches.div_ceil(2), &registry)?,
+            keys: KeyMetrics::new(&registry)?,
+            retention: RetentionMetrics::new(&registry)?,
+            manifests: crate::services::manifests::work::ManifestWork::new(&registry)?,
+            vitals: Vitals::new(&registry)?,
+            notices_lost: notices::lost(&registry)?,
+            sources: IntGaugeVec::new(
+                Opts::new(
+                    "portcullis_sources",
+                    "Sources that are `stale`, have a `held` import, or had a `large-change` in the last day.",
+                ),
+                &["state"],
+            )?,
+            calibration: IntGauge::new(
+                "portcullis_calibration_lookouts",
+                "List size that the default matching policy is calibrated for.",
+            )?,
+            looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
+            calls: IntCounterVec::new(
+                Opts::new(
+                    "portcullis_calls_total",
+                    "Calls by name and outcome: `ok`, a stable error code, or `gone` if the client left.",
+                ),
+                &["call", "outcome"],
+            )?,
+            seconds: HistogramVec::new(seconds.buckets(SECONDS.to_vec()), &["call"])?,
+            overridden: IntCounter::new(
+                "portcullis_hits_overridden_total",
+                "Hits returned as overridden, so that the traveller was not stopped again.",
+            )?,
+            ready: IntGauge::new("portcullis_ready", "1 while every group has a leader and this node serves.")?,
+            info: IntGaugeVec::new(
+                Opts::new("portcullis_node_info", "Always 1; the labels identify the node and its location."),
+                &["node", "version", "region", "zone", "port"],
+            )?,
+            registry,
+        };
+        metrics.registry.register(Box::new(metrics.info.clone()))?;
+        metrics.registry.register(Box::new(metrics.looks_back.clone()))?;
+        metrics.registry.register(Box::new(metrics.sources.clone()))?;
+        metrics.registry.register(Box::new(metrics.calibration.clone()))?;
+        metrics.registry.register(Box::new(metrics.calls.clone()))?;
+        metrics.registry.register(Box::new(metrics.seconds.clone()))?;
+        metrics.registry.register(Box::new(metrics.overridden.clone()))?;
+        metrics.registry.register(Box::new(metrics.ready.clone()))?;
+        // A rate cannot see the first increase of a series that starts above zero.
+        for outcome in ALERTED_OUTCOMES {
+            metrics.calls.with_label_values(&["inspect", outcome]);
+            metrics.calls.with_label_values(&["screen", outcome]);
+        }
+        Ok(metrics)
+    }
+
+    /// docs/reference/metrics.md: every metric that a node may have.
+    pub fn reference() -> Result<String, prometheus::Error> {
+        let all = Self::new(1)?;
+        all.of_backups()?;
+        Ok(format!("{REFERENCE_HEAD}\n{}", all.registry.reference()))
+    }
+
+    /// Registered only on a node that keeps backups. Elsewhere they would report a missing backup.
+    pub fn of_backups(&self) -> Result<BackupMetrics, prometheus::Error> {
+        BackupMetrics::new(&self.registry)
+    }
+
+    /// Records a finished call.
+    pub fn called(&self, call: &'static str, outcome: &str, took: Duration) {
+        self.calls.with_label_values(&[call, outcome]).inc();
+        self.seconds.with_label_values(&[call]).observe(took.as_secs_f64());
+    }
+
+    /// Counts the overridden hits of an answer.
+    pub fn overridden(&self, hits: usize) {
+        self.overridden.inc_by(hits as u64);
+    }
+
+    /// Whether the node is ready.
+    pub fn set_ready(&self, ready: bool) {
+        self.ready.set(i64::from(ready));
+    }
+
+    /// The exposition text of Prometheus.
+    pub fn text(&self) -> Result<String, prometheus::Error> {
+        self.text_of(|_| true)
+    }
+
+    /// The exposition text of the metrics selected by name.
+    pub fn text_of(&self, wanted: impl Fn(&str) -> bool) -> Result<String, prometheus::Error> {
+        let mut families = self.registry.gather();
+        families.retain(|family| wanted(family.name()));
+        TextEncoder::new().encode_to_string(&families)
+    }
+}

@@ -1,0 +1,238 @@
+//! Stores a deferred decision in its audit event, and finds it again until it is delivered (decision 77).
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, ReleasedBy, Term, Verdict};
+use model::audit::groups::FIRST;
+use model::audit::leaf::StoredLeaf;
+use model::base::codec;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::{PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
+use model::base::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
+use model::base::time::UnixMillis;
+use model::cluster::island::{AnnexedDecision, Closed, DEFERRED, LaneDecision};
+use model::keys::seal::{Scope, Sealed};
+use model::records::crossing::Crossing;
+use model::records::record::{RecordKind, Stamp};
+use model::storage::tables::LEAVES;
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::remote::Query;
+use tokio::task::coop::consume_budget;
+
+use crate::audit::Pipeline;
+use crate::audit::island::{ALONE, DECISION_TOKENS, Island};
+use crate::gate::Admitted;
+use crate::records::lane_queries::{PendingDecisions, bytes_max};
+use crate::records::store::RecordStore;
+use crate::records::{CROSSINGS, Records, unopened};
+use crate::runtime::error::{ApiError, AuditError};
+use crate::services::shards::Shards;
+use crate::services::shards::reach::{LANE_WAIT, Reach, is_up, out_of_reach};
+
+/// An event must fit one upload, and its records one command.
+const EVENT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
+
+/// A decision that has not been delivered.
+pub struct Pending {
+    pub header: EventHeader,
+    pub decided: Stamp,
+    /// The epoch of the officer's access, as the island knew it.
+    pub epoch: Option<u64>,
+    pub decision: AnnexedDecision,
+}
+
+/// What pending decisions are found by.
+#[derive(Clone, Copy)]
+pub enum PendingKey<'a> {
+    Request(RequestId),
+    Encounter(RequestId),
+    Port { port: &'a PortId, refers: bool },
+}
+
+fn damaged(reason: impl std::fmt::Display) -> ApiError {
+    ApiError::Internal(format!("an offline decision: {reason}"))
+}
+
+/// Keeps the decisions of an offline port until they are delivered.
+#[derive(Clone)]
+pub struct OfflineDecisions {
+    pub(crate) groups: Groups,
+    pub(crate) pipeline: Pipeline,
+    pub(crate) island: Option<Island>,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) shards: Arc<Shards>,
+}
+
+impl OfflineDecisions {
+    fn pending_token(&self, key: PendingKey<'_>) -> Token {
+        let text = match key {
+            PendingKey::Request(id) => format!("decision of request {id}"),
+            PendingKey::Encounter(id) => format!("decisions of encounter {id}"),
+            PendingKey::Port { port, refers } => format!("decisions at {port} {refers}"),
+        };
+        self.records.keys().ring().position(text.as_bytes())
+    }
+
+    /// Makes an event durable: in an island's spools, or else in any audit log.
+    async fn keep_decision_event(&self, admitted: &Admitted, event: EventDraft) -> Result<(), AuditError> {
+        if let Some(island) = self.island.as_ref().filter(|_| admitted.on_island) {
+            return island.record(event).await.map(drop);
+        }
+        let (_parked, left) = (admitted.park(), admitted.left().unwrap_or_default());
+        tokio::time::timeout(left, self.pipeline.by_quorum(event)).await.unwrap_or(Err(AuditError::Late)).map(drop)
+    }
+
+    /// Makes a decision durable in its event, and returns it. A retry returns what was stored the first time.
+    pub(super) async fn defer_decision(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        decision: AnnexedDecision,
+    ) -> Result<AnnexedDecision, ApiError> {
+        let mut header = admitted.event(EventKind::Dispose);
+        header.id = request.0;
+        match admitted.on_island {
+            true => header.released_by = ReleasedBy::Spool.number(),
+            false => header.code = Some(DEFERRED.into()),
+        }
+        // An earlier attempt that is not found here is recognised by the delivery.
+        let reach = self.shards.reach(admitted, LANE_WAIT)?;
+        let (mut earlier, _) = self.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await?;
+        let earlier = earlier.pop().map(|it| it.decision);
+        if let Some(refusal) =
+            self.unusable_request(admitted, request, (&decision.decision, earlier.as_deref())).await?
+        {
+            (header.verdict, header.code) = (Verdict::Refused.number(), Some(refusal.code.code().into()));
+            self.keep_decision_event(admitted, self.pipeline.draft(header, &admitted.payload())?).await?;
+            return Err(refusal.into());
+        }
+        if let Some(earlier) = earlier {
+            return Ok(earlier);
+        }
+        header.verdict = Verdict::Begun.number();
+        let text = Some(to_hex(&decision.encode().map_err(damaged)?));
+        let mut payload = EventPayload { text, ..admitted.payload() };
+        // Readers of the log see the terms if they may see this crossing.
+        payload.terms.insert(0, Term { field: "id".into(), value: RecordId::of_request(request).to_string() });
+        let mut event = self.pipeline.draft(header, &payload)?;
+        if event.payload.ciphertext.len() > EVENT_BYTES_MAX {
+            return Err(Invalid::new("travellers", "is too large to record offline: split the party".into()).into());
+        }
+        let keys: [PendingKey<'_>; DECISION_TOKENS] = [
+            PendingKey::Request(request),
+            PendingKey::Encounter(decision.crossings.first().map_or(request, |(_, crossing)| crossing.encounter)),
+            PendingKey::Port {
+                port: &admitted.caller.port,
+                refers: decision.cases.iter().any(|(_, case)| case.details.kind() == RecordKind::Secondary),
+            },
+        ];
+        event.tokens.extend(keys.map(|key| self.pending_token(key)));
+        admitted.mark_audited();
+        // One device may have it, and then it is delivered.
+        let unknown = |error: AuditError| match error {
+            AuditError::Full | AuditError::Closed(Closed::SpoolsFull) => ApiError::from(error),
+            _ => GroupError::Unknown { group: FIRST, reason: error.to_string() }.into(),
+        };
+        self.keep_decision_event(admitted, event).await.map_err(unknown)?;
+        Ok(decision)
+    }
+
+    /// Why a connected node would refuse a request id, as far as this one can know.
+    async fn unusable_request(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        (decision, earlier): (&LaneDecision, Option<&LaneDecision>),
+    ) -> Result<Option<Refusal>, ApiError> {
+        if earlier.is_none() && admitted.at.0.abs_diff(request.time().0) > REQUEST_ID_MEMORY_MS {
+            let text = "the request id is more than 24 hours from this node's time, so it cannot be known whether it was applied";
+            return Ok(Some(Refusal::new(RefusalCode::RequestTooOld, text)));
+        }
+        let mut is_reused = earlier.is_some_and(|earlier| earlier.content != decision.content);
+        // A replica that is missing must not stop the lane. The delivery checks again.
+        let first = RecordId::of_request(request);
+        let is_local = self.shards.routing()?.holder(first.slot()).is_ok_and(|share| !share.group().is_mirror());
+        if is_local && let Ok(Some(_)) = self.store.get(CROSSINGS, first).await {
+            for (id, crossing) in &decision.crossings {
+                let stored = self.store.version(CROSSINGS, *id, 1).await?;
+                is_reused |=
+                    stored.map(|it| self.records.open_as::<Crossing>(&it)).transpose()?.as_ref() != Some(crossing);
+            }
+        }
+        Ok(is_reused.then(|| {
+            Refusal::new(RefusalCode::RequestIdReused, "this request id was used for another change; make a new one")
+        }))
+    }
+
+    /// The newest pending decisions in this node's spools and in the audit logs, and whether some may be missing. One
+    /// may be found twice.
+    pub(super) async fn pending_decisions(
+        &self,
+        (admitted, reach): (&Admitted, &Reach),
+        key: PendingKey<'_>,
+        limit: usize,
+    ) -> Result<(Vec<Pending>, bool), ApiError> {
+        let (token, mut found) = (self.pending_token(key), Vec::new());
+        if let Some(island) = &self.island {
+            for event in island.decisions(token, limit).await? {
+                found.push(self.open_pending(event.header, &event.payload)?);
+                consume_budget().await;
+            }
+        }
+        let (mut calls, mut is_cut) = (Vec::new(), false);
+        for log in self.lane_logs()? {
+            let query = PendingDecisions { token, limit, bytes: bytes_max(log) };
+            calls.push(reach.within(query_log(log, admitted.on_island, query)));
+        }
+        for answer in join_all(calls).await {
+            let (leaves, more) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
+            is_cut |= more;
+            for (leaf, stored) in leaves {
+                found.push(self.pending_in(leaf, &stored)?);
+                consume_budget().await;
+            }
+        }
+        Ok((found, is_cut))
+    }
+
+    /// The decision in a leaf of a log that this node leads.
+    pub fn pending_at(&self, log: &Group, leaf: u64) -> Result<Pending, ApiError> {
+        let stored = log.read(|state| LEAVES.get(state.0, &leaf))?;
+        self.pending_in(leaf, &stored.ok_or_else(|| damaged("its leaf is missing"))?)
+    }
+
+    fn pending_in(&self, leaf: u64, stored: &StoredLeaf) -> Result<Pending, ApiError> {
+        let payload = stored.payload.as_ref().ok_or_else(|| damaged("its payload is missing"))?;
+        self.open_pending(stored.open(leaf).map_err(damaged)?.header, payload)
+    }
+
+    fn open_pending(&self, header: EventHeader, payload: &Sealed) -> Result<Pending, ApiError> {
+        let plain = self.records.keys().open(Scope::Event(header.id), payload);
+        let plain = plain.map_err(|error| unopened("an offline decision", &error))?;
+        let EventPayload { text, epoch, .. } = EventPayload::from_cbor(&plain).map_err(damaged)?;
+        let bytes = text.as_deref().and_then(from_hex).ok_or_else(|| damaged("its records are missing"))?;
+        let decided = Stamp { by: UserId::new(&header.user)?, at: UnixMillis(header.at_ms) };
+        Ok(Pending { header, decided, epoch, decision: codec::decode(&bytes).map_err(damaged)? })
+    }
+
+    /// The logs that can hold pending decisions and late hits. Islands upload to the first; deferred events go to any.
+    pub fn lane_logs(&self) -> Result<Vec<&Group>, ApiError> {
+        Ok(match self.groups.layout()? {
+            Some(_) => self.groups.audit().collect(),
+            None => vec![self.groups.get(FIRST)?],
+        })
+    }
+}
+
+/// Reads an audit log, without waiting for a remote one that is known to be out of reach.
+pub async fn query_log<Q: Query>(log: &Group, is_alone: bool, query: Q) -> Result<Q::Output, ApiError> {
+    let is_heard = if is_alone { log.silence().is_some_and(|silence| silence < ALONE) } else { is_up(log) };
+    if log.is_mirror() && !is_heard {
+        return Err(out_of_reach(log.id()));
+    }
+    Ok(log.query(&query).await?)
+}

@@ -1,0 +1,312 @@
+//! Partner queries that the node makes itself, as part of a verdict.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use model::access::interface::QueryService;
+use model::audit::event::{EventKind, Term};
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{RecordId, RequestId};
+use model::base::time::UnixMillis;
+use model::screening::primary::VEHICLE;
+use model::screening::verdict::Flag;
+use prost::Message;
+use proto::federation::{kind, status};
+use proto::v1 as message;
+use raft::groups::Groups;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::gate::{Admitted, Gate};
+use crate::records::Records;
+use crate::records::entries::{Batch, Entries, Expect, is_conflict};
+use crate::records::store::RecordStore;
+use crate::runtime::error::ApiError;
+use crate::services::documents::DocumentLookup;
+use crate::services::partners::directory::Partner;
+use crate::services::partners::link::PartnerLinks;
+use crate::services::partners::repeat::Unfinished;
+use crate::services::partners::result::Answers;
+use crate::services::partners::stored::{QUERY, Query, Recipient, TaskId, answer_key, folder, home, queue};
+use crate::services::requests::terms::AuditTerms;
+use crate::services::search::verdict::Flags;
+use crate::services::shards::Shards;
+use crate::services::shards::reach::is_up;
+use crate::services::writing::RecordWriter;
+
+/// A query that is sent once, however often it is requested.
+pub struct Consultation {
+    pub id: RecordId,
+    pub request: message::AskPartnersRequest,
+    /// For a batch row or a manifest entry: what the audit event names instead of the traveller.
+    pub bulk: Option<String>,
+    /// How long after an attempt a partner that failed is asked again. None: never.
+    pub retry_ms: Option<u64>,
+}
+
+impl Consultation {
+    /// The query of an inspection or a `screen`. `part` tells several queries of one encounter apart.
+    pub fn of_encounter(encounter: RequestId, part: &str, request: message::AskPartnersRequest) -> Self {
+        // It keeps the encounter's time, because partners get their tasks in the order of these ids.
+        let random = RecordId::of_object("partner-query", &format!("{encounter}/{part}"));
+        Self { id: RecordId(RequestId::new(encounter.time(), random.0).0), request, bulk: None, retry_ms: None }
+    }
+
+    /// A query that waits behind those of people.
+    pub fn in_bulk(subject: String, request: message::AskPartnersRequest) -> Self {
+        let mut id = RecordId::of_object("partner-query", &subject);
+        id.0[0] = u8::MAX;
+        Self { id, request, bulk: Some(subject), retry_ms: None }
+    }
+}
+
+/// What partners' answers mean for a verdict.
+pub fn flags_of(result: &message::FederatedResult) -> Flags {
+    let mut flags = Flags::default();
+    for message::PartnerResult { partner, status, hits, .. } in &result.partners {
+        flags.raised.extend(hits.iter().map(|hit| (hit.traveller as u16, flag_of_hit(hit))));
+        if status != status::CHECKED {
+            flags.extend(unchecked(std::slice::from_ref(partner), status));
+        }
+    }
+    result.unchecked.iter().for_each(|gap| flags.add_gap(Flag::PartnerUnchecked, format!("partners: {gap}")));
+    flags
+}
+
+/// The flag for one of a partner's records.
+pub fn flag_of_hit(hit: &message::PartnerMatch) -> Flag {
+    let (is_advisory, is_dangerous) = hit.record.as_ref().map_or((false, false), |it| (it.advisory, it.dangerous));
+    Flag::of_partner_hit(!is_advisory && hit.confirmation != "denied", is_dangerous)
+}
+
+/// The flags for partners that all have one status other than `checked`.
+pub(crate) fn unchecked(partners: &[String], status: &str) -> Flags {
+    let flag = if status == status::PENDING { Flag::PartnerPending } else { Flag::PartnerUnchecked };
+    let gaps = partners.iter().map(|name| format!("partner {name}: {}", status.replace('-', " ")));
+    Flags { raised: [(VEHICLE, flag)].into(), partner_gaps: gaps.collect() }
+}
+
+/// Users' calls that wait for partners at a time. Further calls return what has arrived.
+const WAITING_MAX: usize = 4_096;
+/// How long a query and its answers are kept.
+pub const KEPT_MS: u64 = 4 * 60 * 60 * 1_000;
+/// Added to a partner's deadline for the way to the gateway and back.
+const RELAY_MS: u64 = 3_000;
+
+/// Sends queries to partners and collects their answers.
+#[derive(Clone)]
+pub struct Consultations {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) entries: Entries,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) stopping: CancellationToken,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) writer: Arc<RecordWriter>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) links: Arc<PartnerLinks>,
+    pub federation: Arc<FederationState>,
+}
+
+impl Consultations {
+    /// Whether the records group that stores partner queries was heard recently.
+    pub fn can_consult(&self) -> bool {
+        self.shards.routing().is_ok_and(|routing| routing.holder(home().slot()).is_ok_and(|share| is_up(share.group())))
+    }
+
+    /// What is stored for a query, unless it was never sent or has expired.
+    pub(super) async fn answers_if_asked(&self, id: RecordId) -> Result<Option<Answers>, ApiError> {
+        let entries = self.entries.all(folder(id), "").await?;
+        let query = entries.iter().find(|entry| entry.key == QUERY).map(|entry| entry.message()).transpose()?;
+        Ok(query.map(|query| Answers { id, query, entries }))
+    }
+
+    /// Sends a query to the partners that do not have it yet. Returns whether it is new.
+    pub async fn consult(&self, asker: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
+        match Box::pin(self.send_consultation(asker, wanted)).await {
+            // Another call has just sent it.
+            Err(error) if is_conflict(&error) => {
+                self.entries.catch_up(folder(wanted.id), asker.left()?).await.map(|()| false)
+            }
+            sent => sent,
+        }
+    }
+
+    async fn send_consultation(&self, asker: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
+        let earlier = self.answers_if_asked(wanted.id).await?;
+        if self.partners_due(asker, wanted, earlier.as_ref()).await?.is_empty() {
+            return Ok(false);
+        }
+        // Nothing is sent to a partner that has just been disabled.
+        self.groups.get(model::base::ids::GroupId::Directory)?.linearize(asker.left()?).await?;
+        let partners = self.partners_due(asker, wanted, earlier.as_ref()).await?;
+        let mut query = match &earlier {
+            Some(earlier) => earlier.query.clone(),
+            None => Box::pin(self.partner_subjects(asker, &wanted.request)).await?,
+        };
+        if earlier.is_none() {
+            (query.user, query.expires_ms) = (asker.caller.user.to_string(), asker.at.after(KEPT_MS).0);
+        }
+        let mut asker = asker.renewed(asker.left()?);
+        // The event of the row or the manifest already names the traveller.
+        let (kind, terms) = match &wanted.bulk {
+            Some(subject) => (EventKind::FederatedRelay, vec![term("for", subject)]),
+            None => (EventKind::FederatedQuery, wanted.request.terms()),
+        };
+        asker.terms = terms;
+        let (batch, audited) = self.queued(&asker, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
+        self.writer.write_entries_audited(&audited, kind, (self.gate.request_id(), &wanted.id.0), batch).await?;
+        self.entries.catch_up(folder(wanted.id), asker.left()?).await?;
+        Ok(earlier.is_none())
+    }
+
+    /// The partners that have not been given a query, or whose attempt failed long enough ago.
+    async fn partners_due(
+        &self,
+        asker: &Admitted,
+        wanted: &Consultation,
+        earlier: Option<&Answers>,
+    ) -> Result<Vec<Partner>, ApiError> {
+        let (mut due, now) = (Vec::new(), self.gate.now());
+        for partner in self.query_partners()? {
+            if matches!(partner.service, QueryService::Personnel | QueryService::Iii) {
+                continue;
+            }
+            let name = &partner.declaration.name;
+            let recipient = earlier.and_then(|it| it.query.recipients.iter().find(|it| it.partner == *name));
+            if let Some((earlier, recipient)) = earlier.zip(recipient) {
+                let answer = earlier.of(recipient, now)?;
+                // A new answer replaces the old one, so one with hits stays.
+                let has_failed = ![status::CHECKED, status::PENDING, status::WITHHELD].contains(&&*answer.status)
+                    && answer.hits.is_empty();
+                let is_due = wanted.retry_ms.is_some_and(|pause| now.0 >= recipient.asked_ms.saturating_add(pause));
+                if !has_failed || !is_due || self.partner_status(asker, &partner).await? != status::PENDING {
+                    continue;
+                }
+            }
+            if wanted.bulk.is_some() && self.entries.usage(queue(name)).await?.entries > queue(name).entries_max / 4 {
+                return Err(wrong_state("a partner has too many queries waiting"));
+            }
+            due.push(partner);
+        }
+        Ok(due)
+    }
+
+    /// A query's result once `is_enough` holds, no partner is pending, or the time is over. The caller's permit is free
+    /// meanwhile, and the wait does not count as load.
+    pub async fn await_partners(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+        until: Instant,
+        is_enough: impl Fn(&message::FederatedResult) -> bool,
+    ) -> Result<message::FederatedResult, ApiError> {
+        admitted.end_load_sample();
+        let (_parked, waiting) = (admitted.park(), self.federation.waiting.try_acquire());
+        loop {
+            let (version, now) = (self.entries.usage(folder(id)).await?.version, self.gate.now());
+            let answers = self.stored_answers(id).await?;
+            let (result, left) = (answers.result(now)?, until.saturating_duration_since(Instant::now()));
+            if !result.pending || is_enough(&result) || left.is_zero() || waiting.is_err() {
+                return Ok(result);
+            }
+            // A timeout is progress too, and nothing is written for it.
+            let next = answers.query.recipients.iter().map(|it| it.due_ms).filter(|due| *due > now.0).min();
+            let within = next.map_or(left, |due| Duration::from_millis(due - now.0).min(left));
+            let changed = self.entries.changed(folder(id), version, within);
+            if self.stopping.run_until_cancelled(changed).await.is_none() {
+                return Ok(result);
+            }
+        }
+    }
+
+    /// Whoever asked.
+    pub async fn stored_answers(&self, id: RecordId) -> Result<Answers, ApiError> {
+        self.answers_if_asked(id).await?.ok_or_else(no_query)
+    }
+
+    /// The writes that give a query to partners, replacing their `earlier` attempts, and the request with the terms for
+    /// its audit event.
+    pub async fn queued(
+        &self,
+        admitted: &Admitted,
+        (id, earlier): (RecordId, Option<&Answers>),
+        mut query: Query,
+        partners: &[Partner],
+        (purpose_code, reason): (&str, &str),
+    ) -> Result<(Batch, Admitted), ApiError> {
+        let (mut batch, mut terms) = (Batch::default(), vec![term("query", id)]);
+        let unchanged = |key: &str| Expect::unchanged(earlier.and_then(|answers| answers.entry(key)));
+        for partner in partners {
+            let name = &partner.declaration.name;
+            let status = if query.subjects.is_empty() {
+                status::WITHHELD
+            } else {
+                self.partner_status(admitted, partner).await?
+            };
+            let now = self.gate.now();
+            let due = now.after(u64::from(partner.deadline_ms) + RELAY_MS);
+            if earlier.is_some() {
+                query.recipients.retain(|it| it.partner != *name);
+                batch.delete(folder(id), &answer_key(name), unchanged(&answer_key(name)));
+            }
+            let recipient = Recipient { partner: name.clone(), status: status.into(), due_ms: due.0, asked_ms: now.0 };
+            query.recipients.push(recipient);
+            if status != status::PENDING {
+                terms.push(term("not_sent_to", format!("{name}: {status}")));
+                continue;
+            }
+            let mut task = task_of(admitted, kind::QUERY, TaskId { query: id, hit: None });
+            task.subjects.clone_from(&query.subjects);
+            match partner.service {
+                QueryService::Iii => (task.purpose_code, task.reason) = (purpose_code.into(), reason.into()),
+                QueryService::Personnel => task.kind = kind::PERSONNEL.into(),
+                _ => {}
+            }
+            batch.put(queue(name), &task.id, Expect::Any, task.encode_to_vec(), Some(due));
+            terms.push(term("sent_to", format!("{name} of {}", partner.declaration.partner)));
+        }
+        batch.put(folder(id), QUERY, unchanged(QUERY), query.encode_to_vec(), Some(UnixMillis(query.expires_ms)));
+        let mut audited = admitted.clone();
+        terms.append(&mut audited.terms);
+        audited.terms = terms;
+        Ok((batch, audited))
+    }
+}
+
+/// Missing, expired and another user's read the same. Expiry is routine, so it does not count towards a suspension.
+pub fn no_query() -> ApiError {
+    Refusal::new(RefusalCode::UnknownObject, "you have no such query, or it has expired; ask again").into()
+}
+
+/// What a node keeps in memory for federated queries.
+pub struct FederationState {
+    pub waiting: Semaphore,
+    pub(super) unfinished: Unfinished,
+    /// The partners, as of a position of the directory. Every lane query needs them.
+    pub(super) declared: Mutex<(u64, message::PartnerCoverage)>,
+}
+
+impl Default for FederationState {
+    fn default() -> Self {
+        Self { waiting: Semaphore::new(WAITING_MAX), unfinished: Default::default(), declared: Mutex::default() }
+    }
+}
+
+pub fn term(field: &str, value: impl ToString) -> Term {
+    Term { field: field.into(), value: value.to_string() }
+}
+
+pub fn wrong_state(text: &str) -> ApiError {
+    Refusal::new(RefusalCode::WrongState, text).into()
+}
+
+/// A task that identifies its requester.
+pub fn task_of(admitted: &Admitted, kind: &str, id: TaskId) -> message::PartnerTask {
+    let caller = &admitted.caller;
+    let (user, agency, port) = (caller.user.to_string(), caller.agency.to_string(), caller.port.to_string());
+    message::PartnerTask { id: id.key(), kind: kind.into(), user, agency, port, ..Default::default() }
+}

@@ -1,0 +1,103 @@
+//! The partners that are declared, and whether each can be asked now.
+
+use std::sync::PoisonError;
+
+use model::access::function::Function;
+use model::access::interface::{Declaration, QueryService};
+use model::base::ids::GroupId;
+use proto::federation::status;
+use proto::v1 as message;
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::Consultations;
+use crate::services::partners::stored::queue;
+
+/// An enabled interface that answers queries.
+pub struct Partner {
+    pub declaration: Declaration,
+    pub service: QueryService,
+    pub deadline_ms: u32,
+}
+
+/// Only people are certified, so systems neither ask partners nor learn of them.
+pub fn is_system(admitted: &Admitted) -> bool {
+    admitted.authorised.is_some() && admitted.session().is_none()
+}
+
+impl Consultations {
+    pub fn query_partners(&self) -> Result<Vec<Partner>, ApiError> {
+        let partner = |declaration: Declaration| {
+            let query = declaration.query.filter(|_| declaration.enabled)?;
+            Some(Partner { declaration, service: query.service, deadline_ms: query.deadline_ms })
+        };
+        Ok(self.links.declared_interfaces()?.into_iter().filter_map(|it| partner(it.declaration)).collect())
+    }
+
+    /// `pending` if a query can be queued for a partner, or else why not.
+    pub(super) async fn partner_status(
+        &self,
+        admitted: &Admitted,
+        partner: &Partner,
+    ) -> Result<&'static str, ApiError> {
+        let name = &partner.declaration.name;
+        let (queue, usage) = (queue(name), self.entries.usage(queue(name)).await?);
+        Ok(if self.links.interface_agreement(&partner.declaration, admitted.at)?.is_none() {
+            status::AGREEMENT_ENDED
+        } else if !self.links.interface_has_gateway(name, admitted.at).await? {
+            status::NO_GATEWAY
+        } else if usage.entries > queue.entries_max / 2 || usage.bytes > queue.bytes_max / 2 {
+            // A full queue would refuse the query for all other partners too.
+            status::FAILED
+        } else {
+            status::PENDING
+        })
+    }
+
+    /// The partners that a local answer leaves out, if there are any.
+    pub fn partner_coverage(&self, admitted: &Admitted) -> Option<message::PartnerCoverage> {
+        if is_system(admitted) {
+            return None;
+        }
+        // An error must not read as "there are no partners".
+        let unknown = |_| message::PartnerCoverage { names: vec!["unknown".into()], ..Default::default() };
+        let mut coverage = self.declared_coverage().unwrap_or_else(unknown);
+        if coverage.names.is_empty() && coverage.on_request.is_empty() {
+            return None;
+        }
+        coverage.certified = self.gate.also_as(admitted, Function::NcicQuery).is_some();
+        Some(coverage)
+    }
+
+    /// The partners that every verdict needs. An error must not read as "there are none".
+    pub fn partner_names(&self) -> Vec<String> {
+        self.declared_coverage().map_or_else(|_| vec!["unknown".into()], |coverage| coverage.names)
+    }
+
+    /// The request as one that asks partners, or the status that says why its caller cannot.
+    pub(super) fn partner_asker(&self, admitted: &Admitted) -> Result<Admitted, &'static str> {
+        if admitted.on_island {
+            return Err(status::OFFLINE);
+        }
+        let asker = self.gate.also_as(admitted, Function::NcicQuery).filter(|_| !is_system(admitted));
+        asker.ok_or(status::NOT_CERTIFIED)
+    }
+
+    fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let position = directory.machine().progress().borrow().applied;
+        let mut kept = self.federation.declared.lock().unwrap_or_else(PoisonError::into_inner);
+        if kept.0 != position {
+            let mut coverage = message::PartnerCoverage::default();
+            for Partner { declaration, service, .. } in self.query_partners()? {
+                match service {
+                    QueryService::Personnel => {}
+                    QueryService::Iii => coverage.on_request.push(declaration.name),
+                    _ => coverage.names.push(declaration.name),
+                }
+            }
+            *kept = (position, coverage);
+        }
+        Ok(kept.1.clone())
+    }
+}

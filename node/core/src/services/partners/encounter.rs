@@ -1,0 +1,144 @@
+//! What partners have answered about the travellers of an encounter, for the decision and for secondary.
+
+use std::time::Duration;
+
+use model::base::ids::RequestId;
+use proto::federation::status;
+use proto::v1 as message;
+use tokio::time::{Instant, timeout};
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::{Consultation, Consultations};
+use crate::services::partners::follow::concerns_partners;
+use crate::services::partners::stored::{SubjectDigest, folder};
+
+/// The longest wait for partners that are asked again.
+const WAIT: Duration = Duration::from_secs(2);
+const RETRY_MS: u64 = 5_000;
+const NOT_ASKED: &str = "not-asked";
+
+/// Partners' answers about some travellers and their vehicle.
+#[derive(Default)]
+pub struct PartnerFindings {
+    /// With the partner's name. `traveller` is the position among the given travellers, from 1; 0 is the vehicle.
+    pub hits: Vec<(String, message::PartnerMatch)>,
+    /// The partners that have not checked everybody, each with its status.
+    pub unchecked: Vec<(String, String)>,
+}
+
+impl PartnerFindings {
+    fn add_gap(&mut self, partner: &str, status: &str) {
+        if self.unchecked.iter().all(|(known, _)| known != partner) {
+            self.unchecked.push((partner.into(), status.into()));
+        }
+    }
+
+    /// Adds a result. `places` gives the positions here for a position in its query.
+    fn add(&mut self, result: message::FederatedResult, places: impl Fn(u32) -> Vec<u32>) {
+        for message::PartnerResult { partner, status, hits, .. } in result.partners {
+            for hit in hits {
+                let each = places(hit.traveller).into_iter();
+                self.hits.extend(
+                    each.map(|traveller| (partner.clone(), message::PartnerMatch { traveller, ..hit.clone() })),
+                );
+            }
+            match status.as_str() {
+                status::CHECKED if result.unchecked.is_empty() => {}
+                status::CHECKED => self.add_gap(&partner, status::PARTIAL),
+                status => self.add_gap(&partner, status),
+            }
+        }
+    }
+}
+
+impl Consultations {
+    /// It never fails: what cannot be read is unchecked. With `ask`, a caller who may ask partners sends what they have not
+    /// answered yet, and waits briefly.
+    pub(crate) async fn partner_findings(
+        &self,
+        admitted: &Admitted,
+        encounter: RequestId,
+        travellers: &[message::Traveller],
+        plate: &str,
+        ask: bool,
+    ) -> PartnerFindings {
+        let request =
+            message::AskPartnersRequest { travellers: travellers.to_vec(), plate: plate.into(), ..Default::default() };
+        let (mut found, names) = (PartnerFindings::default(), self.partner_names());
+        if names.is_empty() || !concerns_partners(&request) {
+            return found;
+        }
+        let gap = if admitted.on_island {
+            Some(status::OFFLINE)
+        } else {
+            let time = admitted.left().unwrap_or_default() / 2;
+            let until = Instant::now() + WAIT.min(time / 2);
+            let asker = self.partner_asker(admitted).ok().filter(|_| ask);
+            let read = self.read_encounter((admitted, asker.as_ref()), (encounter, request), until, &mut found);
+            (!matches!(timeout(time, Box::pin(read)).await, Ok(Ok(())))).then_some(status::FAILED)
+        };
+        gap.iter().for_each(|status| names.iter().for_each(|name| found.add_gap(name, status)));
+        found
+    }
+
+    async fn read_encounter(
+        &self,
+        callers: (&Admitted, Option<&Admitted>),
+        (encounter, request): (RequestId, message::AskPartnersRequest),
+        until: Instant,
+        found: &mut PartnerFindings,
+    ) -> Result<(), ApiError> {
+        let at_the_lane = Consultation::of_encounter(encounter, "", request.clone());
+        self.entries.catch_up(folder(at_the_lane.id), callers.0.left()?).await?;
+        let (own, mut rest) = (self.subject_digests(callers.0, &request), request);
+        let mut open = Vec::from_iter(own.iter().map(|it| it.traveller));
+        if let Some(answers) = self.answers_if_asked(at_the_lane.id).await? {
+            let asked = answers.query.digests;
+            let is_new = |it: &&SubjectDigest| asked.iter().all(|other| other.digest != it.digest);
+            open = own.iter().filter(is_new).map(|it| it.traveller).collect();
+            let places = |place: u32| {
+                asked.iter().find(|it| it.traveller == place).map(|it| it.places(&asked, &own)).unwrap_or_default()
+            };
+            self.add_answers(callers, at_the_lane, until, found, places).await?;
+        }
+        if open.is_empty() {
+            return Ok(());
+        }
+        let travellers = Vec::from_iter(open.iter().copied().filter(|place| *place > 0));
+        rest.travellers =
+            travellers.iter().filter_map(|place| rest.travellers.get(*place as usize - 1).cloned()).collect();
+        if !open.contains(&0) {
+            rest.plate.clear();
+        }
+        let part = String::from_iter(own.iter().filter(|it| open.contains(&it.traveller)).map(|it| it.digest.as_str()));
+        let places = |place: u32| match place.checked_sub(1) {
+            Some(at) => Vec::from_iter(travellers.get(at as usize).copied()),
+            None => vec![0],
+        };
+        self.add_answers(callers, Consultation::of_encounter(encounter, &part, rest), until, found, places).await
+    }
+
+    async fn add_answers(
+        &self,
+        (admitted, asker): (&Admitted, Option<&Admitted>),
+        wanted: Consultation,
+        until: Instant,
+        found: &mut PartnerFindings,
+        places: impl Fn(u32) -> Vec<u32>,
+    ) -> Result<(), ApiError> {
+        let wanted = Consultation { retry_ms: Some(RETRY_MS), ..wanted };
+        if let Some(asker) = asker
+            && self.consult(asker, &wanted).await.is_ok()
+        {
+            self.await_partners(admitted, wanted.id, until, |_| false).await?;
+        }
+        let result = self.answers_if_asked(wanted.id).await?.map(|it| it.result(self.gate.now())).transpose()?;
+        let result = result.unwrap_or_default();
+        for name in self.partner_names().iter().filter(|name| result.partners.iter().all(|it| it.partner != **name)) {
+            found.add_gap(name, NOT_ASKED);
+        }
+        found.add(result, places);
+        Ok(())
+    }
+}

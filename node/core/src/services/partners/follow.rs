@@ -1,0 +1,130 @@
+//! Merges partners' answers into the verdict of an inspection or a `screen`: within the call, or in `Follow` calls for a
+//! client that shows the local result first.
+
+use std::time::Duration;
+
+use model::audit::event::EventKind;
+use model::screening::verdict::Flag;
+use prost::Message;
+use proto::federation::status;
+use proto::v1 as message;
+use tokio::time::{Instant, timeout_at};
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
+use crate::services::partners::directory::is_system;
+use crate::services::search::verdict::{Flags, PartyFindings};
+
+/// The gap in every verdict for a system, once there are partners.
+pub(crate) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";
+const NOT_FOR_ENTITIES: &str = "partners: are not asked about a whole entity; screen each identity";
+/// Tells a ticket from other tokens under the same key.
+pub const TICKET: &str = "partner ticket 1";
+/// Of a call's time, at least this is kept for its audit event.
+const AUDIT_TIME: Duration = Duration::from_millis(400);
+
+/// What a `Follow` call needs of its inspection. The client carries it encrypted, so any node can go on.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Ticket {
+    #[prost(string, tag = "1")]
+    pub kind: String,
+    #[prost(string, tag = "2")]
+    pub user: String,
+    #[prost(string, tag = "3")]
+    pub encounter: String,
+    #[prost(message, optional, tag = "4")]
+    pub request: Option<message::AskPartnersRequest>,
+    /// Without partners: the party's verdict, then each traveller's.
+    #[prost(message, repeated, tag = "5")]
+    pub local: Vec<message::Verdict>,
+}
+
+/// Whether there is anything that partners are asked about. Flights, vessels' names and tags are not.
+pub(super) fn concerns_partners(request: &message::AskPartnersRequest) -> bool {
+    !request.travellers.is_empty() || !request.plate.trim().is_empty() || !request.registration.trim().is_empty()
+}
+
+impl Consultations {
+    /// The partners' part of the verdict on a whole entity, which they are not asked about.
+    pub(crate) fn partners_not_asked(&self, admitted: &Admitted) -> Flags {
+        let mut flags = Flags::default();
+        if !self.partner_names().is_empty() {
+            let gap = if is_system(admitted) { NOT_FOR_SYSTEMS } else { NOT_FOR_ENTITIES };
+            flags.add_gap(Flag::PartnerUnchecked, gap.into());
+        }
+        flags
+    }
+
+    /// The partners' part of a verdict. It never fails: a partner that cannot be asked is a gap.
+    pub(crate) async fn partner_flags(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+        kind: EventKind,
+    ) -> Flags {
+        let names = self.partner_names();
+        if names.is_empty() || !concerns_partners(request) {
+            return Flags::default();
+        }
+        let asker = match self.partner_asker(admitted) {
+            Ok(asker) => asker,
+            // A system does not learn which partners there are.
+            Err(_) if is_system(admitted) => {
+                let mut flags = Flags::default();
+                flags.add_gap(Flag::PartnerUnchecked, NOT_FOR_SYSTEMS.into());
+                return flags;
+            }
+            Err(obstacle) => return unchecked(&names, obstacle),
+        };
+        let wanted = match kind {
+            EventKind::BatchRow => Consultation::in_bulk(format!("batch row {}", admitted.request), request.clone()),
+            _ if admitted.follows_partners() => return unchecked(&names, status::PENDING),
+            _ => Consultation::of_encounter(admitted.request, "", request.clone()),
+        };
+        let left = admitted.left().unwrap_or_default();
+        let until = Instant::now() + left.saturating_sub(AUDIT_TIME.max(left / 4));
+        let answered = async {
+            self.take_over_answers(&asker, &wanted).await?;
+            self.consult(&asker, &wanted).await?;
+            self.await_partners(admitted, wanted.id, until, |_| false).await
+        };
+        admitted.end_load_sample();
+        match timeout_at(until + AUDIT_TIME / 4, Box::pin(answered)).await.unwrap_or(Err(ApiError::Deadline)) {
+            Ok(result) => {
+                if result.pending && wanted.bulk.is_none() {
+                    self.note_unfinished(&asker, &wanted);
+                }
+                flags_of(&result)
+            }
+            Err(error) => {
+                tracing::info!(code = error.code(), "cannot ask partners");
+                unchecked(&names, status::FAILED)
+            }
+        }
+    }
+
+    /// Tells the client how to go on if a partner has yet to answer. `local` has no partners' flags.
+    pub(crate) fn offer_follow(
+        &self,
+        admitted: &Admitted,
+        as_of: &mut message::AsOf,
+        request: message::AskPartnersRequest,
+        (local, flags): (&PartyFindings, &Flags),
+    ) {
+        let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
+        let mut own = flags.clone();
+        own.raised.retain(|(_, flag)| !flag.is_from_partner());
+        own.partner_gaps.clear();
+        let (party, travellers) = own.verdicts(local);
+        let ticket = Ticket {
+            kind: TICKET.into(),
+            user: admitted.caller.user.to_string(),
+            encounter: admitted.request.to_string(),
+            request: Some(request),
+            local: [party].into_iter().chain(travellers).collect(),
+        };
+        // Without a token the verdict stays as it is, which is not GO.
+        coverage.follow = self.records.place_token(&ticket.encode_to_vec()).unwrap_or_default();
+    }
+}

@@ -1,0 +1,63 @@
+//! Lets a repeated check take over the answers that came too late for the first one. Otherwise a client whose deadline is
+//! shorter than a partner's response time could never get GO.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use model::base::ids::{RecordId, Token};
+use model::base::time::UnixMillis;
+use prost::Message;
+
+use crate::gate::Admitted;
+use crate::records::entries::{Batch, Expect};
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::{Consultation, Consultations};
+use crate::services::partners::stored::folder;
+
+const REPEATED_WITHIN_MS: u64 = 120_000;
+const CHECKS_MAX: usize = 1_024;
+
+/// This node's newest checks that ended while a partner was pending: a digest of user and request, the time and the query.
+#[derive(Default)]
+pub struct Unfinished(Mutex<VecDeque<(Token, UnixMillis, RecordId)>>);
+
+impl Unfinished {
+    fn lock(&self) -> MutexGuard<'_, VecDeque<(Token, UnixMillis, RecordId)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Consultations {
+    fn check_digest(&self, asker: &Admitted, wanted: &Consultation) -> Token {
+        let bytes = [asker.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
+        self.records.keys().ring().content(&bytes)
+    }
+
+    pub(super) fn note_unfinished(&self, asker: &Admitted, wanted: &Consultation) {
+        let mut all = self.federation.unfinished.lock();
+        all.push_back((self.check_digest(asker, wanted), asker.at, wanted.id));
+        if all.len() > CHECKS_MAX {
+            all.pop_front();
+        }
+    }
+
+    /// Copies the answers of the same user's identical check to this query, if they have all arrived since.
+    pub(super) async fn take_over_answers(&self, asker: &Admitted, wanted: &Consultation) -> Result<(), ApiError> {
+        let digest = self.check_digest(asker, wanted);
+        let is_same =
+            |it: &&(Token, UnixMillis, RecordId)| it.0 == digest && asker.at.since(it.1) <= REPEATED_WITHIN_MS;
+        let earlier = self.federation.unfinished.lock().iter().find(is_same).map(|it| it.2);
+        let Some(earlier) = earlier else { return Ok(()) };
+        let Some(answers) = self.answers_if_asked(earlier).await? else { return Ok(()) };
+        if answers.result(asker.at)?.pending {
+            return Ok(());
+        }
+        self.federation.unfinished.lock().retain(|it| it.0 != digest);
+        let mut batch = Batch::default();
+        for entry in answers.entries {
+            batch.put(folder(wanted.id), &entry.key, Expect::Absent, entry.value, entry.expires);
+        }
+        self.entries.write(batch, None, asker.left()?).await?;
+        self.entries.catch_up(folder(wanted.id), asker.left()?).await
+    }
+}

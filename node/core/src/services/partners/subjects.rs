@@ -1,0 +1,169 @@
+//! What partners are told about a party. Scans, social security numbers and enhanced documents (F55) never leave.
+
+use model::base::error::Invalid;
+use model::base::limits::TRAVELLERS_MAX;
+use model::identity::birth_date::is_impossible;
+use model::identity::number::normalise_number;
+use model::identity::ssn;
+use model::records::crossing::is_enhanced;
+use model::records::lookout::bounded;
+use proto::v1 as message;
+use search::presented::{Input, Presented, Probe};
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::Consultations;
+use crate::services::partners::stored::{Query, SubjectDigest};
+
+/// Readings of one party.
+const SUBJECTS_MAX: usize = 4 * TRAVELLERS_MAX;
+
+fn input_of(traveller: &message::Traveller) -> Input<'_> {
+    let message::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country, .. } =
+        traveller;
+    Input { mrz, name, birth_date, nationality, document, document_kind, document_country, ..Input::default() }
+}
+
+fn subject_of(Probe { query, issued, .. }: &Probe) -> message::PartnerSubject {
+    message::PartnerSubject {
+        name: query.name.clone().unwrap_or_default(),
+        birth_date: query
+            .birth_date
+            .filter(|date| !is_impossible(*date))
+            .map(|date| date.to_string())
+            .unwrap_or_default(),
+        nationality: query.nationality.clone().unwrap_or_default(),
+        document: query.document.clone().unwrap_or_default(),
+        document_country: issued.countries.first().cloned().unwrap_or_default(),
+        plate: query.plate.clone().unwrap_or_default(),
+        registration: query.registration.clone().unwrap_or_default(),
+        employee: String::new(),
+    }
+}
+
+fn searchable(subject: &message::PartnerSubject) -> [&String; 4] {
+    [&subject.name, &subject.document, &subject.plate, &subject.registration]
+}
+
+/// Every number that the subjects hold, in whichever field it was typed.
+fn numbers(subjects: &[message::PartnerSubject]) -> Vec<String> {
+    let mut numbers = Vec::new();
+    for field in subjects.iter().flat_map(searchable) {
+        let words = field.split(|c: char| !c.is_alphanumeric()).chain(field.split([' ', ':', ';', ',']));
+        numbers.extend(words.chain([field.as_str()]).filter(|it| it.contains(char::is_numeric)).map(String::from));
+    }
+    numbers.extend(subjects.iter().map(|it| it.document.clone()).filter(|it| !it.is_empty()));
+    numbers.sort();
+    numbers.dedup();
+    numbers
+}
+
+fn without_numbers(subject: message::PartnerSubject) -> message::PartnerSubject {
+    let message::PartnerSubject { name, birth_date, nationality, .. } = subject;
+    let words: Vec<&str> = name.split_whitespace().filter(|word| !word.contains(char::is_numeric)).collect();
+    message::PartnerSubject { name: words.join(" "), birth_date, nationality, ..Default::default() }
+}
+
+impl Consultations {
+    /// A query with the subjects of a request, and with what cannot be asked.
+    pub async fn partner_subjects(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+    ) -> Result<Query, ApiError> {
+        let message::AskPartnersRequest { travellers, plate, registration, .. } = request;
+        bounded("travellers", travellers.len(), TRAVELLERS_MAX)?;
+        let mut inputs: Vec<(u32, Input<'_>)> = (1..).zip(travellers.iter().map(input_of)).collect();
+        if !plate.trim().is_empty() || !registration.trim().is_empty() {
+            inputs.push((0, Input { plate, registration, ..Input::default() }));
+        }
+        if inputs.is_empty() {
+            return Err(Invalid::new("travellers", "is empty: give a traveller, plate or registration".into()).into());
+        }
+        // Only a current copy of every slot shows which numbers are those of enhanced documents.
+        self.store.catch_up(None, admitted.left()?).await?;
+        let mut query = Query { digests: self.subject_digests(admitted, request), ..Query::default() };
+        for (traveller, input) in inputs {
+            self.add_subjects(admitted, &mut query, traveller, input).await?;
+        }
+        Ok(query)
+    }
+
+    /// A digest of each traveller and of the plate, by position. A scan and its typed fields have the same.
+    pub(super) fn subject_digests(
+        &self,
+        admitted: &Admitted,
+        request: &message::AskPartnersRequest,
+    ) -> Vec<SubjectDigest> {
+        let plate = Some(Input { plate: &request.plate, ..Input::default() }).filter(|it| !it.plate.trim().is_empty());
+        let keyed = |text: &str| self.records.keys().ring().content(text.as_bytes()).to_string();
+        let digest = |(traveller, input): (u32, Input<'_>)| {
+            let subject = Presented::read(input, admitted.at, &self.tables).map(|it| subject_of(&it.main));
+            let message::PartnerSubject { name, birth_date, document, plate, .. } = subject.unwrap_or_default();
+            let parts = [name.to_uppercase(), normalise_number(&document)];
+            let digest = keyed(&[parts.join("\n"), birth_date, plate].join("\n"));
+            SubjectDigest {
+                traveller,
+                digest,
+                parts: parts.iter().filter(|it| !it.is_empty()).map(|it| keyed(it)).collect(),
+            }
+        };
+        (1..).zip(request.travellers.iter().map(input_of)).chain(plate.map(|it| (0, it))).map(digest).collect()
+    }
+
+    async fn add_subjects(
+        &self,
+        admitted: &Admitted,
+        query: &mut Query,
+        traveller: u32,
+        input: Input<'_>,
+    ) -> Result<(), ApiError> {
+        let presented = Presented::read(input, admitted.at, &self.tables).map_err(|error| match traveller {
+            0 => error,
+            _ => error.within(&format!("travellers[{}]", traveller - 1)),
+        })?;
+        let mut gaps: Vec<String> = presented.checklist.unchecked().map(|it| it.to_string()).collect();
+        let mut subjects: Vec<_> = presented.probes().map(subject_of).collect();
+        let numbers = numbers(&subjects);
+        let is_ssn = |number: &str| ssn::guarded(number) != number;
+        let has_ssn = is_ssn(input.document) || numbers.iter().any(|it| is_ssn(it));
+        if has_ssn || self.has_enhanced_number(input, &numbers).await? {
+            // A traveller with an enhanced document is checked by name. Any other number that is held back is a gap.
+            if has_ssn || presented.documents.len() > 1 && !input.document.is_empty() {
+                gaps.push("a number may not be sent to partners".into());
+            }
+            subjects = subjects.into_iter().map(without_numbers).collect();
+        }
+        subjects.retain(|subject| searchable(subject).iter().any(|field| !field.is_empty()));
+        subjects.dedup();
+        if subjects.is_empty() {
+            gaps.push("there is nothing that may be sent to partners".into());
+        } else if query.subjects.len() + subjects.len() > SUBJECTS_MAX {
+            gaps.push("the party is too large; ask separately".into());
+            subjects.clear();
+        }
+        let who = if traveller == 0 { "vehicle".into() } else { format!("traveller {traveller}") };
+        query.unchecked.extend(gaps.into_iter().map(|gap| format!("{who}: {gap}")));
+        query.travellers.extend(subjects.iter().map(|_| traveller));
+        query.subjects.extend(subjects);
+        Ok(())
+    }
+
+    /// By the kind that the officer typed, or by the issuer's record.
+    async fn has_enhanced_number(&self, input: Input<'_>, numbers: &[String]) -> Result<bool, ApiError> {
+        let is_kind = |text: &str| {
+            is_enhanced(&text.trim().to_lowercase().replace([' ', '_'], "-").replace("license", "licence"))
+        };
+        if is_kind(input.document_kind) || input.document.split(':').any(is_kind) {
+            return Ok(true);
+        }
+        for number in numbers {
+            if self.documents.is_primary_only(number).await? {
+                // It also says so while a slot is missing, and a passport must not be left out for that.
+                self.shards.routing()?.whole()?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,175 @@
+//! Compares a decision with the node's own advice. What goes against it needs a reason, and is flagged for a supervisor.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use model::access::function::Function;
+use model::audit::event::Term;
+use model::audit::review::ReviewMark;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId, RequestId, Token};
+use model::base::limits::PAGE_MAX;
+use model::cluster::island::{LaneDecision, decides_referral};
+use model::cluster::level::Level;
+use model::records::case::secondary::{LANE, REFERRED};
+use model::records::crossing::{Crossing, Wanted};
+use model::screening::against_advice::is_against;
+use model::screening::primary::Advice;
+use proto::v1 as message;
+
+use crate::gate::Admitted;
+use crate::records::CROSSINGS;
+use crate::runtime::error::ApiError;
+use crate::services::cases::stays::warning;
+use crate::services::offline::PendingKey;
+use crate::services::primary::dispose::Incomplete;
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::field_of;
+use crate::services::shards::reach::LANE_WAIT;
+
+const PARTIES_MAX: usize = 8_192;
+/// Older advice may lack a lookout that was entered since.
+const ADVICE_LASTS_MS: u64 = 15 * 60 * 1_000;
+
+/// Whom this node's newest encounters were about, so that their advice is applied to nobody else. Each traveller is a keyed
+/// digest of their details and their vehicle.
+#[derive(Default)]
+pub struct RecentParties(Mutex<BTreeMap<RequestId, Vec<Token>>>);
+
+impl RecentParties {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<RequestId, Vec<Token>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A plate and a conveyance.
+type Vehicle<'a> = (&'a str, &'a str);
+
+impl Inspector {
+    fn digests(&self, travellers: &[message::Traveller], (plate, conveyance): Vehicle<'_>) -> Vec<Token> {
+        let digest = |traveller: &message::Traveller| {
+            self.case_writer.request_digest(&message::InspectRequest {
+                travellers: vec![message::Traveller { redress_number: String::new(), ..traveller.clone() }],
+                plate: plate.trim().into(),
+                conveyance: conveyance.trim().into(),
+                ..Default::default()
+            })
+        };
+        travellers.iter().map(digest).collect()
+    }
+
+    /// Notes whom an encounter is about.
+    pub(super) fn remember_party(&self, encounter: RequestId, request: &message::InspectRequest) {
+        let digests = self.digests(&request.travellers, (&request.plate, &request.conveyance));
+        let mut all = self.parties.lock();
+        all.insert(encounter, digests);
+        if all.len() > PARTIES_MAX {
+            all.pop_first();
+        }
+    }
+
+    /// The advice that this node gave about exactly these travellers, in any order.
+    fn remembered_advice(&self, encounter: RequestId, travellers: &[Token]) -> Option<Vec<Advice>> {
+        let (_, given) = self.advice_given(encounter)?;
+        let all = self.parties.lock();
+        let inspected = all.get(&encounter)?;
+        travellers.iter().map(|own| given.get(inspected.iter().position(|it| it == own)?).copied()).collect()
+    }
+
+    /// The advice for each traveller now. A screening that fails or takes too long gives `ask-again`.
+    pub(super) async fn screened_advice(
+        &self,
+        admitted: &Admitted,
+        encounter: RequestId,
+        travellers: &[message::Traveller],
+        vehicle: Vehicle<'_>,
+    ) -> Result<Vec<Advice>, ApiError> {
+        let screening = Box::pin(self.screen_party(admitted, encounter, travellers, vehicle));
+        let screened = tokio::time::timeout((LANE_WAIT * 3 / 2).min(admitted.left()? / 2), screening).await;
+        let screened = screened.ok().and_then(Result::ok).map(|party| party.travellers).unwrap_or_default();
+        let advice = |place: usize| Advice::from_code(&screened.get(place)?.verdict.advice);
+        Ok((0..travellers.len()).map(|place| advice(place).unwrap_or(Advice::AskAgain)).collect())
+    }
+
+    /// Whether the caller may learn the advice. Otherwise a decision would be a query that is not recorded as one.
+    pub(super) fn is_told_advice(&self, admitted: &Admitted) -> bool {
+        self.gate.also_as(admitted, Function::PrimaryQuery).is_some()
+    }
+
+    /// Returns the terms that flag the decision's event, and adds a warning for each missing reason.
+    pub(super) async fn compare_with_advice(
+        &self,
+        admitted: &Admitted,
+        (id, request, decision): (RequestId, &message::DisposeRequest, &LaneDecision),
+        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+    ) -> Result<Vec<Term>, ApiError> {
+        let Some((_, Crossing { encounter, .. })) =
+            decision.crossings.iter().find(|(_, it)| it.disposition != REFERRED)
+        else {
+            return Ok(Vec::new());
+        };
+        let travellers = Vec::from_iter(request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()));
+        let vehicle = (request.plate.as_str(), request.conveyance.as_str());
+        let remembered = self.remembered_advice(*encounter, &self.digests(&travellers, vehicle));
+        let advice = match remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_LASTS_MS) {
+            Some(advice) => advice,
+            None => self.screened_advice(admitted, *encounter, &travellers, vehicle).await?,
+        };
+        let mut against = Vec::from_iter(decision.crossings.iter().zip(advice).enumerate());
+        against.retain(|(_, ((_, crossing), advice))| is_against(*advice, &crossing.disposition));
+        // Only a decision that waits for delivery goes on to a supervisor's sign-off.
+        if !against.is_empty()
+            && request.lane == LANE
+            && (admitted.on_island || !self.shards.reach(admitted, LANE_WAIT)?.missing.is_empty())
+        {
+            let referrals = Box::pin(self.referrals_of(admitted, *encounter)).await?;
+            against.retain(|(_, ((_, crossing), _))| {
+                !referrals.iter().any(|referral| decides_referral(crossing, referral))
+            });
+        }
+        if against.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut marks = Vec::new();
+        for (place, ((crossing_id, crossing), advice)) in against {
+            marks.push(ReviewMark::new(crossing.port.clone(), (*crossing_id, 1), Some(advice)).term());
+            if crossing.comment.is_some() || !self.is_told_advice(admitted) {
+                continue;
+            }
+            let field = format!("{}.comment", field_of(place));
+            // The advice may have changed since an earlier attempt was recorded.
+            if incomplete == Incomplete::Refuse && !Box::pin(self.was_recorded(admitted, id)).await? {
+                let reason = "give a reason for deciding against the advice, or check the traveller again";
+                return Err(Invalid::new(field, reason.into()).into());
+            }
+            warnings.push(warning(&field, format!("recorded against the advice `{advice}`, without a reason")));
+        }
+        // An earlier release would show the terms to readers of the audit log.
+        let level = self.groups.get(GroupId::Directory)?.read(|state| state.level())?;
+        Ok(if level >= Level::VERDICT { marks } else { Vec::new() })
+    }
+
+    /// The referrals of an encounter, stored or pending, as far as this node can reach them.
+    async fn referrals_of(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<Crossing>, ApiError> {
+        let reach = self.shards.reach(admitted, LANE_WAIT)?;
+        let pending =
+            self.pending.pending_decisions((admitted, &reach), PendingKey::Encounter(encounter), PAGE_MAX).await;
+        let mut crossings = Vec::new();
+        for pending in pending.map(|(all, _)| all).unwrap_or_default() {
+            crossings.extend(pending.decision.crossings.iter().map(|(_, crossing)| crossing.clone()));
+        }
+        let wanted = Wanted { encounter: Some(encounter), ..Wanted::default() };
+        let stored = reach.of_all(self.crossings.newest_crossings(admitted, &wanted, PAGE_MAX)).await;
+        crossings.extend(stored.unwrap_or_default().into_iter().map(|seen| seen.crossing));
+        crossings.retain(|crossing| crossing.disposition == REFERRED);
+        Ok(crossings)
+    }
+
+    /// Whether this node can find a decision under a request id.
+    async fn was_recorded(&self, admitted: &Admitted, request: RequestId) -> Result<bool, ApiError> {
+        let reach = self.shards.reach(admitted, LANE_WAIT)?;
+        let pending = self.pending.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await;
+        let stored = reach.of_all(self.store.get(CROSSINGS, RecordId::of_request(request)));
+        Ok(pending.is_ok_and(|(all, _)| !all.is_empty()) || matches!(stored.await, Ok(Some(_))))
+    }
+}

@@ -1,0 +1,237 @@
+//! Builds an inspection's answer from the lookups for each traveller. It reads nothing, so the answer can be rebuilt
+//! from its event (`again.rs`).
+
+use std::collections::BTreeSet;
+
+use model::audit::event::{EventPayload, GROUND, Term, UNCHECKED};
+use model::base::ids::{RecordId, RequestId};
+use model::screening::primary::{Advice, Cause, Ground, VEHICLE, advise, of_document, of_hits};
+use model::screening::screen::Hit;
+use model::screening::verdict::Findings;
+use proto::convert::warnings_to;
+use proto::v1 as message;
+use search::presented::{Presented, UNREADABLE_ZONE};
+
+use crate::services::primary::crossings::{VisibleCrossing, crossing_message};
+use crate::services::primary::flags::manifest_instruction;
+use crate::services::primary::lane::Party;
+use crate::services::screening::check_message;
+use crate::services::search::bands::{Bands, more};
+use crate::services::search::verdict::{Flags, Instructions, PartyFindings};
+
+/// What was looked up about a traveller, or about the vehicle.
+pub struct LookedUp {
+    pub hits: Vec<Hit>,
+    /// None if no document was presented or its status is unknown.
+    pub standing: Option<message::DocumentStanding>,
+    /// None where the history could not be read.
+    pub crossings: Option<Vec<VisibleCrossing>>,
+    pub manifest: Option<message::ManifestMatch>,
+}
+
+impl LookedUp {
+    /// The ids of the document, manifest entry and crossings that are shown.
+    pub fn shown_ids(&self) -> impl Iterator<Item = RecordId> {
+        let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
+        let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
+        document.chain(entry).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
+    }
+}
+
+/// The state of a document that is not reported, and whose issuer record could not be read.
+pub(super) const ISSUER_UNCHECKED: &str = "unchecked";
+/// The term for each group whose history an answer lacked.
+pub(super) const MISSING: &str = "missing";
+/// The term that says which issuer records the lane could have seen, so that the later check tells no more (R19).
+pub(super) const ISSUER_CHECK: &str = "issuer_check";
+pub(super) const WITH_ENHANCED: &str = "with-enhanced";
+pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
+pub(crate) const UNKNOWN_STANDING: &str = "how the document stands is not known";
+const HISTORY: &str = "history";
+const NO_HISTORY: &str = "earlier crossings could not be read";
+
+/// An inspection's answer as its digest covers it, and what else follows from its lookups.
+pub struct Answer {
+    pub body: message::InspectResponse,
+    /// For its audit event.
+    pub terms: Vec<Term>,
+    pub local: PartyFindings,
+    pub vehicle: Option<Findings>,
+}
+
+/// What the members of a party add to its event and its answer.
+#[derive(Default)]
+struct Notes {
+    grounds: BTreeSet<Ground>,
+    unchecked: Vec<String>,
+    /// Gaps that do not change the advice: the exception to NoFalseClear.
+    waived: Vec<String>,
+}
+
+fn label(whom: u16) -> String {
+    if whom == VEHICLE { "vehicle".to_string() } else { format!("traveller {whom}") }
+}
+
+/// Whether an event says that the history of a traveller, or of the vehicle, could not be read.
+pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
+    let line = format!("{}: {HISTORY}: {NO_HISTORY}", label(whom));
+    payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
+}
+
+/// `looked_up` has each traveller, then the vehicle.
+pub(super) fn answer_of(
+    encounter: RequestId,
+    (party, looked_up): (&Party, Vec<LookedUp>),
+    (flags, instructions): (&Flags, &Instructions),
+    partial: bool,
+    payload: &EventPayload,
+) -> Answer {
+    let mut notes = Notes { unchecked: Vec::from_iter(partial.then(|| PARTIAL.to_string())), ..Notes::default() };
+    let mut whole = Findings::new([], notes.unchecked.clone(), !looked_up.is_empty());
+    let (mut travellers, mut members) = (Vec::new(), Vec::new());
+    for (query, (input, found)) in party.all().zip(looked_up).enumerate() {
+        let whom = party.whom(query);
+        let mut lines = instructions.of(&found.hits);
+        lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
+        let (mut answer, mut findings) = notes.add((whom, &input.presented), found, more(payload, query), partial);
+        findings.instructions = lines;
+        let message::Verdict { advice, reason, referral, .. } = flags.verdict(&findings, |it| it == whom);
+        (answer.refer, answer.reason, answer.referral) = (advice == Advice::Refer.code(), reason, referral);
+        whole = whole.merged(&findings);
+        travellers.push(answer);
+        members.push(findings);
+    }
+    let count = party.travellers.len().min(travellers.len());
+    let (vehicle, of_vehicle) = (travellers.split_off(count).pop().unwrap_or_default(), members.split_off(count).pop());
+    let members = members.into_iter().map(|own| of_vehicle.iter().fold(own, Findings::merged));
+    let local = PartyFindings { party: whole, travellers: members.collect() };
+    let (verdict, verdicts) = flags.verdicts(&local);
+    travellers.iter_mut().zip(verdicts).for_each(|(answer, verdict)| answer.verdict = Some(verdict));
+    let Notes { grounds, mut unchecked, waived } = notes;
+    let term = |field: &str, value: String| Term { field: field.to_string(), value };
+    let terms = grounds.iter().map(|ground| term(GROUND, ground.to_string()));
+    let terms =
+        terms.chain(unchecked.iter().map(|line| term(UNCHECKED, line.clone()))).chain(flags.to_terms()).collect();
+    unchecked.extend(waived);
+    let missing = Vec::from_iter(payload.terms.iter().filter(|it| it.field == MISSING).map(|it| it.value.as_str()));
+    if !missing.is_empty() {
+        unchecked.push(format!("{HISTORY}: {} could not be read", missing.join(", ")));
+    }
+    unchecked.extend_from_slice(&flags.partner_gaps);
+    let body = message::InspectResponse {
+        encounter: encounter.to_string(),
+        refer: verdict.advice == Advice::Refer.code(),
+        reason: verdict.reason.clone(),
+        referral: verdict.referral.clone(),
+        safety: verdict.safety.clone(),
+        travellers,
+        vehicle: vehicle.hits,
+        more_vehicle_hits: vehicle.more_hits,
+        vehicle_possible: vehicle.possible,
+        more_vehicle_possible: vehicle.more_possible,
+        vehicle_crossings: vehicle.crossings,
+        unchecked,
+        as_of: None,
+        audit: None,
+        policy_version: payload.policies.unwrap_or_default(),
+        partial,
+        advice: verdict.advice.clone(),
+        verdict: Some(verdict),
+    };
+    Answer { body, terms, local, vehicle: of_vehicle }
+}
+
+impl Notes {
+    /// Adds one traveller, or the vehicle. Returns the answer about that one, still without a verdict, and the findings.
+    fn add(
+        &mut self,
+        (whom, presented): (u16, &Presented),
+        LookedUp { hits, standing, crossings, manifest }: LookedUp,
+        more: (bool, bool),
+        is_partial: bool,
+    ) -> (message::TravellerAnswer, Findings) {
+        let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());
+        grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom, record: None }));
+        match &standing {
+            Some(standing) if standing.state == ISSUER_UNCHECKED => {
+                self.waived.push(format!("{}: issuer record not checked", label(whom)));
+            }
+            Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
+            None if presented.documents.is_empty() => {}
+            None => checklist.fail("document", UNKNOWN_STANDING),
+        }
+        if crossings.is_none() {
+            checklist.fail(HISTORY, NO_HISTORY);
+        }
+        if !is_partial {
+            checklist.searched();
+        }
+        let gaps = Vec::from_iter(checklist.unchecked().map(|part| match part.reason.as_str() {
+            // Digests of audited answers cover these two lines as they are.
+            UNKNOWN_STANDING | UNREADABLE_ZONE => format!("{}: {}", label(whom), part.reason),
+            _ => format!("{}: {part}", label(whom)),
+        }));
+        let is_complete = advise(&BTreeSet::new(), &[checklist]).advice == Advice::Go;
+        let own_gaps = is_partial.then(|| PARTIAL.to_string()).into_iter().chain(gaps.iter().cloned()).collect();
+        let findings = Findings::new(grounds.iter().map(|ground| ground.cause), own_gaps, is_complete);
+        self.unchecked.extend(gaps);
+        self.grounds.extend(grounds);
+        let Bands { hits, possible, more_hits, more_possible } = Bands::of(hits, more);
+        let answer = message::TravellerAnswer {
+            hits,
+            more_hits,
+            possible,
+            more_possible,
+            document: standing,
+            manifest,
+            document_checks: presented.document_checks.iter().cloned().map(check_message).collect(),
+            warnings: warnings_to(presented.warnings.clone()),
+            crossings: crossings.into_iter().flatten().map(crossing_message).collect(),
+            ..Default::default()
+        };
+        (answer, findings)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::base::time::UnixMillis;
+
+    use super::*;
+
+    #[test]
+    fn an_unchecked_issuer_record_passes_only_with_a_whole_watch_set() {
+        let traveller = message::Traveller { document: "P1234567".into(), ..Default::default() };
+        let traveller = message::Traveller { name: "Ann Lee".into(), birth_date: "1960-01-02".into(), ..traveller };
+        let request = message::InspectRequest { travellers: vec![traveller], ..Default::default() };
+        let party = Party::read(&request, UnixMillis(1_800_000_000_000), &search::Tables::unlearned()).expect("valid");
+        let terms = vec![Term { field: MISSING.into(), value: "records-1".into() }];
+        let payload = EventPayload { terms, ..EventPayload::default() };
+        for (partial, advice) in [(false, "go"), (true, "ask-again")] {
+            let standing = Some(message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() });
+            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: Some(Vec::new()), manifest: None }];
+            let known = (&Flags::default(), &Instructions::default());
+            let Answer { body: answer, terms, .. } =
+                answer_of(RequestId::default(), (&party, found), known, partial, &payload);
+            assert_eq!((answer.advice.as_str(), terms.len()), (advice, usize::from(partial)));
+            let lines = ["traveller 1: issuer record not checked", "history: records-1 could not be read"];
+            assert_eq!(answer.unchecked[terms.len()..], lines);
+        }
+    }
+
+    #[test]
+    fn a_history_error_keeps_what_was_found_and_never_gives_go() {
+        let traveller = message::Traveller { document: "P1234567".into(), ..Default::default() };
+        let request = message::InspectRequest { travellers: vec![traveller], ..Default::default() };
+        let party = Party::read(&request, UnixMillis(0), &search::Tables::unlearned()).expect("valid");
+        for (state, advice) in [("stolen", "refer"), ("valid", "ask-again")] {
+            let standing = Some(message::DocumentStanding { state: state.into(), ..Default::default() });
+            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: None, manifest: None }];
+            let known = (&Flags::default(), &Instructions::default());
+            let Answer { body: answer, terms, .. } =
+                answer_of(RequestId::default(), (&party, found), known, false, &EventPayload::default());
+            assert_eq!(answer.advice, advice);
+            assert!(lacked_history(&EventPayload { terms, ..EventPayload::default() }, 1));
+        }
+    }
+}

@@ -1,0 +1,378 @@
+//! Records the officer's decision: a crossing for each traveller, a secondary inspection for each referral, and an I-94 for
+//! each nonimmigrant admission. All are one log entry, so a retry finds all of them or none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::reference::TableName;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::TRAVELLERS_MAX;
+use model::base::time::UnixMillis;
+use model::cluster::island::{AnnexedDecision, LaneDecision};
+use model::cluster::level::Level;
+use model::command::Outcome;
+use model::command::island::delivery::connected;
+use model::command::write_records::WriteRecords;
+use model::records::admission::{ClassFault, settle_class};
+use model::records::case::i94::{AdmitUntil, I94};
+use model::records::case::secondary::{LANE, REFERRED, Secondary};
+use model::records::case::{Case, Details, Person};
+use model::records::crossing::{Crossing, DocumentUsed};
+use model::records::lookout::number;
+use model::records::record::{AccessLevel, Draft};
+use proto::v1 as message;
+use raft::error::GroupError;
+use raft::groups::Groups;
+use raft::routing::Share;
+
+use crate::audit::Released;
+use crate::gate::{Admitted, Gate};
+use crate::records::store::RecordStore;
+use crate::records::{CROSSINGS, Heading, Records};
+use crate::runtime::error::ApiError;
+use crate::services::cases::stays::warning;
+use crate::services::cases::visibility::CaseReader;
+use crate::services::cases::write::CaseWriter;
+use crate::services::crossings::CrossingReader;
+use crate::services::offline::OfflineDecisions;
+use crate::services::primary::DISPOSE;
+use crate::services::primary::crossings::{encounter_of, given};
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::{Lane, check_count, check_typed, field_of, within};
+use crate::services::reading::RecordReader;
+use crate::services::reference::Codes;
+use crate::services::requests::{Requests, request_id};
+use crate::services::search::input::redress_number;
+use crate::services::shards::Shards;
+use crate::services::shards::reach::LANE_WAIT;
+use crate::services::writing::RecordWriter;
+
+/// What happens to a decision that lacks a class or a reason.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Incomplete {
+    Refuse,
+    Warn,
+}
+
+/// What all travellers of one decision share.
+struct SharedDecision<'a> {
+    request: RequestId,
+    encounter: RequestId,
+    port: PortId,
+    lane: Lane,
+    plate: Option<&'a str>,
+    conveyance: Option<&'a str>,
+}
+
+/// Records and corrects what officers decide at the lane.
+#[derive(Clone)]
+pub struct Dispositions {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) reader: Arc<RecordReader>,
+    pub(crate) writer: Arc<RecordWriter>,
+    pub(crate) crossings: Arc<CrossingReader>,
+    pub(crate) case_reader: Arc<CaseReader>,
+    pub(crate) case_writer: Arc<CaseWriter>,
+    pub(crate) pending: Arc<OfflineDecisions>,
+    pub(crate) inspector: Arc<Inspector>,
+}
+
+impl Dispositions {
+    pub async fn dispose(
+        &self,
+        admitted: &Admitted,
+        request: message::DisposeRequest,
+    ) -> Result<Released<message::DisposeResponse>, ApiError> {
+        self.record_decision(admitted, request, Incomplete::Warn).await
+    }
+
+    pub(super) async fn decide_at_the_lane(
+        &self,
+        admitted: &Admitted,
+        request: message::DisposeRequest,
+    ) -> Result<Released<message::DisposeResponse>, ApiError> {
+        self.record_decision(admitted, request, Incomplete::Refuse).await
+    }
+
+    async fn record_decision(
+        &self,
+        admitted: &Admitted,
+        request: message::DisposeRequest,
+        incomplete: Incomplete,
+    ) -> Result<Released<message::DisposeResponse>, ApiError> {
+        let mut id = request_id(&request.request_id)?;
+        if planted(KnownBug::RetryCrossesAgain) {
+            id = self.gate.request_id();
+        }
+        let mut warnings = Vec::new();
+        let decision = self.prepare_disposition(admitted, id, &request, (incomplete, &mut warnings)).await?;
+        let compared = self.inspector.compare_with_advice(
+            admitted,
+            (id, &request, &decision.decision),
+            (incomplete, &mut warnings),
+        );
+        let marks = Box::pin(compared).await?;
+        let flagged = (!marks.is_empty()).then(|| {
+            let mut flagged = Box::new(admitted.clone());
+            flagged.terms.extend(marks);
+            flagged
+        });
+        let admitted = flagged.as_deref().unwrap_or(admitted);
+        let response = |decision: &AnnexedDecision| response(decision, warnings.clone());
+        let (first, reach) = (RecordId::of_request(id), self.shards.reach(admitted, LANE_WAIT * 2)?);
+        let is_down = reach.routing.holder(first.slot()).is_ok_and(|share| reach.missing.contains(&share.id()));
+        // A final decision waits behind its referral, which may be pending for any group.
+        let must_wait = request.lane == LANE && !reach.missing.is_empty();
+        if admitted.on_island || is_down || must_wait {
+            return Ok(Released::pending(response(
+                &Box::pin(self.pending.defer_decision(admitted, id, decision)).await?,
+            )));
+        }
+        let records =
+            self.decision_records(&decision, (&admitted.caller.agency, admitted.at), admitted.left()?).await?;
+        let event = self.writer.change_event(admitted, DISPOSE.kind, id)?;
+        let (command, _) = connected(WriteRecords { records, content: decision.content, event });
+        let outcome = match reach.within(Box::pin(self.writer.propose_about(first, admitted, id, command))).await {
+            // If the proposal still commits, the delivery finds its records and writes nothing.
+            Err(ApiError::Deadline | ApiError::Group(GroupError::Unavailable { .. } | GroupError::Unknown { .. }))
+                if reach.is_sharded() =>
+            {
+                let group = reach.routing.holder(first.slot()).map_or(GroupId::Directory, Share::id);
+                return match Box::pin(self.pending.defer_decision(admitted, id, decision)).await {
+                    Ok(decision) => Ok(Released::pending(response(&decision))),
+                    Err(error) => Err(GroupError::Unknown { group, reason: error.to_string() }.into()),
+                };
+            }
+            outcome => outcome?,
+        };
+        match outcome {
+            Outcome::Changed(changed) => {
+                self.case_writer.close_stays(admitted, ending_a_stay(&decision));
+                Ok(Released::crossings(&changed, response(&decision)))
+            }
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            other => Err(ApiError::Internal(format!("a disposition was answered with {}", other.name()))),
+        }
+    }
+
+    /// Checks a disposition and builds its records. It succeeds without any other node.
+    async fn prepare_disposition(
+        &self,
+        admitted: &Admitted,
+        id: RequestId,
+        request: &message::DisposeRequest,
+        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+    ) -> Result<AnnexedDecision, ApiError> {
+        let together = SharedDecision {
+            request: id,
+            encounter: encounter_of(&request.encounter)?,
+            port: admitted.caller.port.clone(),
+            lane: Lane::read(&request.lane, &request.direction, &request.mode)?,
+            plate: given(&request.plate),
+            conveyance: given(&request.conveyance),
+        };
+        together.plate.map_or(Ok(()), |plate| number("plate", plate))?;
+        check_typed("conveyance", &request.conveyance)?;
+        check_count(request.travellers.len())?;
+        let (mut crossings, mut stays, mut codes) = (Vec::new(), Vec::new(), Codes::new(&self.groups, &self.gate));
+        for (place, decided) in (0_u16..).zip(&request.travellers) {
+            let field = field_of(place.into());
+            let crossing = self.decided(&together, (place, decided), &mut codes).and_then(|mut crossing| {
+                let at = (RecordId::of_request_at(id, place), admitted.at);
+                let (i94, own) = self.entry(&mut codes, (&mut crossing, &decided.admit_until), at, incomplete)?;
+                warnings.extend(own.into_iter().map(|it| warning(&format!("{field}.{}", it.field), it.text)));
+                stays.push(i94);
+                Ok(crossing)
+            });
+            crossings.push(crossing.map_err(|error| within(error, &field))?);
+        }
+        if crossings.is_empty() {
+            return Err(Invalid::new("travellers", "is empty: give at least one traveller".into()).into());
+        }
+        self.writer.may_make(admitted, CROSSINGS, AccessLevel::One, &[])?;
+        let mut has_cases = true;
+        // An island has checked the level, allowing for a group whose replica has not arrived.
+        for share in self.shards.routing()?.shares().filter(|_| !admitted.on_island) {
+            has_cases &= share.group().read(|state| state.level())? >= Level::CASES;
+        }
+        let mut decision = LaneDecision {
+            crossings: Vec::new(),
+            cases: Vec::new(),
+            content: self.case_writer.request_digest(request),
+        };
+        for ((place, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
+            let case = match has_cases {
+                true => Ok(Self::case_of_crossing((id, place), (&crossing, decided), stays[usize::from(place)].take())),
+                false if given(&decided.admit_until).is_none() => Ok(None),
+                false => Err(Invalid::new("admit_until", format!("needs feature level {}", Level::CASES)).into()),
+            };
+            decision.cases.extend(case.map_err(|error| within(error, &field_of(place.into())))?);
+            decision.crossings.push((RecordId::of_request_at(id, place), crossing));
+        }
+        Box::pin(self.inspector.screen_referrals(admitted, request, decision)).await
+    }
+
+    /// Settles a crossing's class, and returns its I-94 with the warnings about both.
+    fn entry(
+        &self,
+        codes: &mut Codes<'_>,
+        (crossing, admit_until): (&mut Crossing, &str),
+        (id, at): (RecordId, UnixMillis),
+        incomplete: Incomplete,
+    ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
+        let (until, fault) = (AdmitUntil::read(admit_until)?, settle_class(crossing));
+        if let Some(fault) = fault.filter(|_| incomplete == Incomplete::Refuse) {
+            return Err(fault.error().into());
+        }
+        // A term that came with a citizen's wrong class goes with it.
+        let until = until.filter(|_| fault != Some(ClassFault::NotForCitizens));
+        let (i94, mut warnings) = self.case_reader.stay_of(codes, (id, &*crossing), until, at)?;
+        warnings.extend(fault.map(|fault| warning("class_of_admission", fault.warning())));
+        Ok((i94, warnings))
+    }
+
+    /// The case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.
+    fn case_of_crossing(
+        (request, place): (RequestId, u16),
+        (crossing, decided): (&Crossing, &message::Disposition),
+        i94: Option<I94>,
+    ) -> Option<(RecordId, Case)> {
+        let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
+        let details = if let Some(i94) = i94 {
+            Details::I94(i94)
+        } else if crossing.disposition == REFERRED {
+            let (traveller, mut referral) =
+                (decided.traveller.clone().unwrap_or_default(), Secondary::new(crossing_id, crossing.clone()));
+            referral.redress_number = redress_number(&traveller.redress_number);
+            Details::Secondary(referral)
+        } else {
+            return None;
+        };
+        let mut case = Case::new(id, crossing.port.clone(), vec![Person::of(crossing)], details);
+        case.encounter = Some(crossing.encounter);
+        Some((id, case))
+    }
+
+    /// Encrypts a decision's crossings, and then its cases, as new records.
+    pub async fn decision_records(
+        &self,
+        decision: &AnnexedDecision,
+        (owner, at): (&AgencyId, UnixMillis),
+        within: Duration,
+    ) -> Result<Vec<(Draft, Option<u64>)>, ApiError> {
+        let (records, mut drafts) = (&self.records, Vec::new());
+        records.keys().ready_for(CROSSINGS, within).await?;
+        for (id, crossing) in &decision.crossings {
+            drafts.push((records.crossing_draft_at(at, *id, crossing, owner.clone())?, None));
+        }
+        for (id, case) in &decision.cases {
+            let heading = Heading::new(*id, case, owner.clone());
+            records.keys().ready_for(heading.dataset, within).await?;
+            drafts.push((records.encrypt_file(heading, &decision.file(*id, case))?, None));
+        }
+        Ok(drafts)
+    }
+
+    /// A crossing that another system recorded, and when it took place. It is an encounter of its own.
+    pub fn past_crossing(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+        past: &message::PastCrossing,
+        codes: &mut Codes<'_>,
+    ) -> Result<(UnixMillis, Crossing), ApiError> {
+        let at = UnixMillis::read("at", &past.at)?;
+        if at > admitted.at {
+            return Err(Invalid::new("at", "lies in the future".into()).into());
+        }
+        let encounter = RequestId::new(at, id.0);
+        let together = SharedDecision {
+            request: encounter,
+            encounter,
+            port: PortId::new(&past.port)?,
+            lane: Lane::read(&past.lane, &past.direction, &past.mode)?,
+            plate: given(&past.plate),
+            conveyance: given(&past.conveyance),
+        };
+        Ok((at, self.decided(&together, (0, &past.decided.clone().unwrap_or_default()), codes)?))
+    }
+
+    /// One traveller's crossing. It does not depend on the current time, so a retry gives the same result: the
+    /// machine-readable zone is read as of the request.
+    fn decided(
+        &self,
+        together: &SharedDecision<'_>,
+        (place, decided): (u16, &message::Disposition),
+        codes: &mut Codes<'_>,
+    ) -> Result<Crossing, ApiError> {
+        let traveller = decided.traveller.clone().unwrap_or_default();
+        let presented = crate::services::primary::lane::traveller(&traveller, together.request.time(), &self.tables)?
+            .strict()?
+            .presented;
+        let (query, document) = (presented.main.query, presented.documents.into_iter().next());
+        let mut code =
+            |field: &str, table, text: &str| given(text).map(|code| codes.in_force(field, table, code)).transpose();
+        let crossing = Crossing {
+            encounter: together.encounter,
+            place: place + 1,
+            port: together.port.clone(),
+            lane: together.lane.lane.clone(),
+            direction: together.lane.direction,
+            mode: together.lane.mode,
+            name: query.name,
+            birth_date: query.birth_date,
+            nationality: query.nationality,
+            document: document.map(|shown| DocumentUsed {
+                number: shown.number,
+                kind: shown.kind,
+                country: shown.country,
+            }),
+            plate: together.plate.map(str::to_string),
+            conveyance: together.conveyance.map(str::to_string),
+            disposition: code("disposition", TableName::Dispositions, &decided.disposition)?.unwrap_or_default(),
+            class_of_admission: code("class_of_admission", TableName::ClassesOfAdmission, &decided.class_of_admission)?,
+            referral: code("referral", TableName::Referrals, &decided.referral)?,
+            comment: given(&decided.comment).map(str::to_string),
+        };
+        crossing.validate()?;
+        Ok(crossing)
+    }
+}
+
+/// The crossings that end an earlier stay: a departure, or an admission with a new I-94.
+fn ending_a_stay(decision: &LaneDecision) -> Vec<(RecordId, Crossing)> {
+    let has_i94 = |id: RecordId| {
+        decision.cases.iter().any(|(_, case)| matches!(&case.details, Details::I94(it) if it.crossing == Some(id)))
+    };
+    decision.crossings.iter().filter(|(id, it)| it.disposition == "departed" || has_i94(*id)).cloned().collect()
+}
+
+fn response(decision: &LaneDecision, warnings: Vec<message::Warning>) -> message::DisposeResponse {
+    let mut response = message::DisposeResponse { warnings, ..Default::default() };
+    for (place, (crossing, _)) in decision.crossings.iter().enumerate() {
+        response.crossings.push(crossing.to_string());
+        for (id, case) in &decision.cases {
+            let until = match &case.details {
+                Details::Secondary(referral) if referral.crossing_id == *crossing => None,
+                Details::I94(i94) if i94.crossing == Some(*crossing) => i94.until,
+                _ => continue,
+            };
+            response.cases.push(message::OpenedCase {
+                traveller: place as u32 + 1,
+                kind: case.details.kind().to_string(),
+                id: id.to_string(),
+                number: case.number.clone(),
+                admit_until: until.map(|until| until.to_string()).unwrap_or_default(),
+            });
+        }
+    }
+    response
+}

@@ -1,0 +1,307 @@
+//! Inspect: checks everything presented at a lane in one call, and advises whether to refer. Like a single query it
+//! costs one round to the groups and one audit event, which is also its row in the primary query history (F19.4, F28).
+
+use std::sync::Arc;
+
+use crate::screening::question::Rules;
+use futures_util::future::{join_all, join3};
+use model::audit::beside::Beside;
+use model::audit::event::{EventHeader, EventPayload, Term};
+use model::base::date::BirthDate;
+use model::base::ids::Purpose;
+use model::cluster::island::DEFERRED;
+use model::records::crossing::Mode;
+use model::records::record::StoredRecord;
+use model::records::travel_document::ShownDocument;
+use model::screening::primary::of_document;
+use model::screening::screen::Hit;
+use proto::v1 as message;
+use raft::groups::Groups;
+use search::entity::Alternatives;
+use search::presented::Presented;
+
+use crate::audit::{Released, Unreleased};
+use crate::gate::{Admitted, Gate, PRIMARY};
+use crate::records::notices::Notices;
+use crate::records::store::RecordStore;
+use crate::records::{Records, notices};
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::visibility::AuditRedactor;
+use crate::services::cases::write::CaseWriter;
+use crate::services::crossings::CrossingReader;
+use crate::services::documents::{DocumentLookup, is_reported};
+use crate::services::manifests::ManifestReader;
+use crate::services::monitoring::Metrics;
+use crate::services::offline::OfflineDecisions;
+use crate::services::partners::consult::Consultations;
+use crate::services::primary::INSPECT;
+use crate::services::primary::advice::RecentAdvice;
+use crate::services::primary::against::RecentParties;
+use crate::services::primary::answer::{
+    Answer, ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of,
+};
+use crate::services::primary::history::{Histories, Round};
+use crate::services::primary::lane::{Lane, Party, check_count, check_device};
+use crate::services::requests::Requests;
+use crate::services::requests::shown::Fetched;
+use crate::services::screening::{GroupResults, results};
+use crate::services::search::Searcher;
+use crate::services::search::bands::only_possible;
+use crate::services::search::input::{Freshness, QueryInput};
+use crate::services::shards::Shards;
+use crate::services::shards::reach::{LANE_WAIT, Reach};
+
+/// Screens a party at the lane.
+#[derive(Clone)]
+pub struct Inspector {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) notices: Notices,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) consultations: Arc<Consultations>,
+    pub(crate) searcher: Arc<Searcher>,
+    pub(crate) crossings: Arc<CrossingReader>,
+    pub(crate) redactor: Arc<AuditRedactor>,
+    pub(crate) case_writer: Arc<CaseWriter>,
+    pub(crate) manifests: Arc<ManifestReader>,
+    pub(crate) pending: Arc<OfflineDecisions>,
+    pub advice: Arc<RecentAdvice>,
+    pub(crate) parties: Arc<RecentParties>,
+}
+
+/// What the groups returned for a party.
+struct Searched {
+    /// Its hits have been charged to the officer's quota.
+    answered: GroupResults,
+    round: Round,
+    histories: Histories,
+    /// For each traveller, the manifest entry and its record.
+    manifests: Vec<(Option<message::ManifestMatch>, Option<StoredRecord>)>,
+}
+
+/// What is known about each member of a party, and the records behind it.
+struct Findings {
+    members: Vec<LookedUp>,
+    fetched: Fetched,
+    reach: Reach,
+}
+
+impl Inspector {
+    pub async fn inspect(
+        &self,
+        admitted: &Admitted,
+        request: message::InspectRequest,
+    ) -> Result<Released<message::InspectResponse>, ApiError> {
+        let (lane, party) = self.read_party(admitted, &request)?;
+        let rules = self.searcher.rules(Purpose::new(PRIMARY)?)?;
+        let searched = self.search_party(admitted, &party, &rules, (lane.mode, &request.conveyance)).await?;
+
+        let GroupResults { hits, positions, age, .. } = &searched.answered;
+        let as_of = self.searcher.as_of(admitted, positions, *age);
+        let notices = hits.iter().flat_map(|hits| notices::requested(admitted, hits, true)).collect();
+        let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
+        let mut payload = search_event(admitted, &rules, &searched);
+
+        let findings = self.look_up_documents(admitted, &party, searched);
+        let header = self.record_findings(admitted, &findings.members, &mut payload);
+        let released = self.release_verdict(admitted, request, (&party, findings), (as_of, header, payload)).await?;
+        self.metrics.overridden(overridden);
+        self.notices.send(&admitted.caller.user, notices);
+        Ok(released)
+    }
+
+    /// Step 1: checks the request, and reads what each member presented.
+    fn read_party(&self, admitted: &Admitted, request: &message::InspectRequest) -> Result<(Lane, Party), ApiError> {
+        let lane = Lane::read(&request.lane, &request.direction, &request.mode)?;
+        check_device(&request.device)?;
+        check_count(request.travellers.len())?;
+        let party = Party::read(request, admitted.at, &self.tables)?;
+        self.remember_party(admitted.request, request);
+        Ok((lane, party))
+    }
+
+    /// Step 2: searches lookouts, history and manifests in one round.
+    async fn search_party(
+        &self,
+        admitted: &Admitted,
+        party: &Party,
+        rules: &Rules,
+        journey: (Mode, &str),
+    ) -> Result<Searched, ApiError> {
+        let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
+        let queries = Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect());
+        let (reach, mut manifests) = (self.shards.reach(admitted, LANE_WAIT)?, Vec::new());
+        for member in &party.travellers {
+            manifests.push(self.manifests.match_manifest(admitted, &reach, &member.presented, journey));
+        }
+        let mut parked = None;
+        let search = async {
+            let answered = self.searcher.search(admitted, &queries, Freshness::Local).await;
+            parked = reach.is_sharded().then(|| admitted.park());
+            answered
+        };
+        let history = Box::pin(self.party_history(admitted, reach.clone(), party));
+        let (answered, (round, histories), manifests) = join3(Box::pin(search), history, join_all(manifests)).await;
+        drop(parked);
+        let mut answered = answered?;
+        answered.hits = self.charged_together(admitted, answered.hits)?;
+        Ok(Searched { answered, round, histories, manifests })
+    }
+
+    /// Step 3: adds the status of each member's document to their hits, crossings and manifest entry.
+    fn look_up_documents(&self, admitted: &Admitted, party: &Party, searched: Searched) -> Findings {
+        let Searched { answered, round, histories, manifests } = searched;
+        let (mut members, mut fetched) = (Vec::new(), Fetched::new());
+        for ((member, hits), crossings) in party.all().zip(answered.hits).zip(histories.crossings) {
+            // A failure is reported as unchecked, and keeps the hits.
+            let standing = self.document_status(admitted, &round, &member.presented).unwrap_or_else(|error| {
+                tracing::debug!(code = error.code(), "cannot read a document's status");
+                None
+            });
+            fetched.extend(crossings.iter().flatten().map(|seen| (seen.header.id, Some(seen.stored.clone()))));
+            members.push(LookedUp { hits, standing, crossings, manifest: None });
+        }
+        for (member, (manifest, entry)) in members.iter_mut().zip(manifests) {
+            member.manifest = manifest;
+            fetched.extend(entry.map(|record| (record.header.id, Some(record))));
+        }
+        for (_, documents) in round.documents.into_values() {
+            fetched.extend(documents.into_values().flatten().map(|record| (record.header.id, Some(record))));
+        }
+        Findings { members, fetched, reach: round.reach }
+    }
+
+    /// Step 4: completes the audit event with what the officer will see, and with the checks that must be repeated.
+    fn record_findings(&self, admitted: &Admitted, members: &[LookedUp], payload: &mut EventPayload) -> EventHeader {
+        payload.beside = Beside::of(members.iter().flat_map(LookedUp::shown_ids).collect(), Vec::new());
+        payload.inspected = Some(LookedUp::all_kept(members));
+        let mut header = admitted.event(INSPECT.kind);
+        if members.iter().filter_map(|member| member.standing.as_ref()).any(|it| it.state == ISSUER_UNCHECKED) {
+            let sees_enhanced = self.crossings.sees_enhanced_documents(admitted);
+            let scope = if sees_enhanced { WITH_ENHANCED } else { "without-enhanced" };
+            payload.terms.push(Term { field: ISSUER_CHECK.into(), value: scope.into() });
+            header.code = Some(DEFERRED.into());
+        }
+        header
+    }
+
+    /// Step 5: decides with the flags of cases and partners, and releases the answer once it is audited.
+    async fn release_verdict(
+        &self,
+        admitted: &Admitted,
+        message::InspectRequest { travellers, plate, .. }: message::InspectRequest,
+        (party, Findings { members, fetched, reach }): (&Party, Findings),
+        (mut as_of, header, mut payload): (message::AsOf, EventHeader, EventPayload),
+    ) -> Result<Released<message::InspectResponse>, ApiError> {
+        let mut flags = self.party_flags(admitted, &reach, (party, &members)).await;
+        let for_partners = message::AskPartnersRequest { travellers, plate, ..Default::default() };
+        flags.extend(Box::pin(self.consultations.partner_flags(admitted, &for_partners, INSPECT.kind)).await);
+        let instructions = self.searcher.instructions(members.iter().flat_map(|member| &member.hits));
+        let is_partial = payload.partial.is_some();
+        let Answer { body, terms, local, .. } =
+            answer_of(admitted.request, (party, members), (&flags, &instructions), is_partial, &payload);
+        payload.terms.extend(terms);
+        self.consultations.offer_follow(admitted, &mut as_of, for_partners, (&local, &flags));
+        let (verdict, verdicts) = flags.verdicts(&local);
+        self.advice.remember(admitted.request, &verdict, &verdicts);
+        self.requests.release_with(admitted, Unreleased::new(body, Some(as_of), header, payload), &fetched).await
+    }
+
+    /// Each query's hits as the officer may see them. One answer shows them, so they are charged together.
+    fn charged_together(&self, admitted: &Admitted, hits: Vec<Vec<Hit>>) -> Result<Vec<Vec<Hit>>, ApiError> {
+        let counts: Vec<usize> = hits.iter().map(Vec::len).collect();
+        let mut charged = self.requests.charge_hits(admitted, hits.into_iter().flatten().collect())?.into_iter();
+        Ok(counts.into_iter().map(|count| charged.by_ref().take(count).collect()).collect())
+    }
+
+    /// How the document of one query stands, as a lane would be told, and its records. None as for a lane,
+    /// and also if the issuer's record is out of reach, because only a lane checks that later. Of several, the worst counts.
+    pub(crate) async fn standing_for_query(
+        &self,
+        admitted: &Admitted,
+        input: &QueryInput,
+    ) -> Result<(Option<message::DocumentStanding>, Fetched), ApiError> {
+        let round = self.fetch_round(self.shards.reach(admitted, LANE_WAIT)?, input.by_document(), Vec::new()).await;
+        let each = input.by_document().into_iter().map(|presented| {
+            let standing = self.document_status(admitted, &round, presented).ok().flatten();
+            let mut standing = standing.filter(|it| it.state != ISSUER_UNCHECKED)?;
+            if standing.holder_differs && !is_reported(&standing) {
+                standing.holder_differs = !self.may_hold(admitted, &round, presented, &input.alternatives);
+            }
+            Some(standing)
+        });
+        let mildness = |standing: &Option<message::DocumentStanding>| match standing {
+            Some(it) if !of_document(1, &it.state, it.holder_differs).is_empty() => 0,
+            None => 1,
+            Some(_) => 2,
+        };
+        let standing = each.min_by_key(mildness).flatten();
+        let records = round.documents.into_values().flat_map(|(_, documents)| documents.into_values().flatten());
+        Ok((standing, records.map(|record| (record.header.id, Some(record))).collect()))
+    }
+
+    /// Whether one of an entity's names and one of its dates fit the holder of a document. False for any other query.
+    fn may_hold(&self, admitted: &Admitted, round: &Round, presented: &Presented, entity: &Alternatives) -> bool {
+        let Some(shown) = presented.documents.first() else { return false };
+        let Ok(known) = self.documents.known_documents(&shown.number, Some(admitted), &round.documents) else {
+            return false;
+        };
+        let fits = |holder: Option<&String>, birth_date| {
+            let shown = ShownDocument { holder: holder.cloned(), birth_date, ..shown.clone() };
+            self.documents.standing_for(admitted, &shown, &known).is_ok_and(|standing| !standing.holder_differs)
+        };
+        let Alternatives { names, birth_dates, .. } = entity;
+        let exact = |date: &BirthDate| (!date.circa && date.to.is_none()).then_some(date.from);
+        (names.len() > 1 || birth_dates.len() > 1)
+            && (names.is_empty() || names.iter().any(|name| fits(Some(name), None)))
+            && (birth_dates.is_empty() || birth_dates.iter().any(|date| fits(None, exact(date))))
+    }
+
+    /// None if no document was presented, or if a reader error may conceal one that is reported.
+    pub(super) fn document_status(
+        &self,
+        admitted: &Admitted,
+        round: &Round,
+        presented: &Presented,
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
+        let known = self.documents.known_documents(&shown.number, Some(admitted), &round.documents)?;
+        let known = if round.reach.may_defer { known } else { known.strict() };
+        let mut standing = self.documents.standing_for(admitted, shown, &known)?;
+        if is_reported(&standing) {
+            return Ok(Some(standing));
+        }
+        if let Some(reported) = self.documents.first_reported(admitted, others)? {
+            return Ok(Some(reported));
+        }
+        // A finding stands even if another group is missing.
+        if known.unchecked.is_some() && of_document(0, &standing.state, standing.holder_differs).is_empty() {
+            standing = message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() };
+        }
+        Ok(self.documents.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
+    }
+}
+
+/// What the audit event keeps of the search.
+fn search_event(admitted: &Admitted, rules: &Rules, Searched { answered, histories, .. }: &Searched) -> EventPayload {
+    let mut payload = EventPayload {
+        results: answered.hits.iter().flat_map(|hits| results(hits)).collect(),
+        as_of: answered.positions.clone(),
+        policies: Some(rules.policies.version),
+        list_size: rules.list_size.map(|size| size.0),
+        possible: only_possible(answered.hits.iter().flatten()),
+        more_possible: answered.more_possible.clone(),
+        denied: answered.denied.clone(),
+        shortened: answered.shortened.clone(),
+        partial: answered.partial.then_some(true),
+        ..admitted.payload()
+    };
+    payload.terms.extend(histories.missing.iter().map(|value| Term { field: MISSING.into(), value: value.clone() }));
+    payload
+}

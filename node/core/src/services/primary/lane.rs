@@ -1,0 +1,148 @@
+//! Reads the travellers and vehicle of a lane request: a query for each, and the presented documents.
+
+use model::base::error::Invalid;
+use model::base::ids::check_code;
+use model::base::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
+use model::base::time::UnixMillis;
+use model::records::crossing::{Direction, Mode};
+use model::records::lookout::{number, text};
+use proto::v1 as message;
+use search::Tables;
+use search::presented::{Input, Presented};
+
+use crate::runtime::error::ApiError;
+use crate::services::primary::crossings::given;
+use crate::services::search::input::QueryInput;
+use crate::services::writing::codes;
+
+/// A lane's location and direction.
+pub struct Lane {
+    pub lane: String,
+    pub direction: Direction,
+    pub mode: Mode,
+}
+
+impl Lane {
+    pub fn read(lane: &str, direction: &str, mode: &str) -> Result<Self, Invalid> {
+        check_code("lane", lane)?;
+        let direction = match direction {
+            "" => Direction::Inbound,
+            code => Direction::from_code(code)
+                .ok_or_else(|| codes("direction", Direction::ALL.iter().map(|it| it.code())))?,
+        };
+        let mode = match mode {
+            "" => Mode::Land,
+            code => Mode::from_code(code).ok_or_else(|| codes("mode", Mode::ALL.iter().map(|it| it.code())))?,
+        };
+        Ok(Self { lane: lane.to_string(), direction, mode })
+    }
+}
+
+/// The devices that read documents and tags.
+const DEVICES: [&str; 5] = ["reader", "kiosk", "rfid", "scanner", "keyboard"];
+
+/// Rejects an unknown device. The device is optional.
+pub(super) fn check_device(device: &str) -> Result<(), Invalid> {
+    if device.is_empty() || DEVICES.contains(&device) {
+        return Ok(());
+    }
+    Err(codes("device", DEVICES.into_iter()))
+}
+
+/// Validates optional text that is stored verbatim.
+pub(super) fn check_typed(field: &str, value: &str) -> Result<(), Invalid> {
+    given(value).map_or(Ok(()), |value| text(field, value, NUMBER_CHARS_MAX, true))
+}
+
+/// The field of a traveller in a request.
+pub(super) fn field_of(place: usize) -> String {
+    format!("travellers[{place}]")
+}
+
+/// Rejects a party with too many travellers.
+pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
+    if travellers > TRAVELLERS_MAX {
+        let reason = format!("has {travellers} entries, at most {TRAVELLERS_MAX} are allowed");
+        return Err(Invalid::new("travellers", reason));
+    }
+    Ok(())
+}
+
+/// Prefixes an error's field with the name of the enclosing field.
+pub fn within(error: ApiError, outer: &str) -> ApiError {
+    match error {
+        ApiError::Invalid(invalid) => invalid.within(outer).into(),
+        other => other,
+    }
+}
+
+/// Reads one traveller as of a time.
+pub(super) fn traveller(
+    traveller: &message::Traveller,
+    at: UnixMillis,
+    tables: &Tables,
+) -> Result<QueryInput, Invalid> {
+    // Without `..`, so that a new field cannot go unscreened.
+    let message::Traveller {
+        mrz,
+        name,
+        birth_date,
+        nationality,
+        document,
+        document_kind,
+        document_country,
+        redress_number: _,
+    } = traveller;
+    let input =
+        Input { mrz, name, birth_date, nationality, document, document_kind, document_country, ..Input::default() };
+    let mut presented = Presented::read(input, at, tables)?;
+    presented.expect_person();
+    Ok(presented.into())
+}
+
+/// The travellers who cross together, and their vehicle.
+pub struct Party {
+    pub travellers: Vec<QueryInput>,
+    pub vehicle: Option<QueryInput>,
+}
+
+impl Party {
+    /// Reads a request as of a time. What is unreadable is reported in the answer, unless nothing at all can be checked.
+    pub fn read(request: &message::InspectRequest, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
+        let message::InspectRequest { travellers, plate, rfid, conveyance, lane: _, direction: _, mode: _, device: _ } =
+            request;
+        let read = |(place, one)| traveller(one, at, tables).map_err(|error| error.within(&field_of(place)));
+        let travellers: Vec<QueryInput> = travellers.iter().enumerate().map(read).collect::<Result<_, _>>()?;
+        // A misread tag must not stop the check of the travellers.
+        if travellers.is_empty() && given(plate).is_none() || rfid.chars().count() > NUMBER_CHARS_MAX {
+            given(rfid).map_or(Ok(()), |tag| number("rfid", tag))?;
+        }
+        let input = Input { plate, registration: rfid, conveyance, ..Input::default() };
+        let has_vehicle = [plate, rfid, conveyance].into_iter().any(|text| given(text).is_some());
+        let vehicle = has_vehicle.then(|| Presented::read(input, at, tables)).transpose()?.map(QueryInput::from);
+        let party = Self { travellers, vehicle };
+        if party.all().any(|asks| !asks.presented.is_empty()) {
+            return Ok(party);
+        }
+        Err(match party.all().find_map(|asks| asks.presented.errors.first().cloned()) {
+            Some(error) if party.travellers.is_empty() => error,
+            Some(error) => error.within(&field_of(0)),
+            None => Invalid::new("travellers", "is empty: give at least one traveller or a plate".into()),
+        })
+    }
+
+    /// Whom the grounds of a query, counted from 0, are about.
+    pub fn whom(&self, query: usize) -> u16 {
+        if query < self.travellers.len() { query as u16 + 1 } else { model::screening::primary::VEHICLE }
+    }
+
+    /// What was presented for each traveller, then for the vehicle.
+    pub fn presented(&self) -> Vec<&Presented> {
+        self.all().map(|asks| &asks.presented).collect()
+    }
+
+    /// Each traveller, then the vehicle.
+    pub fn all(&self) -> impl Iterator<Item = &QueryInput> {
+        self.travellers.iter().chain(&self.vehicle)
+    }
+}

@@ -1,0 +1,112 @@
+//! Screens a party again when the officer decides, so that cases and oversight rest on a verdict that no client chose.
+
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::audit::event::EventPayload;
+use model::base::ids::{Purpose, RequestId};
+use model::records::crossing::Mode;
+use model::screening::primary::{VEHICLE, of_hits};
+use model::screening::screen::Hit;
+use proto::v1 as message;
+
+use crate::gate::cut::Visibility;
+use crate::gate::{Admitted, PRIMARY};
+use crate::runtime::error::ApiError;
+use crate::services::partners::consult::{flag_of_hit, unchecked};
+use crate::services::partners::encounter::PartnerFindings;
+use crate::services::primary::answer::{LookedUp, answer_of};
+use crate::services::primary::flags::manifest_flags;
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::Party;
+use crate::services::screening::GroupResults;
+use crate::services::search::input::Freshness;
+use crate::services::search::verdict::Instructions;
+use crate::services::shards::reach::LANE_WAIT;
+
+/// What any lane would be told about a party, without the lookouts' instructions.
+pub struct ScreenedParty {
+    pub travellers: Vec<ScreenedMember>,
+    pub vehicle: Option<ScreenedMember>,
+    pub partners: PartnerFindings,
+    /// Whether the local screening had gaps.
+    pub incomplete: bool,
+}
+
+/// A traveller or the vehicle. A traveller's verdict includes what was found about the vehicle.
+pub struct ScreenedMember {
+    pub verdict: message::Verdict,
+    /// The member's own hits that refer.
+    pub referring: Vec<Hit>,
+}
+
+fn refers(hit: &Hit) -> bool {
+    of_hits(VEHICLE, std::slice::from_ref(hit)).iter().any(|it| it.cause.rule().referral.is_some())
+}
+
+impl Inspector {
+    /// It reads what partners have answered in the encounter, and asks them nothing.
+    pub(super) async fn screen_party(
+        &self,
+        admitted: &Admitted,
+        encounter: RequestId,
+        travellers: &[message::Traveller],
+        (plate, conveyance): (&str, &str),
+    ) -> Result<ScreenedParty, ApiError> {
+        let request = message::InspectRequest {
+            travellers: travellers.to_vec(),
+            plate: plate.into(),
+            conveyance: conveyance.into(),
+            ..Default::default()
+        };
+        let (party, rules) =
+            (Party::read(&request, admitted.at, &self.tables)?, self.searcher.rules(Purpose::new(PRIMARY)?)?);
+        let lane = self.gate.also_as(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
+        // What every lane sees of every lookout on primary.
+        let grants = Arc::new(Grants::none(lane.caller.user.clone(), lane.caller.agency.clone()));
+        let visibility = Visibility::Gated { grants, function: Function::PrimaryQuery, second: None };
+        let questions = party
+            .all()
+            .map(|input| input.question(lane.at, &rules, &visibility, &self.tables).with_possible().on_primary());
+        let questions = Arc::new(questions.collect());
+        let GroupResults { hits, shortened, partial, .. } =
+            Box::pin(self.searcher.search(&lane, &questions, Freshness::Local)).await?;
+        let (round, histories) =
+            Box::pin(self.party_history(&lane, self.shards.reach(&lane, LANE_WAIT)?, &party)).await;
+        let (mut referring, mut looked_up) = (Vec::new(), Vec::new());
+        for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
+            let standing = self.document_status(&lane, &round, &input.presented).ok().flatten();
+            referring.push(Vec::from_iter(hits.iter().filter(|hit| refers(hit)).cloned()));
+            looked_up.push(LookedUp { manifest: None, hits, standing, crossings: Some(crossings.unwrap_or_default()) });
+        }
+        let mut flags = self.party_flags(&lane, &round.reach, (&party, &looked_up)).await;
+        // The party's own referral is no earlier one.
+        let is_own = |found: &LookedUp| found.crossings.iter().flatten().any(|it| it.crossing.encounter == encounter);
+        flags.raised.retain(|(place, _)| !looked_up.get(usize::from(*place) - 1).is_some_and(is_own));
+        for (place, input) in (1..).zip(&party.travellers).filter(|_| !conveyance.trim().is_empty()) {
+            for mode in [Mode::Air, Mode::Sea, Mode::Land] {
+                let lookup = self.manifests.match_manifest(&lane, &round.reach, &input.presented, (mode, conveyance));
+                let Some(entry) = Box::pin(lookup).await.0 else { break };
+                flags.raised.extend(manifest_flags(&entry).into_iter().map(|flag| (place, flag)));
+                if entry.state != "other-journey" {
+                    break;
+                }
+            }
+        }
+        let partners = self.consultations.partner_findings(admitted, encounter, travellers, plate, false).await;
+        flags.raised.extend(partners.hits.iter().map(|(_, hit)| (hit.traveller as u16, flag_of_hit(hit))));
+        for (partner, status) in &partners.unchecked {
+            flags.extend(unchecked(std::slice::from_ref(partner), status));
+        }
+        let known = (&flags, &Instructions::default());
+        let answer = answer_of(lane.request, (&party, looked_up), known, partial, &EventPayload::default());
+        let incomplete = answer.body.unchecked.len() > flags.partner_gaps.len() || shortened.is_some();
+        let of_vehicle = answer.vehicle.map(|findings| flags.verdict(&findings, |whom| whom == VEHICLE));
+        let (_, verdicts) = flags.verdicts(&answer.local);
+        let members = verdicts.into_iter().chain(of_vehicle).zip(referring);
+        let mut members = Vec::from_iter(members.map(|(verdict, referring)| ScreenedMember { verdict, referring }));
+        let vehicle = members.split_off(party.travellers.len().min(members.len())).pop();
+        Ok(ScreenedParty { travellers: members, vehicle, partners, incomplete })
+    }
+}

@@ -1,0 +1,168 @@
+//! Finds candidate crossings and primary queries for a person: those that share a document, plate, date of birth or
+//! full name. The matcher decides whether they match.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use model::audit::found_by::FoundBy;
+use model::audit::subject::Subject;
+use model::base::ids::{PortId, RecordId, RequestId};
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
+use model::identity::number::plate_with_state;
+use model::records::crossing::{Crossing, Way};
+use model::records::lookout::Lookout;
+use model::screening::screen::Query;
+use proto::v1 as message;
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::reads::Order;
+use crate::services::primary::crossings::{VisibleCrossing, given};
+use crate::services::primary::queries::QueryHistory;
+use crate::services::shards::logs::{Logs, MergedLeaf};
+
+/// A crossing or a primary query, as the caller sees it.
+pub struct Passage {
+    /// Id and version of a crossing; none of a query.
+    pub crossing: Option<(RecordId, u64)>,
+    pub encounter: RequestId,
+    pub at: UnixMillis,
+    pub port: PortId,
+    /// The query for each traveller, with the plate of their vehicle.
+    pub who: Vec<Query>,
+    /// The lookouts that a query hit.
+    pub hits: Vec<RecordId>,
+}
+
+/// Passages, and whether there are older ones that were not looked at.
+#[derive(Default)]
+pub struct Passages {
+    pub all: Vec<Passage>,
+    pub is_cut: bool,
+}
+
+/// The leaves of each audit log from a time on. Finding them takes a binary search, so searches share it.
+pub struct Period {
+    pub from: UnixMillis,
+    logs: Logs,
+    leaves: Vec<Range<u64>>,
+}
+
+impl QueryHistory {
+    /// The period from a time until now.
+    pub async fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
+        let logs = self.shards.reachable_logs().await?;
+        Ok(Period { from, leaves: logs.within(Some(from), None).await?, logs })
+    }
+
+    /// The candidate crossings for a person since a time.
+    pub async fn crossings_like(
+        &self,
+        admitted: &Admitted,
+        whom: &Lookout,
+        from: UnixMillis,
+    ) -> Result<Passages, ApiError> {
+        let documents = whom.documents.iter().flat_map(|document| Way::document(&document.number));
+        let plates = plate_writings(whom).map(Way::Plate);
+        let born = whom.birth_dates.iter().map(|date| Way::Born(date.to_string()));
+        // Search by name too, so that a common date of birth cannot crowd out the person's own crossings.
+        let named = whom
+            .names
+            .first()
+            .into_iter()
+            .flat_map(|name| whom.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
+        let (mut passages, mut ids) = (Passages::default(), BTreeSet::new());
+        let ways: Vec<Way> = documents.chain(plates).chain(born).chain(named).collect();
+        for way in ways {
+            // A number that is hidden from the caller finds nothing, not even that there are more results (R19).
+            let is_shown = |crossing: &Crossing| crossing.ways().contains(&way);
+            let (seen, next) = self
+                .crossings
+                .crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)
+                .await?;
+            passages.is_cut |= next.is_some() && !seen.is_empty();
+            for VisibleCrossing { header, crossing, .. } in seen.into_iter().filter(|seen| ids.insert(seen.header.id)) {
+                passages.all.push(Passage {
+                    crossing: Some((header.id, header.version)),
+                    encounter: crossing.encounter,
+                    at: header.created.at,
+                    who: vec![crossing.question()],
+                    port: crossing.port,
+                    hits: Vec::new(),
+                });
+            }
+        }
+        Ok(passages)
+    }
+
+    /// The candidate primary queries for a person in a period.
+    pub async fn queries_like(
+        &self,
+        admitted: &Admitted,
+        whom: &Lookout,
+        period: &Period,
+    ) -> Result<Passages, ApiError> {
+        let (mut passages, mut leaves) = (Passages::default(), BTreeSet::new());
+        let mut redaction = self.redactor.redaction(admitted);
+        let mut encounters = BTreeSet::new();
+        passages.is_cut |= !period.logs.lost.is_empty();
+        for key in keys(whom) {
+            let way = [FoundBy::Token(self.records.keys().ring().asked(&key))];
+            let (mut reading, mut queries) = (period.logs.read(&way, period.leaves.clone(), Order::NewestFirst), 0);
+            // Events of other kinds are found by the same tokens and do not count: they may be about hidden records.
+            while queries < PASSAGES_MAX
+                && let Some(MergedLeaf { group, index, stored, .. }) = reading.next().await?
+            {
+                admitted.left()?;
+                if !leaves.insert((group, index)) {
+                    continue;
+                }
+                let Some((encounter, query)) = self.any_query(index, &stored, &mut redaction).await? else { continue };
+                let passage = self.passage_of(encounter, &query)?;
+                if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
+                    passages.all.push(passage);
+                    queries += 1;
+                }
+            }
+            passages.is_cut |= queries >= PASSAGES_MAX;
+        }
+        Ok(passages)
+    }
+
+    fn passage_of(&self, encounter: RequestId, query: &message::QueryRecord) -> Result<Passage, ApiError> {
+        let (at, plate) = (UnixMillis::read("at", &query.at)?, given(&query.plate).map(plate_with_state));
+        // A traveller who presented only hidden data cannot be parsed and is skipped.
+        let read = query
+            .travellers
+            .iter()
+            .filter_map(|traveller| crate::services::primary::lane::traveller(traveller, at, &self.tables).ok());
+        let mut who: Vec<Query> =
+            read.filter(|input| !input.presented.is_empty()).map(|input| input.presented.main.query).collect();
+        if who.is_empty() {
+            who.push(Query::default());
+        }
+        who.iter_mut().for_each(|who| who.plate.clone_from(&plate));
+        let hits = query.hits.iter().filter_map(|id| id.parse().ok()).collect();
+        Ok(Passage { crossing: None, encounter, at, port: PortId::new(&query.port)?, who, hits })
+    }
+}
+
+/// The keys that index events about a person.
+fn keys(whom: &Lookout) -> BTreeSet<Subject> {
+    let names = whom.names.iter().filter_map(|name| Subject::name(&name.full));
+    let documents = whom.documents.iter().filter_map(|document| Subject::number(&document.number));
+    let plates = plate_writings(whom).map(Subject::Number);
+    let born = whom.birth_dates.iter().map(|date| Subject::Born(date.to_string()));
+    names.chain(documents).chain(plates).chain(born).collect()
+}
+
+/// Whether a traveller's visible data shares a key with the person. A redacted number matches nothing (R19).
+fn shares_a_key(who: &Query, whom: &Lookout) -> bool {
+    !keys(&who.likeness()).is_disjoint(&keys(whom))
+}
+
+fn plate_writings(whom: &Lookout) -> impl Iterator<Item = String> {
+    let plates = whom.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
+    plates.flat_map(|plate| plate.comparable().writings())
+}

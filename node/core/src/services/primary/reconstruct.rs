@@ -1,0 +1,225 @@
+//! Rebuilds a lane's answer. Besides the query and the hits, an inspection's event keeps each traveller's number of
+//! hits, crossings and document status.
+
+use std::sync::Arc;
+
+use model::audit::beside::Inspected;
+use model::audit::event::{EventPayload, ResultRef};
+use model::base::ids::{Purpose, RequestId};
+use model::base::time::UnixMillis;
+use model::screening::screen::Hit;
+use prost::Message;
+use proto::v1 as message;
+
+use crate::gate::cut::Visibility;
+use crate::gate::{Admitted, PRIMARY};
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::shown::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
+use crate::services::documents::is_reported;
+use crate::services::primary::answer::{
+    ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, WITH_ENHANCED, answer_of, lacked_history,
+};
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::Party;
+use crate::services::primary::queries::record_of;
+use crate::services::reading::audit_reference;
+use crate::services::search::input::QueryInput;
+use crate::services::search::verdict::Flags;
+
+impl LookedUp {
+    /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each.
+    pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
+        let mut kept = Vec::from_iter(party.iter().map(Self::kept));
+        if party.iter().any(|found| found.manifest.is_some()) {
+            let matches = party.iter().map(|found| found.manifest.as_ref().map(Message::encode_to_vec));
+            kept.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
+        }
+        kept
+    }
+
+    fn kept(&self) -> Inspected {
+        Inspected {
+            hits: self.hits.len(),
+            standing: self.standing.as_ref().map(Message::encode_to_vec),
+            crossings: self.crossings.iter().flatten().map(|seen| seen.header.id).collect(),
+        }
+    }
+}
+
+impl Inspector {
+    /// Rebuilds the whole answer or nothing, because a missing ground would change the advice.
+    pub(crate) async fn rebuild_inspection(
+        &self,
+        reader: &Admitted,
+        given: &AuditedAnswer<'_>,
+    ) -> Result<RebuiltAnswer, ApiError> {
+        let AuditedAnswer { header, payload } = given;
+        self.shards.current(reader).await?;
+        let mut shown = EventPayload::clone(payload);
+        self.redactor.redaction(reader).cut(header, &mut shown).await?;
+        if shown.terms != payload.terms || shown.results != payload.results {
+            return Ok(RebuiltAnswer::nothing(NOT_THERE));
+        }
+        let version = payload.policies.unwrap_or_default();
+        let (Some(party), Some(kept), Some(policies)) =
+            (self.party_of_event(given), &payload.inspected, self.searcher.policies_of_event(reader, version).await?)
+        else {
+            return Ok(RebuiltAnswer::nothing("its event lacks part of the query or its lookups"));
+        };
+        let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
+        let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
+        for (query, (input, kept)) in party.all().zip(kept).enumerate() {
+            let question = Arc::new(
+                input.question(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables).with_possible(),
+            );
+            let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
+            let hits = self.searcher.recompute_hits(reader, question, &own).await?.hits;
+            let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
+            let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
+            let Some(mut of_one) = self.rebuild_lookups(reader, (kept, UnixMillis(header.at_ms)), hits).await? else {
+                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+            };
+            of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
+            looked_up.push(of_one);
+        }
+        let matches = kept.iter().skip(looked_up.len());
+        for (found, kept) in looked_up.iter_mut().zip(matches) {
+            found.manifest = kept.standing.as_deref().and_then(|bytes| message::ManifestMatch::decode(bytes).ok());
+            // The answer outlasts the entry by many years.
+            if let Some(id) = found.manifest.as_ref().and_then(|it| it.passenger.parse().ok())
+                && !self.redactor.redaction(reader).sees(id).await?
+                && !self.store.was_purged(id).await?
+            {
+                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+            }
+        }
+        let told = looked_up.iter().flat_map(LookedUp::shown_ids).map(|id| audit_reference(id, 0));
+        let results = payload.results.iter().cloned().chain(told).collect();
+        let partial = self.shards.was_partial(payload)?;
+        let instructions = self.searcher.instructions(looked_up.iter().flat_map(|found| &found.hits));
+        let known = (&Flags::from_terms(&payload.terms), &instructions);
+        let mut answer = answer_of(RequestId(header.id), (&party, looked_up), known, partial, payload).body;
+        // Earlier releases answered without verdicts.
+        let mut earlier = message::InspectResponse { verdict: None, ..answer.clone() };
+        earlier.travellers.iter_mut().for_each(|traveller| traveller.verdict = None);
+        if given.is(&mut earlier) {
+            answer = earlier;
+        }
+        let compared = match given.is(&mut answer) {
+            true => Comparison::Same,
+            false => Comparison::Different("its records were altered, or scored or worded by another version".into()),
+        };
+        Ok(RebuiltAnswer {
+            inspection: Some(answer),
+            policies: Some(policies),
+            results,
+            ..RebuiltAnswer::new(compared)
+        })
+    }
+
+    /// The queries of an inspection: each traveller, then the vehicle.
+    pub fn lane_queries_of(&self, given: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
+        let Party { travellers, vehicle } = self.party_of_event(given)?;
+        Some(travellers.into_iter().chain(vehicle).collect())
+    }
+
+    /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it stands.
+    /// An issuer record that the lane could not read also counts if it had expired or names another holder.
+    pub async fn reported_since(
+        &self,
+        given: &AuditedAnswer<'_>,
+        visibility: &Visibility,
+    ) -> Result<Vec<(u16, String)>, ApiError> {
+        let Some((kept, Party { travellers, .. })) = given.payload.inspected.as_ref().zip(self.party_of_event(given))
+        else {
+            return Ok(Vec::new());
+        };
+        let mut reported = Vec::new();
+        let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
+        for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
+            let then = standing_of(kept)?.unwrap_or_default();
+            // For a document restricted to primary, reveal no more than that lane saw (R19).
+            let with_enhanced = saw_enhanced || !then.kind.is_empty();
+            if is_reported(&then) {
+                continue;
+            }
+            let mut finding = None;
+            for (index, shown) in traveller.presented.documents.iter().enumerate() {
+                let now = self
+                    .documents
+                    .document_standing_now((visibility, with_enhanced), shown, UnixMillis(given.header.at_ms))
+                    .await?;
+                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
+                if is_reported(&now) {
+                    finding = Some(now.state);
+                    break;
+                } else if was_unchecked && now.holder_differs {
+                    finding = Some("holder-mismatch".to_string());
+                } else if was_unchecked && now.state == "expired" && !traveller.presented.expired {
+                    finding = Some(now.state);
+                }
+            }
+            reported.extend(finding.map(|state| (place, state)));
+        }
+        Ok(reported)
+    }
+
+    /// The travellers and vehicle as they were read. None if a number was masked in the event.
+    fn party_of_event(&self, AuditedAnswer { header, payload }: &AuditedAnswer<'_>) -> Option<Party> {
+        let (message::QueryRecord { travellers, plate, .. }, at) =
+            (record_of(header, payload), UnixMillis(header.at_ms));
+        let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
+        let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
+        let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));
+        let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
+        Party::read(&request, at, &self.tables).ok().filter(|_| !is_masked)
+    }
+
+    /// The document status that an event keeps, if there is one that the reader may see.
+    pub(crate) async fn rebuild_document_status(
+        &self,
+        reader: &Admitted,
+        kept: &Inspected,
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        let standing = standing_of(kept)?;
+        // The kind is set only for a document that is on record.
+        let is_seen =
+            match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
+                None => true,
+                Some(Ok(id)) => self.redactor.redaction(reader).sees(id).await?,
+                Some(Err(_)) => reader.visibility.is_ungated(),
+            };
+        Ok(standing.filter(|_| is_seen))
+    }
+
+    /// None where the reader does not see the document, or all of each crossing.
+    async fn rebuild_lookups(
+        &self,
+        reader: &Admitted,
+        (kept, at): (&Inspected, UnixMillis),
+        hits: Vec<Hit>,
+    ) -> Result<Option<LookedUp>, ApiError> {
+        let (standing, ids) = (self.rebuild_document_status(reader, kept).await?, &kept.crossings);
+        let is_seen = standing.is_some() == kept.standing.is_some();
+        let (with_enhanced, mut crossings) = (self.crossings.sees_enhanced_documents(reader), Vec::new());
+        for id in ids {
+            let both = self
+                .crossings
+                .seen_crossing_at(reader, (*id, at), with_enhanced)
+                .await?
+                .zip(self.crossings.seen_crossing_at(reader, (*id, at), true).await?);
+            crossings.extend(both.filter(|(seen, whole)| seen.crossing == whole.crossing).map(|(seen, _)| seen));
+        }
+        Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp {
+            hits,
+            standing,
+            crossings: Some(crossings),
+            manifest: None,
+        }))
+    }
+}
+
+fn standing_of(kept: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
+    let standing = kept.standing.as_deref().map(message::DocumentStanding::decode).transpose();
+    standing.map_err(|error| ApiError::Internal(format!("an event's document: {error}")))
+}

@@ -1,0 +1,183 @@
+//! Screens a referred party again, so that its inspections have hits and safety warnings that no client chose.
+
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RequestId};
+use model::cluster::island::{AnnexedDecision, LaneDecision};
+use model::cluster::level::Level;
+use model::records::case::partner::{PARTNER_HITS_MAX, PartnerHit};
+use model::records::case::party::{Concern, DISCRETION};
+use model::records::case::{Annex, CaseFile, Details, Match};
+use model::screening::primary::{Advice, Cause};
+use proto::v1 as message;
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::partners::encounter::PartnerFindings;
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::party_screening::ScreenedMember;
+
+const PARTNER_HIT: &str = "A partner has a matching record";
+const UNNAMED: &str = "another traveller";
+
+/// Who and what is screened together.
+#[derive(Clone, PartialEq)]
+pub struct Referred {
+    pub encounter: RequestId,
+    pub travellers: Vec<message::Traveller>,
+    /// Of each traveller; a scanned one has none in its message.
+    pub names: Vec<String>,
+    pub plate: String,
+    pub conveyance: String,
+}
+
+/// What one screening found about a party.
+pub struct PartyFindings {
+    travellers: Vec<Concern>,
+    vehicle: Concern,
+    /// Each with its traveller's position, which does not count for a match of the vehicle.
+    matches: Vec<(usize, Match)>,
+    partner_hits: Vec<(usize, PartnerHit)>,
+    unchecked: Vec<(String, String)>,
+    /// Whether the lookouts were screened; if not, the concerns are only those of partners.
+    is_screened: bool,
+    /// Whether that screening failed or had gaps. None if it was not tried.
+    incomplete: Option<bool>,
+}
+
+fn partner_hit(partner: String, found: message::PartnerMatch) -> (usize, PartnerHit) {
+    let (record, mut hit) = (found.record.unwrap_or_default(), PartnerHit::new(partner, found.traveller == 0));
+    (hit.dangerous, hit.advisory, hit.confirmation) = (record.dangerous, record.advisory, found.confirmation);
+    (hit.record.reference, hit.record.category, hit.record.agency) = (record.reference, record.category, record.agency);
+    (hit.record.name, hit.record.birth_date, hit.record.summary) = (record.name, record.birth_date, record.summary);
+    (found.traveller.saturating_sub(1) as usize, hit)
+}
+
+impl PartyFindings {
+    fn of_partners(party: &Referred, PartnerFindings { hits, unchecked }: PartnerFindings) -> Self {
+        let name = |name: &String| if name.is_empty() { UNNAMED.into() } else { name.clone() };
+        let mut travellers = Vec::from_iter(party.names.iter().map(name).map(Concern::about));
+        let mut vehicle = Concern::about(if party.plate.is_empty() { &party.conveyance } else { &party.plate }.clone());
+        let partner_hits = Vec::from_iter(hits.into_iter().map(|(partner, found)| partner_hit(partner, found)));
+        for (at, hit) in &partner_hits {
+            let Some(concern) = (if hit.vehicle { Some(&mut vehicle) } else { travellers.get_mut(*at) }) else {
+                continue;
+            };
+            if hit.dangerous {
+                concern.safety = vec![Cause::ArmedAndDangerous.to_string()];
+            }
+            if hit.dangerous || hit.refers() {
+                concern.reason = PARTNER_HIT.into();
+            }
+        }
+        Self { travellers, vehicle, matches: Vec::new(), partner_hits, unchecked, is_screened: false, incomplete: None }
+    }
+
+    /// Adds the verdict on a traveller, or without a position on the vehicle. A traveller's verdict includes the
+    /// vehicle's, so the vehicle is added first, and a traveller who only repeats it is no concern.
+    fn add_member(&mut self, at: Option<usize>, ScreenedMember { verdict, referring }: ScreenedMember) {
+        let is_inherited = referring.is_empty() && verdict.reason == self.vehicle.reason && at.is_some();
+        for hit in referring {
+            let shown = Some((hit.action, hit.score.parts()));
+            let found = Match { vehicle: at.is_none(), hit: shown, ..Match::linked(hit.id, hit.version) };
+            self.matches.push((at.unwrap_or_default(), found));
+        }
+        let concern = match at {
+            Some(at) => self.travellers.get_mut(at),
+            None => Some(&mut self.vehicle),
+        };
+        if let Some(concern) = concern.filter(|_| {
+            verdict.advice == Advice::Refer.code() || verdict.state == "compare" || !verdict.safety.is_empty()
+        }) {
+            if !is_inherited {
+                concern.reason = verdict.reason;
+            }
+            concern.safety.extend(verdict.safety);
+        }
+    }
+
+    /// Adds to the inspection of the traveller at `own`, with room for some partner hits. Matches and warnings are only
+    /// ever added. Returns whether a new partner hit awaits a decision.
+    pub fn add_to(&self, file: &mut CaseFile, own: usize, room: usize) -> Result<bool, Invalid> {
+        let known = file.case.matches.len();
+        for (_, found) in self.matches.iter().filter(|(at, found)| found.vehicle || *at == own) {
+            file.case.link(found.clone())?;
+        }
+        let hits = self.partner_hits.iter().filter(|(at, hit)| hit.vehicle || *at == own).map(|(_, hit)| hit.clone());
+        let has_partner_hit = file.add_partner_answers(hits.collect(), self.unchecked.clone(), room);
+        let has_new_hit = has_partner_hit || file.case.matches.len() > known;
+        if let Details::Secondary(inspection) = &mut file.case.details {
+            let earlier = inspection.reason.clone();
+            inspection.add_concerns((own, &self.travellers), &self.vehicle, has_new_hit);
+            // Partners' answers alone do not replace what the lookouts said.
+            if !self.is_screened && !["", DISCRETION].contains(&earlier.as_str()) && inspection.reason != earlier {
+                let is_said = earlier.contains(&inspection.reason);
+                inspection.reason = if is_said { earlier } else { format!("{earlier}; {}", inspection.reason) };
+            }
+            inspection.screening_incomplete = self.incomplete.unwrap_or(inspection.screening_incomplete);
+        }
+        Ok(has_partner_hit)
+    }
+}
+
+impl Inspector {
+    /// Whether every node can read the annex of an inspection.
+    pub fn stores_annexes(&self) -> Result<bool, ApiError> {
+        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::VERDICT)
+    }
+
+    /// What partners have answered about a party. With `ask`, those that failed or were never asked are asked.
+    pub async fn partners_on(&self, admitted: &Admitted, party: &Referred, ask: bool) -> PartyFindings {
+        let found = Box::pin(self.consultations.partner_findings(
+            admitted,
+            party.encounter,
+            &party.travellers,
+            &party.plate,
+            ask,
+        ));
+        PartyFindings::of_partners(party, found.await)
+    }
+
+    /// The lookouts and partners' answers on a party. A failure is marked in the findings.
+    pub async fn screen_referred(&self, admitted: &Admitted, party: &Referred) -> PartyFindings {
+        let vehicle = (party.plate.as_str(), party.conveyance.as_str());
+        let Ok(screened) = Box::pin(self.screen_party(admitted, party.encounter, &party.travellers, vehicle)).await
+        else {
+            return PartyFindings { incomplete: Some(true), ..self.partners_on(admitted, party, false).await };
+        };
+        let mut findings = PartyFindings::of_partners(party, screened.partners);
+        (findings.is_screened, findings.incomplete) = (true, Some(screened.incomplete));
+        screened.vehicle.into_iter().for_each(|member| findings.add_member(None, member));
+        screened.travellers.into_iter().enumerate().for_each(|(at, member)| findings.add_member(Some(at), member));
+        findings
+    }
+
+    /// Fills in the inspections that a decision opens. Everyone in the decision is screened, referred or not.
+    pub(super) async fn screen_referrals(
+        &self,
+        admitted: &Admitted,
+        request: &message::DisposeRequest,
+        decision: LaneDecision,
+    ) -> Result<AnnexedDecision, ApiError> {
+        let mut annexed = AnnexedDecision::from(decision);
+        let referred = annexed.cases.iter().filter(|(_, case)| matches!(case.details, Details::Secondary(_))).count();
+        let Some((_, first)) = annexed.crossings.first().filter(|_| referred > 0) else { return Ok(annexed) };
+        let party = Referred {
+            encounter: first.encounter,
+            travellers: request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()).collect(),
+            names: annexed.crossings.iter().map(|(_, crossing)| crossing.name.clone().unwrap_or_default()).collect(),
+            plate: first.plate.clone().unwrap_or_default(),
+            conveyance: first.conveyance.clone().unwrap_or_default(),
+        };
+        let (findings, stores_annexes) = (self.screen_referred(admitted, &party).await, self.stores_annexes()?);
+        for (id, case) in &mut annexed.decision.cases {
+            let Details::Secondary(inspection) = &case.details else { continue };
+            let own = usize::from(inspection.crossing.place.saturating_sub(1));
+            let mut file = CaseFile::new(case.clone(), Annex::default());
+            // The whole decision must fit one log entry. Taking an inspection adds the hits that are left out.
+            findings.add_to(&mut file, own, PARTNER_HITS_MAX.div_ceil(referred))?;
+            *case = file.case;
+            annexed.annexes.extend(stores_annexes.then_some((*id, file.annex)));
+        }
+        Ok(annexed)
+    }
+}

@@ -1,0 +1,168 @@
+//! Reference tables: what each code means, and the next version of a table (F30).
+
+use std::collections::{BTreeMap, btree_map};
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::access::reference::{Entry, Table, TableName, built_in, validate};
+use model::audit::event::{EventKind, Verdict};
+use model::base::error::Invalid;
+use model::base::ids::GroupId;
+use model::command::Command;
+use model::command::put_table::PutTable;
+use model::records::admission::ClassRules;
+use proto::convert::reference::{entry_from, entry_to, table_to};
+use proto::v1 as message;
+use raft::groups::Groups;
+
+use crate::audit::Released;
+use crate::gate::{Admitted, Gate, Need};
+use crate::rpcs;
+use crate::runtime::error::ApiError;
+use crate::services::requests::terms::number;
+use crate::services::requests::{Call, Requests};
+use crate::services::shards::Shards;
+use crate::services::writing::RecordWriter;
+use crate::services::writing::operations::Operations;
+
+/// The field of an entry that holds a code of the table of countries.
+const COUNTRY: &str = "country";
+
+/// The codes that are active today, read from the local directory replica. Each table is read once.
+pub struct Codes<'a> {
+    groups: &'a Groups,
+    gate: &'a Gate,
+    tables: BTreeMap<TableName, Table>,
+}
+
+impl<'a> Codes<'a> {
+    pub fn new(groups: &'a Groups, gate: &'a Gate) -> Self {
+        Self { groups, gate, tables: BTreeMap::new() }
+    }
+
+    /// A code as it is to be stored, whatever the case of its letters.
+    pub fn in_force(&mut self, field: &str, name: TableName, code: &str) -> Result<String, ApiError> {
+        let unknown = || Invalid::new(field, format!("is not an active code in the table `{name}`"));
+        Ok(self.entry(name, code)?.ok_or_else(unknown)?.code.clone())
+    }
+
+    /// The rules of a class of admission, even one that has lapsed. Fields that an earlier release did not check are
+    /// ignored if they are wrong.
+    pub fn class_rules(&mut self, class: &str) -> Result<ClassRules, ApiError> {
+        let entry = self.table(TableName::ClassesOfAdmission)?.entry(class);
+        let rules = entry.and_then(|entry| ClassRules::read(class, &entry.fields).ok());
+        Ok(rules.unwrap_or_else(|| ClassRules::built_in(class)))
+    }
+
+    fn entry(&mut self, name: TableName, code: &str) -> Result<Option<&Entry>, ApiError> {
+        let today = self.gate.now().day();
+        Ok(self.table(name)?.entry(code).filter(|entry| today.is_none_or(|today| entry.is_in_force(today))))
+    }
+
+    fn table(&mut self, name: TableName) -> Result<&Table, ApiError> {
+        let table = match self.tables.entry(name) {
+            btree_map::Entry::Occupied(known) => known.into_mut(),
+            btree_map::Entry::Vacant(place) => {
+                let table = self.groups.get(GroupId::Directory)?.read(|state| state.table(name))?;
+                place.insert(table.map_or_else(|| built_in(name), Table::with_special_outcomes))
+            }
+        };
+        Ok(table)
+    }
+}
+
+/// Serves the reference tables.
+#[derive(Clone)]
+pub struct ReferenceService {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) writer: Arc<RecordWriter>,
+    pub(crate) operations: Arc<Operations>,
+}
+
+rpcs! { reference_server::Reference for ReferenceService, |service, admitted, call, it| {
+    get as GET: Call { name: "table_get", kind: EventKind::Administration, need: Need::Session },
+        audit ["table" = it.table.clone(), "version" = number(it.version), "prefix" = it.prefix.clone()]
+        => service.get_table(admitted, it).await;
+    put as PUT: Call::new("table_put", EventKind::TablePut, Function::ReferenceTables),
+        audit [
+            "table" = it.table.clone(),
+            "expected_version" = number(it.expected_version),
+            "codes" = number(it.entries.len() as u64),
+        ]
+        => service.put_table(admitted, it).await;
+    list as LIST: Call { name: "table_list", kind: EventKind::Administration, need: Need::Session },
+        audit []
+        => service.list_tables(admitted).await;
+} }
+
+impl ReferenceService {
+    async fn list_tables(&self, admitted: &Admitted) -> Result<Released<message::ListTablesResponse>, ApiError> {
+        let read = self.shards.directory(admitted, |state| {
+            let table = |name: &TableName| {
+                state.table(*name).map(|table| table.map_or_else(|| built_in(*name), Table::with_special_outcomes))
+            };
+            TableName::ALL.iter().map(table).collect::<raft::storage::Result<Vec<Table>>>()
+        });
+        let tables = read.await?.iter().map(table_to).collect();
+        self.operations.note(LIST, admitted, (Verdict::Answered, None)).await?;
+        Ok(Released::without_record_data(message::ListTablesResponse { tables }))
+    }
+
+    async fn get_table(
+        &self,
+        admitted: &Admitted,
+        request: message::GetTableRequest,
+    ) -> Result<Released<message::ReferenceTable>, ApiError> {
+        let message::GetTableRequest { table, version, prefix } = request;
+        let name = TableName::named(&table)?;
+        let read = self.shards.directory(admitted, |state| match version {
+            0 => Ok(Some(state.table(name)?.map_or_else(|| built_in(name), Table::with_special_outcomes))),
+            version => state.table_version(name, version),
+        });
+        let missing = || Invalid::new("version", format!("there is no version {version} of {name}"));
+        let table = read.await?.ok_or_else(missing)?;
+        let prefix = prefix.trim().to_ascii_uppercase();
+        let asked = table.entries.iter().filter(|entry| entry.code.to_ascii_uppercase().starts_with(&prefix));
+        let entries = asked.map(entry_to).collect();
+        self.operations.note(GET, admitted, (Verdict::Answered, None)).await?;
+        Ok(Released::without_record_data(message::ReferenceTable { entries, ..table_to(&table) }))
+    }
+
+    async fn put_table(
+        &self,
+        admitted: &Admitted,
+        request: message::PutTableRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let message::PutTableRequest { request_id, table, expected_version, entries } = request;
+        let table = TableName::named(&table)?;
+        let entry = |(at, entry): (usize, message::ReferenceEntry)| {
+            entry_from(entry).map_err(|error| error.within(&format!("entries[{at}]")))
+        };
+        let entries: Vec<Entry> = entries.into_iter().enumerate().map(entry).collect::<Result<_, Invalid>>()?;
+        validate(&entries)?;
+        table.check_fields(&entries)?;
+        self.names_countries(&entries)?;
+        self.writer
+            .change_powers(PUT, admitted, &request_id, |event| {
+                Command::PutTable(PutTable { table, entries, expected_version, event })
+            })
+            .await
+    }
+
+    /// Tables refer to countries by their codes alone.
+    fn names_countries(&self, entries: &[Entry]) -> Result<(), ApiError> {
+        let mut known: Vec<&str> = Vec::new();
+        for (at, entry) in entries.iter().enumerate() {
+            let Some(code) = entry.fields.get(COUNTRY).filter(|code| !known.contains(&code.as_str())) else { continue };
+            if Codes::new(&self.groups, &self.gate).entry(TableName::Countries, code)?.is_none() {
+                let text = format!("`{code}` is not an active code in the table {}", TableName::Countries);
+                return Err(Invalid::new(COUNTRY, text).within(&format!("entries[{at}]")).into());
+            }
+            known.push(code);
+        }
+        Ok(())
+    }
+}

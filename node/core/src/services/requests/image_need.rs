@@ -1,0 +1,25 @@
+//! The function that a call about images needs, which depends on the kind of their record.
+
+use model::audit::event::EventKind;
+use model::records::image::may_have_images;
+use model::records::record::RecordKind;
+
+use crate::gate::{Admitted, Need};
+use crate::services::images::function_for;
+use crate::services::requests::{Call, Requests};
+
+impl Requests {
+    /// What admits a call. For images it is any function that could apply, since the record's kind is not known yet.
+    pub(super) async fn need_of(&self, call: Call, admitted: &Admitted) -> Need {
+        if !matches!(call.kind, EventKind::ImageView | EventKind::ImageWrite) {
+            return call.need;
+        }
+        let mut signed_on = admitted.clone();
+        if self.gate.authorise(&mut signed_on, Need::Session).await.is_err() {
+            return call.need;
+        }
+        let mut functions =
+            RecordKind::ALL.iter().filter(|kind| may_have_images(**kind)).map(|kind| function_for(call, *kind));
+        functions.find(|function| self.gate.may_use(&signed_on, *function)).map_or(call.need, Need::Function)
+    }
+}

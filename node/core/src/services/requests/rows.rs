@@ -1,0 +1,49 @@
+//! The macro that declares the calls of a service.
+
+/// Implements a gRPC service, with one row for each call:
+///
+/// ```text
+/// METHOD as CONSTANT: CALL, audit ["field" = TEXT, ...] => HANDLER;
+/// ```
+///
+/// `CALL` gives the metric name, the audit event kind and the required function, and may depend on the request.
+/// `as CONSTANT` names it for handlers. `audit (EXPRESSION)` gives the audited fields as a list of terms. The header
+/// names what a row can use: the service, the admitted caller, the call and the request. Streams follow the rows as
+/// ordinary methods. A method of the protocol that has no row does not compile.
+#[macro_export]
+macro_rules! rpcs {
+    (@terms [$($field:literal = $value:expr),* $(,)?]) => {
+        $crate::services::requests::terms::stated([$(($field, $value)),*])
+    };
+    (@terms ($terms:expr)) => { $terms };
+    (
+        $module:ident::$protocol:ident for $type:ident, |$service:ident, $admitted:ident, $call:ident, $it:ident| {
+            $($method:ident $(as $constant:ident)?: $declared:expr, audit $terms:tt => $handler:expr;)*
+        }
+        $($others:tt)*
+    ) => {
+        $($(pub(crate) const $constant: $crate::services::requests::Call = $declared;)?)*
+
+        #[tonic::async_trait]
+        #[allow(unused_variables)]
+        impl $crate::services::requests::v1::$module::$protocol for $type {
+            $(async fn $method(
+                &self,
+                request: $crate::services::requests::v1::$module::$method::Takes,
+            ) -> $crate::services::requests::v1::$module::$method::Gives {
+                let ($service, $it) = (self, request.get_ref());
+                let $call = $declared;
+                let requests = &$service.requests;
+                requests.serve($call, request, |$it| $crate::rpcs!(@terms $terms), async |$admitted, $it| $handler).await
+            })*
+            $($others)*
+        }
+
+        impl $type {
+            /// The server of these calls. It is not generic, so that it is compiled with the service.
+            pub fn $module(self: &std::sync::Arc<Self>) -> std::sync::Arc<dyn $crate::services::requests::wire::Server> {
+                std::sync::Arc::new($crate::services::requests::v1::$module::Routed(self.clone()))
+            }
+        }
+    };
+}

@@ -1,0 +1,227 @@
+//! The path of one request: admission, authorisation, deadline, the audit of a refusal, and metrics. Only the call of the
+//! handler is generic; everything around it is compiled once.
+
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use model::access::function::Function;
+use model::audit::event::{Term, Verdict};
+use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
+use tonic::{Request, Response, Status};
+use tracing::{Instrument, Span, debug_span};
+
+use crate::audit::Released;
+use crate::gate::{Admitted, Permit};
+use crate::runtime::error::ApiError;
+use crate::services::requests::{Call, Counted, DENIED_TICK, Requests, TICK, TICKED_MIN, tick_after, unanswered};
+
+/// Added to a request's deadline, so that a write can itself report that its outcome is unknown.
+const GRACE: Duration = Duration::from_millis(15);
+
+/// An authorised request whose handler may run.
+struct Serving<'a> {
+    attempt: Attempt<'a>,
+    limit: Limit,
+    /// None for a step of a stream, which holds its own.
+    permit: Option<HeldPermit>,
+    counted: Counted<'a>,
+}
+
+/// The deadline and the span that a handler runs in.
+struct Limit {
+    deadline: Pin<Box<Sleep>>,
+    span: Span,
+}
+
+struct HeldPermit {
+    place: Permit,
+    /// When the work began, if the answer must leave at a fixed tick after that.
+    ticks_from: Option<Instant>,
+}
+
+type Begun<'a> = BoxFuture<'a, Result<Box<Serving<'a>>, ApiError>>;
+
+impl Requests {
+    /// Serves one request: admits it, runs it within its deadline, audits a refusal before it leaves, counts and times.
+    pub fn serve<Q, T>(
+        &self,
+        call: Call,
+        request: Request<Q>,
+        terms: fn(&Q) -> Vec<Term>,
+        handler: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
+    ) -> impl Future<Output = Result<Response<Released<T>>, Status>> {
+        let (metadata, extensions, message) = request.into_parts();
+        let begun = self.begin_call(call, &Request::from_parts(metadata, extensions, ()), &|| terms(&message));
+        handle(begun, message, handler, Response::new)
+    }
+
+    /// Serves one step of a stream that holds a permit.
+    pub async fn run<Q, T>(
+        &self,
+        call: Call,
+        admitted: Admitted,
+        message: Q,
+        handler: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
+    ) -> Result<Released<T>, ApiError> {
+        let mut counted = self.count(call);
+        let span = counted.span(&admitted);
+        let begun = Box::pin(self.begin_attempt(counted, admitted, None).instrument(span));
+        handle(begun, message, handler, |answer| answer).await
+    }
+
+    fn begin_call(&self, call: Call, request: &Request<()>, terms: &dyn Fn() -> Vec<Term>) -> Begun<'_> {
+        let mut counted = self.count(call);
+        match self.admit(request) {
+            Err(error) => Box::pin(std::future::ready(Err(counted.failed(error)))),
+            Ok(mut admitted) => {
+                admitted.terms = terms();
+                let span = counted.span(&admitted);
+                Box::pin(self.begin_with_permit(counted, admitted).instrument(span))
+            }
+        }
+    }
+
+    /// Waits for a permit. Without one the request is refused before anything is decided.
+    async fn begin_with_permit<'a>(
+        &'a self,
+        counted: Counted<'a>,
+        mut admitted: Admitted,
+    ) -> Result<Box<Serving<'a>>, ApiError> {
+        let call = counted.call;
+        let place = match self.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
+            Ok(place) => place,
+            Err(error) => return Err(counted.failed(self.refused(call, &admitted, error).await)),
+        };
+        admitted.hold(&place);
+        let leaves_at_ticks = self.gate.authority().is_some()
+            && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
+        if leaves_at_ticks {
+            // A short deadline must not reveal when the work was done.
+            admitted = admitted.prolonged(admitted.left().unwrap_or_default().max(TICKED_MIN));
+        }
+        self.begin_attempt(
+            counted,
+            admitted,
+            Some(HeldPermit { place, ticks_from: leaves_at_ticks.then(Instant::now) }),
+        )
+        .await
+    }
+
+    /// Authorises a request and checks its rate and quota.
+    async fn begin_attempt<'a>(
+        &'a self,
+        counted: Counted<'a>,
+        admitted: Admitted,
+        permit: Option<HeldPermit>,
+    ) -> Result<Box<Serving<'a>>, ApiError> {
+        let (call, deadline) = (counted.call, Instant::now() + admitted.left().unwrap_or_default() + GRACE);
+        let limit = Limit { deadline: Box::pin(sleep_until(deadline)), span: counted.span.clone() };
+        let attempt = Attempt { service: self, call, admitted, ended: false };
+        let mut serving = Box::new(Serving { attempt, limit, permit, counted });
+        let admitted = &mut serving.attempt.admitted;
+        let checks = async {
+            self.authorise(call, admitted).await?;
+            self.admission.within_agency_rate(call.need, admitted)?;
+            self.spending.before(admitted)
+        };
+        match timeout_at(deadline, checks).await.unwrap_or(Err(ApiError::Deadline)) {
+            Ok(()) => Ok(serving),
+            Err(error) => Err(serving.fail(error).await),
+        }
+    }
+}
+
+async fn handle<Q, T, R, E: From<ApiError>>(
+    begun: Begun<'_>,
+    message: Q,
+    handler: impl AsyncFnOnce(&Admitted, Q) -> Result<T, ApiError>,
+    wrap: fn(T) -> R,
+) -> Result<R, E> {
+    let mut serving = begun.await?;
+    let result = {
+        let Serving { attempt, limit, .. } = &mut *serving;
+        let mut work = pin!(handler(&attempt.admitted, message));
+        poll_fn(|context| limit.poll(work.as_mut(), context)).await
+    };
+    match result {
+        Ok(answer) => {
+            serving.succeed().await;
+            Ok(wrap(answer))
+        }
+        Err(error) => Err(serving.fail(error).await.into()),
+    }
+}
+
+impl Limit {
+    fn poll<T>(
+        &mut self,
+        work: Pin<&mut dyn Future<Output = Result<T, ApiError>>>,
+        context: &mut Context<'_>,
+    ) -> Poll<Result<T, ApiError>> {
+        let _entered = self.span.enter();
+        match work.poll(context) {
+            // Unconstrained, or a handler that uses up the task's budget would never time out.
+            Poll::Pending => {
+                pin!(tokio::task::unconstrained(&mut self.deadline)).poll(context).map(|()| Err(ApiError::Deadline))
+            }
+            done => done,
+        }
+    }
+}
+
+impl<'a> Serving<'a> {
+    fn succeed(mut self: Box<Self>) -> BoxFuture<'a, ()> {
+        self.attempt.ended = true;
+        Box::pin(async move {
+            if let Some(HeldPermit { place, ticks_from }) = self.permit {
+                if self.counted.call.need.is_question() {
+                    place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
+                }
+                drop(place);
+                next_tick(ticks_from).await;
+            }
+            self.counted.succeeded();
+        })
+    }
+
+    /// Audits a refusal or failure, and returns the error for the caller.
+    fn fail(mut self: Box<Self>, error: ApiError) -> BoxFuture<'a, ApiError> {
+        self.attempt.ended = true;
+        Box::pin(async move {
+            let Self { attempt, limit, permit, counted } = *self;
+            let error = attempt.service.refused(attempt.call, &attempt.admitted, error).instrument(limit.span).await;
+            next_tick(permit.and_then(|permit| permit.ticks_from)).await;
+            counted.failed(error)
+        })
+    }
+}
+
+async fn next_tick(from: Option<Instant>) {
+    if let Some(begun) = from {
+        sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+    }
+}
+
+/// A request in progress. If it is dropped unfinished, the caller disconnected: they got no answer, but the attempt is
+/// still audited.
+struct Attempt<'a> {
+    service: &'a Requests,
+    call: Call,
+    admitted: Admitted,
+    ended: bool,
+}
+
+impl Drop for Attempt<'_> {
+    fn drop(&mut self) {
+        if !self.ended && !self.admitted.is_audited() {
+            self.service.record_aside(
+                self.call,
+                &self.admitted,
+                unanswered(self.call, &self.admitted, Verdict::Failed, &ApiError::Gone),
+            );
+        }
+    }
+}

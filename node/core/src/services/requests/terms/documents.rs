@@ -1,0 +1,17 @@
+//! The audit terms of requests about travel documents.
+
+use model::identity::ssn;
+use proto::v1;
+
+pub fn named(document: &Option<v1::TravelDocument>) -> String {
+    document.iter().flat_map(|document| &document.names).next().cloned().unwrap_or_default()
+}
+
+/// The document's number.
+pub fn numbered(document: &Option<v1::TravelDocument>) -> String {
+    document.as_ref().map(|document| ssn::guarded(document.number.trim())).unwrap_or_default()
+}
+
+pub fn status(document: &Option<v1::TravelDocument>) -> String {
+    document.as_ref().map(|document| document.status.clone()).unwrap_or_default()
+}

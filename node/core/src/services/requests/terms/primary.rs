@@ -1,0 +1,138 @@
+//! The audit terms of lane requests: the shared terms first, then each traveller's after a term with their position.
+
+use model::audit::event::{TRAVELLER, Term};
+use model::base::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
+use model::identity::ssn;
+use proto::v1;
+
+use crate::services::requests::terms::{AuditTerms, stated};
+use crate::services::search::input::redress_number;
+
+/// Maximum bytes of terms for a party. Every valid request fits. An oversized one is truncated, so that its refusal can
+/// be audited.
+const KEPT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
+
+pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
+    let mut bytes = 0;
+    let fits = |term: &Term| {
+        bytes += term.field.len() + term.value.len();
+        bytes <= KEPT_BYTES_MAX
+    };
+    terms.into_iter().take_while(fits).collect()
+}
+
+/// One traveller's fields, as typed or scanned.
+fn traveller(place: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
+    vec![
+        (TRAVELLER, (place + 1).to_string()),
+        ("mrz", it.mrz.trim().to_string()),
+        ("name", it.name.trim().to_string()),
+        ("birth_date", it.birth_date.trim().to_string()),
+        ("nationality", it.nationality.trim().to_string()),
+        ("document", ssn::guarded(it.document.trim())),
+        ("document_kind", it.document_kind.clone()),
+        ("document_country", it.document_country.clone()),
+        ("redress_number", redress_number(&it.redress_number)),
+    ]
+}
+
+impl AuditTerms for v1::InspectRequest {
+    fn terms(&self) -> Vec<Term> {
+        let of_all = [
+            ("lane", self.lane.clone()),
+            ("direction", self.direction.clone()),
+            ("mode", self.mode.clone()),
+            ("device", self.device.clone()),
+            ("plate", self.plate.trim().to_string()),
+            ("rfid", self.rfid.trim().to_string()),
+            ("conveyance", self.conveyance.trim().to_string()),
+        ];
+        let travellers = self.travellers.iter().take(TRAVELLERS_MAX).enumerate();
+        kept(stated(of_all.into_iter().chain(travellers.flat_map(|(place, it)| traveller(place, it)))))
+    }
+}
+
+impl AuditTerms for v1::DisposeRequest {
+    fn terms(&self) -> Vec<Term> {
+        let of_all = [
+            ("encounter", self.encounter.clone()),
+            ("lane", self.lane.clone()),
+            ("direction", self.direction.clone()),
+            ("mode", self.mode.clone()),
+            ("plate", self.plate.trim().to_string()),
+            ("conveyance", self.conveyance.trim().to_string()),
+        ];
+        let nobody = v1::Traveller::default();
+        let decided = |(place, it): (usize, &v1::Disposition)| {
+            let mut fields = traveller(place, it.traveller.as_ref().unwrap_or(&nobody));
+            fields.extend([
+                ("disposition", it.disposition.clone()),
+                ("class_of_admission", it.class_of_admission.clone()),
+                ("admit_until", it.admit_until.trim().to_string()),
+                ("referral", it.referral.clone()),
+                ("comment", it.comment.trim().to_string()),
+            ]);
+            fields
+        };
+        let travellers = self.travellers.iter().take(TRAVELLERS_MAX).enumerate();
+        kept(stated(of_all.into_iter().chain(travellers.flat_map(decided))))
+    }
+}
+
+impl AuditTerms for v1::FindRequest {
+    fn terms(&self) -> Vec<Term> {
+        let mut terms = self.question.as_ref().map(AuditTerms::terms).unwrap_or_default();
+        terms.extend(stated([
+            ("kinds", self.kinds.join(", ")),
+            ("from", self.from.clone()),
+            ("page_token", self.page_token.clone()),
+        ]));
+        terms
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::audit::event::EventPayload;
+    use model::base::limits::COMMENT_CHARS_MAX;
+    use model::base::limits::MRZ_CHARS_MAX;
+    use model::base::limits::NAME_CHARS_MAX;
+    use model::base::limits::NUMBER_CHARS_MAX;
+
+    use super::*;
+
+    /// The largest party, with texts of these lengths in four-byte characters.
+    fn decided(name: usize, mrz: usize, number: usize, comment: usize) -> v1::DisposeRequest {
+        let text = |count: usize| "\u{1f6c2}".repeat(count);
+        let traveller = v1::Traveller {
+            mrz: text(mrz),
+            name: text(name),
+            birth_date: text(number),
+            nationality: text(number),
+            document: text(number),
+            document_kind: text(number),
+            document_country: text(number),
+            redress_number: text(number),
+        };
+        let decided = v1::Disposition {
+            traveller: Some(traveller),
+            disposition: text(number),
+            class_of_admission: text(number),
+            referral: text(number),
+            comment: text(comment),
+            admit_until: text(number),
+        };
+        v1::DisposeRequest { travellers: vec![decided; TRAVELLERS_MAX], ..Default::default() }
+    }
+
+    #[test]
+    fn an_event_keeps_all_that_is_right_and_fits_a_command_whatever_was_sent() {
+        let count = |terms: &[Term], field: &str| terms.iter().filter(|term| term.field == field).count();
+        let right = decided(NAME_CHARS_MAX, MRZ_CHARS_MAX, NUMBER_CHARS_MAX, COMMENT_CHARS_MAX).terms();
+        assert_eq!((count(&right, TRAVELLER), count(&right, "comment")), (TRAVELLERS_MAX, TRAVELLERS_MAX));
+        let wrong = decided(10_000, 10_000, 10_000, 10_000).terms();
+        assert!(count(&wrong, TRAVELLER) > 0 && count(&wrong, TRAVELLER) < TRAVELLERS_MAX);
+        let payload = EventPayload { terms: wrong, ..EventPayload::default() };
+        assert!(payload.to_cbor().len() < COMMAND_BYTES_MAX * 3 / 4, "{}", payload.to_cbor().len());
+    }
+}

@@ -1,0 +1,282 @@
+//! Screening: asks every records group, merges, audits, answers.
+
+pub mod batch;
+pub mod calibration;
+pub mod entities;
+pub mod explain;
+pub mod matching;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::audit::beside::{Beside, Inspected};
+use model::audit::denied::Denied;
+use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
+use model::base::known_bugs::{KnownBug, planted};
+use model::identity::mrz::DocumentCheck;
+use model::screening::overrides::{Mark, MarkTold};
+use model::screening::primary::{of_document, of_hits};
+use model::screening::screen::{Evidence, Hit, Score, WordMet};
+use prost::Message;
+use proto::v1 as message;
+use raft::groups::Groups;
+use tonic::{Request, Response, Status, Streaming};
+
+use crate::audit::{Released, Unreleased};
+use crate::cluster::scale::Replicas;
+use crate::gate::{Admission, Admitted, Gate, Need};
+use crate::records::notices::Notices;
+use crate::records::store::RecordStore;
+use crate::records::{Records, notices};
+use crate::rpcs;
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+use crate::runtime::searches::Searches;
+use crate::screening::question::Rules;
+use crate::services::documents::DocumentLookup;
+use crate::services::monitoring::Metrics;
+use crate::services::partners::consult::Consultations;
+use crate::services::primary::inspect::Inspector;
+use crate::services::reading::RecordReader;
+use crate::services::requests::shown::Fetched;
+use crate::services::requests::terms::AuditTerms;
+use crate::services::requests::{Call, Requests};
+use crate::services::screening::batch::Answers;
+use crate::services::search::Searcher;
+use crate::services::search::bands::{more, only_possible};
+use crate::services::search::input::QueryInput;
+use crate::services::search::screen_answer::{Screened, for_partners};
+use crate::services::search::verdict::PartyFindings;
+use crate::services::shards::Shards;
+use crate::services::writing::RecordWriter;
+use crate::services::writing::operations::Operations;
+
+/// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
+/// has its own limit.
+pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
+
+/// What all groups together answer.
+pub struct GroupResults {
+    /// For each query, in answer order: hits, then possible matches.
+    pub hits: Vec<Vec<Hit>>,
+    /// The queries, counted from 0, that had more hits than their limit; None if there are none.
+    pub shortened: Option<Vec<u16>>,
+    /// The same for possible matches.
+    pub more_possible: Option<Vec<u16>>,
+    pub positions: Vec<Position>,
+    /// Whether a group did not answer.
+    pub partial: bool,
+    /// The staleness of the oldest replica.
+    pub age: Duration,
+    /// The matches that were withheld, if they are to be audited.
+    pub denied: Option<Denied>,
+}
+
+/// Serves single queries, batches and whole entities.
+#[derive(Clone)]
+pub struct ScreeningService {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) admission: Admission,
+    pub(crate) groups: Groups,
+    pub(crate) replicas: Replicas,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) searches: Searches,
+    pub(crate) notices: Notices,
+    pub(crate) work: Work,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) reader: Arc<RecordReader>,
+    pub(crate) writer: Arc<RecordWriter>,
+    pub(crate) operations: Arc<Operations>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) consultations: Arc<Consultations>,
+    pub(crate) searcher: Arc<Searcher>,
+    pub(crate) inspector: Arc<Inspector>,
+}
+
+rpcs! { screening_server::Screening for ScreeningService, |service, admitted, call, it| {
+    explain as EXPLAIN: Call::new("explain", EventKind::Explain, Function::SubjectQuery),
+        audit (it.terms())
+        => service.explain(admitted, it).await;
+    screen as SCREEN: Call { name: "screen", kind: EventKind::Query, need: Need::Question },
+        audit (it.terms())
+        => service.screen(SCREEN.kind, admitted, it).await;
+}
+    type BatchStream = Answers;
+
+    async fn batch(
+        &self,
+        request: Request<Streaming<message::BatchRequest>>,
+    ) -> Result<Response<Self::BatchStream>, Status> {
+        self.screen_batch(request).await
+    }
+}
+
+impl ScreeningService {
+    async fn screen(
+        &self,
+        kind: EventKind,
+        admitted: &Admitted,
+        request: message::ScreenRequest,
+    ) -> Result<Released<message::ScreenResponse>, ApiError> {
+        let input = QueryInput::read(&request, admitted.at, &self.tables)?;
+        let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
+        let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
+        let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
+        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request))).await
+    }
+
+    /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
+    /// partners, they count as unchecked.
+    async fn answer_screen(
+        &self,
+        (kind, admitted): (EventKind, &Admitted),
+        (input, rules): (&QueryInput, &Rules),
+        answered: GroupResults,
+        for_partners: Option<message::AskPartnersRequest>,
+    ) -> Result<Released<message::ScreenResponse>, ApiError> {
+        let policy_version = rules.policies.version;
+        let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
+        let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
+        let reported = match self.documents.first_reported(admitted, &input.presented.documents) {
+            Err(ApiError::Group(_)) if partial => None,
+            reported => reported?,
+        };
+        let by_policy = input.threshold.and_then(|_| hits.pop()).map(|hits| of_hits(1, &hits));
+        let mut hits = hits.pop().unwrap_or_default();
+        let [shortened, more_possible] =
+            [shortened, more_possible].map(|it| it.filter(|it| it.contains(&0)).map(|_| vec![0]));
+        // A client that does not read `unchecked` would take an answer without hits as clear.
+        if let Some(error) =
+            input.presented.errors.first().filter(|_| reported.is_none() && hits.iter().all(Hit::is_possible))
+        {
+            return Err(error.clone().into());
+        }
+        if planted(KnownBug::ScoreByMachine) && admitted.caller.node.0 % 2 == 1 {
+            hits.iter_mut().for_each(|hit| hit.score = Score::from_parts(hit.score.parts() + 1));
+        }
+        if planted(KnownBug::OrderByReplica) && admitted.caller.node.0 % 2 == 1 && !hits.is_empty() {
+            hits.rotate_left(1);
+        }
+        let hits = self.requests.charge_hits(admitted, hits)?;
+        let at_the_lane =
+            kind == SCREEN.kind && SCREEN.need.function(&admitted.caller.purpose) == Some(Function::PrimaryQuery);
+        let requested = notices::requested(admitted, &hits, at_the_lane);
+        let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
+        if standing.is_none() && !input.presented.documents.is_empty() {
+            (standing, fetched) = Box::pin(self.inspector.standing_for_query(admitted, input)).await?;
+            is_standing_unknown = standing.is_none();
+            standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
+        }
+        let flags = match &for_partners {
+            Some(request) => Box::pin(self.consultations.partner_flags(admitted, request, kind)).await,
+            None => self.consultations.partners_not_asked(admitted),
+        };
+        let screened = Screened {
+            presented: &input.presented,
+            by_policy,
+            standing,
+            is_standing_unknown,
+            flags,
+            instructions: self.searcher.instructions(hits.iter().filter(|_| at_the_lane)),
+            partial: partial && !planted(KnownBug::PartialLooksWhole),
+            policy_version: if planted(KnownBug::PolicyVersionMissing) { 0 } else { policy_version },
+        };
+        if let Some(for_partners) = for_partners.filter(|_| kind == SCREEN.kind && as_of.partners.is_some()) {
+            let local = PartyFindings { party: screened.findings(&hits), travellers: Vec::new() };
+            self.consultations.offer_follow(admitted, &mut as_of, for_partners, (&local, &screened.flags));
+        }
+        let (results, policies, reported) = (results(&hits), Some(policy_version), &screened.standing);
+        let mut payload = EventPayload {
+            results,
+            as_of: positions,
+            policies,
+            denied,
+            shortened,
+            more_possible,
+            possible: only_possible(hits.iter()),
+            list_size: rules.list_size.map(|size| size.0),
+            beside: Beside::of(reported.iter().filter_map(|standing| standing.id.parse().ok()).collect(), Vec::new()),
+            inspected: reported.as_ref().map(|standing| {
+                vec![Inspected { hits: hits.len(), standing: Some(standing.encode_to_vec()), crossings: Vec::new() }]
+            }),
+            partial: partial.then_some(true),
+            ..admitted.payload()
+        };
+        let overridden = hits.iter().filter(|hit| hit.overridden.is_some()).count();
+        payload.terms.extend(screened.terms());
+        let body = screened.answer(hits, more(&payload, 0));
+        let unreleased = Unreleased::new(body, Some(as_of), admitted.event(kind), payload);
+        let released = self.requests.release_with(admitted, unreleased, &fetched).await?;
+        self.metrics.overridden(overridden);
+        self.notices.send(&admitted.caller.user, requested);
+        Ok(released)
+    }
+}
+
+pub fn check_message(DocumentCheck { field, value, result, note }: DocumentCheck) -> message::DocumentCheck {
+    message::DocumentCheck { field: field.to_string(), value, result: result.to_string(), note }
+}
+
+/// What an event keeps of hits.
+pub fn results(hits: &[Hit]) -> Vec<ResultRef> {
+    let result = |hit: &Hit| ResultRef {
+        id: hit.id.0,
+        version: hit.version,
+        score: hit.score.parts(),
+        overridden: hit.overridden.is_some(),
+        minimal: hit.minimal,
+    };
+    hits.iter().map(result).collect()
+}
+
+pub fn hit_message(hit: Hit) -> message::Hit {
+    message::Hit {
+        id: hit.id.to_string(),
+        source: hit.source.unwrap_or_default(),
+        source_ref: hit.source_ref.unwrap_or_default(),
+        name: hit.name,
+        score: hit.score.fraction(),
+        action: hit.action.to_string(),
+        reason: hit.reason,
+        version: hit.version,
+        document_state: hit.document_state.map(|state| state.to_string()).unwrap_or_default(),
+        explanation: hit.evidence.into_iter().map(evidence_message).collect(),
+        sentence: hit.sentence,
+        overridden: hit.overridden.map(overridden_message),
+        overdue: hit.overdue,
+        off_primary: hit.off_primary,
+    }
+}
+
+fn overridden_message(mark: Mark) -> message::Overridden {
+    let (id, expires) = (mark.id.to_string(), mark.expires.rfc3339_seconds());
+    match mark.told {
+        None => message::Overridden { id, expires, ..Default::default() },
+        Some(MarkTold { reason, recorded_by, agency }) => {
+            let (recorded_by, agency) = (recorded_by.to_string(), agency.to_string());
+            message::Overridden { id, reason, recorded_by, expires, agency }
+        }
+    }
+}
+
+pub fn evidence_message(evidence: Evidence) -> message::Evidence {
+    message::Evidence {
+        field: evidence.field,
+        asked: evidence.asked,
+        found: evidence.found,
+        agreement: evidence.agreement.fraction(),
+        weight: f64::from(evidence.weight) / 1_000_000.0,
+        note: evidence.note,
+        words: evidence.words.into_iter().map(word_message).collect(),
+    }
+}
+
+fn word_message(word: WordMet) -> message::WordMet {
+    let WordMet { asked, found, how, edits, bits, swapped } = word;
+    message::WordMet { asked, found, how: how.to_string(), edits, bits, swapped }
+}

@@ -1,0 +1,180 @@
+//! Reads the query of a request.
+
+use model::audit::event::Term;
+use model::base::error::Invalid;
+use model::base::limits::{HITS_MAX, NUMBER_CHARS_MAX};
+use model::base::time::UnixMillis;
+use model::screening::screen::Score;
+use proto::v1 as message;
+use search::Tables;
+use search::entity::{Alternatives, Entity, Values};
+use search::presented::{Input, Presented};
+
+use crate::gate::cut::Visibility;
+use crate::screening::question::{Rules, ScreeningQuery};
+use crate::services::requests::terms::entities::entity_of;
+use crate::services::requests::terms::query_from_terms;
+
+/// A redress number as it is kept. It clears nobody, so none is refused: an overlong one is visibly shortened.
+pub(crate) fn redress_number(quoted: &str) -> String {
+    let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
+    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
+    model::identity::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
+}
+
+/// How fresh an answer must be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Freshness {
+    Local,
+    Linearizable,
+}
+
+/// A query with its options.
+pub struct QueryInput {
+    pub presented: Presented,
+    pub threshold: Option<Score>,
+    pub freshness: Freshness,
+    /// Empty unless it is about an entity.
+    pub alternatives: Alternatives,
+    /// Of an entity: each of its documents.
+    documents: Vec<Presented>,
+}
+
+impl From<Presented> for QueryInput {
+    fn from(presented: Presented) -> Self {
+        let (alternatives, documents) = Default::default();
+        Self { presented, threshold: None, freshness: Freshness::Local, alternatives, documents }
+    }
+}
+
+impl QueryInput {
+    /// Reads a request as of its evaluation time. A bad field is left out and reported, unless nothing else remains.
+    pub fn read(request: &message::ScreenRequest, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
+        // Without `..`, so that a new field cannot go unscreened.
+        let message::ScreenRequest {
+            name,
+            birth_date,
+            nationality,
+            document,
+            plate,
+            registration,
+            mrz,
+            freshness,
+            limit,
+            threshold,
+            redress_number: _,
+        } = request;
+        let input = Input { name, birth_date, nationality, document, plate, registration, mrz, ..Input::default() };
+        let asks = Self::from(Presented::read(input, at, tables)?).with_options(freshness, *limit, *threshold)?;
+        if asks.presented.is_empty() { asks.strict() } else { Ok(asks) }
+    }
+
+    /// The same for a whole entity.
+    pub fn read_entity(
+        request: &message::ScreenEntityRequest,
+        at: UnixMillis,
+        tables: &Tables,
+    ) -> Result<Self, Invalid> {
+        // Without `..`, so that a new field cannot go unscreened.
+        let message::ScreenEntityRequest {
+            names,
+            birth_dates,
+            nationalities,
+            documents,
+            plates,
+            registrations,
+            freshness,
+            limit,
+            threshold,
+        } = request;
+        let values = Values { names, birth_dates, nationalities, documents, plates, registrations };
+        let Entity { mut presented, alternatives, documents, .. } = Entity::read(values, at, tables)?;
+        // These are looked up for reports, and the holder need not have the first of several names or dates.
+        for shown in &mut presented.documents {
+            shown.holder.take_if(|_| alternatives.names.len() > 1);
+            shown.birth_date.take_if(|_| alternatives.birth_dates.len() > 1);
+        }
+        Self { alternatives, documents, ..presented.into() }.with_options(freshness, *limit, *threshold)
+    }
+
+    /// The query that an audit event holds, or why it cannot be rebuilt.
+    pub fn from_terms(terms: &[Term], at: UnixMillis, tables: &Tables) -> Result<Self, String> {
+        let read = match entity_of(terms)? {
+            Some(entity) => Self::read_entity(&entity, at, tables),
+            None => Self::read(&query_from_terms(terms)?, at, tables),
+        };
+        read.map_err(|error| format!("this software version rejects the query: {error}"))
+    }
+
+    fn with_options(mut self, freshness: &str, limit: u32, threshold: Option<f64>) -> Result<Self, Invalid> {
+        self.freshness = match freshness {
+            "" | "local" => Freshness::Local,
+            "linearizable" => Freshness::Linearizable,
+            _ => return Err(Invalid::new("freshness", "must be local or linearizable".into())),
+        };
+        if threshold.is_some_and(|threshold| !(0.0..=1.0).contains(&threshold)) {
+            return Err(Invalid::new("threshold", "must be between 0 and 1".into()));
+        }
+        self.threshold = threshold.map(Score::from_fraction);
+        match limit as usize {
+            0 => {}
+            limit @ ..=HITS_MAX => self.presented.main.query.limit = limit,
+            limit => return Err(Invalid::new("limit", format!("is {limit}, must be 1 to {HITS_MAX}"))),
+        }
+        Ok(self)
+    }
+
+    /// What was presented, once for each document that is checked against its issuer's record.
+    pub fn by_document(&self) -> Vec<&Presented> {
+        if self.documents.is_empty() { vec![&self.presented] } else { self.documents.iter().collect() }
+    }
+
+    /// Rejects a query with a bad field, for calls that cannot report one beside their answer.
+    pub fn strict(self) -> Result<Self, Invalid> {
+        self.presented.errors.first().cloned().map_or(Ok(self), Err)
+    }
+
+    /// If the caller gave a threshold, the same searches by the matching policy, which the verdict follows.
+    pub fn by_policy(
+        &self,
+        at: UnixMillis,
+        rules: &Rules,
+        visibility: &Visibility,
+        tables: &Tables,
+    ) -> Option<ScreeningQuery> {
+        self.threshold.map(|_| self.question_from(None, at, rules, visibility, tables).with_possible())
+    }
+
+    /// The searches of a `screen`, followed by those of [`Self::by_policy`].
+    pub fn for_screen(
+        &self,
+        at: UnixMillis,
+        rules: &Rules,
+        visibility: &Visibility,
+        tables: &Tables,
+    ) -> Vec<ScreeningQuery> {
+        let by_policy = self.by_policy(at, rules, visibility, tables);
+        [self.question(at, rules, visibility, tables).with_possible().auditing_denied()]
+            .into_iter()
+            .chain(by_policy)
+            .collect()
+    }
+
+    /// Prepares the searches for all its readings.
+    pub fn question(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
+        self.question_from(self.threshold, at, rules, visibility, tables)
+    }
+
+    fn question_from(
+        &self,
+        threshold: Option<Score>,
+        at: UnixMillis,
+        rules: &Rules,
+        visibility: &Visibility,
+        tables: &Tables,
+    ) -> ScreeningQuery {
+        let probes = (&self.presented.main, self.presented.others.as_slice());
+        ScreeningQuery::new(probes, at, threshold, rules.clone(), visibility.clone(), tables)
+            .with_alternatives(&self.alternatives)
+    }
+}

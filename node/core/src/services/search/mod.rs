@@ -1,0 +1,227 @@
+//! Runs a query on every shard and merges the results.
+
+pub mod bands;
+pub mod input;
+pub mod other_world;
+pub mod reconstruct;
+pub mod screen_answer;
+pub mod verdict;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::denied::Denied;
+use model::audit::event::Position;
+use model::base::ids::{GroupId, Purpose};
+use model::screening::calibration::ListSize;
+use model::screening::policy::Policies;
+use model::screening::primary::shorten_both;
+use proto::entities::SHORT_ENTITY_NAMES;
+use proto::v1 as message;
+use raft::error::GroupError;
+use raft::groups::Groups;
+use raft::routing::{Routing, Share};
+use tokio::time::Instant;
+use tracing::{Instrument, debug_span};
+
+use crate::cluster::scale::Replicas;
+use crate::gate::Admitted;
+use crate::records::Records;
+use crate::records::store::RecordStore;
+use crate::runtime::cached::Cached;
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+use crate::runtime::searches::Searches;
+use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::replica::{GroupHits, Replica, ask_together};
+use crate::services::partners::consult::Consultations;
+use crate::services::requests::{DENIED_TICK, tick_after};
+use crate::services::screening::GroupResults;
+use crate::services::search::input::Freshness;
+use crate::services::shards::Shards;
+
+/// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets more.
+const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
+
+/// Runs a query on every shard under the matching policies.
+#[derive(Clone)]
+pub struct Searcher {
+    pub(crate) groups: Groups,
+    pub(crate) replicas: Replicas,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) searches: Searches,
+    pub(crate) work: Work,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) consultations: Arc<Consultations>,
+    pub(crate) matching: Arc<Cached<(Policies, ListSize)>>,
+}
+
+impl Searcher {
+    /// Runs queries on every records group, on one snapshot per group.
+    pub async fn search(
+        &self,
+        admitted: &Admitted,
+        asked: &Arc<Vec<ScreeningQuery>>,
+        freshness: Freshness,
+    ) -> Result<GroupResults, ApiError> {
+        // Reserve time for the audit event, so that a slow group cannot use it up.
+        let left = admitted.left()?;
+        let names = asked.iter().map(ScreeningQuery::names_of_entity).max().unwrap_or_default();
+        let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
+        let time = if freshness == Freshness::Local { (left / 2).min(longest) } else { left * 3 / 4 };
+        let until = Instant::now() + time;
+        let (routing, answers) = loop {
+            let routing = match freshness {
+                Freshness::Local => self.shards.routing()?,
+                Freshness::Linearizable => {
+                    let _parked = admitted.park();
+                    let barrier = self.groups.linearize(until.saturating_duration_since(Instant::now()));
+                    barrier.instrument(debug_span!("barrier")).await?
+                }
+            };
+            let answers = self
+                .search_groups((admitted, &routing), asked, freshness, until)
+                .instrument(debug_span!("search"))
+                .await?;
+            // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
+            if !answers.iter().flatten().any(|(found, _)| found.has_gained) {
+                break (routing, answers);
+            }
+            admitted.left()?;
+            tokio::task::yield_now().await;
+        };
+        let answered = answers.iter().flatten().filter_map(|(found, _)| found.answered).max();
+        if let Some(answered) = answered {
+            tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
+        }
+        let mut hits = vec![Vec::new(); asked.len()];
+        let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
+        let mut left_out = Vec::new();
+        for answer in answers {
+            match answer {
+                Ok((GroupHits { positions: searched, hits: found, denied, .. }, stale)) => {
+                    age = age.max(stale);
+                    left_out.extend(denied);
+                    hits.iter_mut().zip(found).for_each(|(hits, found)| hits.extend(found));
+                    positions.extend(searched);
+                }
+                // A linearizable answer is complete or fails. A local one reports what it lacks.
+                Err(error) if freshness == Freshness::Linearizable => return Err(error),
+                Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => partial = true,
+                Err(error) => return Err(error),
+            }
+        }
+        positions.sort_unstable();
+        let positions =
+            positions.into_iter().map(|(group, applied)| Position { group: group.to_string(), applied }).collect();
+        let (mut shortened, mut more_possible) = (None::<Vec<u16>>, None::<Vec<u16>>);
+        for (at, (hits, query)) in (0..).zip(hits.iter_mut().zip(asked.iter())) {
+            let more = shorten_both(hits, query.limit);
+            for (_, queries) in [(more.0, &mut shortened), (more.1, &mut more_possible)].into_iter().filter(|it| it.0) {
+                queries.get_or_insert_default().push(at);
+            }
+        }
+        let denied = asked.iter().any(|question| question.audits_denied).then(|| Denied::of(left_out));
+        Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied })
+    }
+
+    /// The `as_of` of an answer with these positions and this staleness.
+    pub fn as_of(&self, admitted: &Admitted, positions: &[Position], age: Duration) -> message::AsOf {
+        let time = admitted.at.before(age.as_millis() as u64).rfc3339_seconds();
+        // Its mode is known when it is released.
+        message::AsOf {
+            token: self.position_token(positions),
+            time,
+            mode: String::new(),
+            age_seconds: age.as_secs(),
+            partners: self.consultations.partner_coverage(admitted),
+        }
+    }
+
+    /// Searches all groups in one pass. One that lags or fails is then searched alone, so that it cannot cost the others' hits.
+    async fn search_groups(
+        &self,
+        (admitted, routing): (&Admitted, &Routing),
+        asked: &Arc<Vec<ScreeningQuery>>,
+        freshness: Freshness,
+        until: Instant,
+    ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
+        let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
+        for share in routing.shares() {
+            let own = if freshness == Freshness::Local {
+                self.shards.copy_age(admitted, share.group())
+            } else {
+                Ok(Duration::ZERO)
+            };
+            match own.and_then(|own| Ok((own, self.replicas.get(share.id())?))) {
+                Ok((own, replica)) => {
+                    age = age.max(own);
+                    groups.push((replica, share.clone()));
+                }
+                Err(error) => answers.push(Err(error.into())),
+            }
+        }
+        let (all, questions) = (groups.clone(), asked.clone());
+        let together = self.run_search(admitted, until, move || Ok(ask_together(&all, &questions, until))).await?;
+        groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
+        let alone =
+            join_all(groups.into_iter().map(|group| self.search_group(admitted, group, asked.clone(), until))).await;
+        answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
+        Ok(answers)
+    }
+
+    async fn search_group(
+        &self,
+        admitted: &Admitted,
+        (replica, share): (Replica, Share),
+        asked: Arc<Vec<ScreeningQuery>>,
+        until: Instant,
+    ) -> Result<GroupHits, ApiError> {
+        let left = || until.saturating_duration_since(Instant::now());
+        if left().is_zero() {
+            return Err(replica.too_slow());
+        }
+        // A replica that has just started may still replay what its index covers already.
+        share.group().applied(replica.reaches(), left()).await?;
+        if asked.iter().any(ScreeningQuery::has_name) {
+            replica.catch_up(0, left() / 2).await;
+        }
+        self.run_search(admitted, until, move || replica.ask(&share, &asked, until)).await
+    }
+
+    async fn run_search(
+        &self,
+        admitted: &Admitted,
+        until: Instant,
+        search: impl FnOnce() -> Result<GroupHits, ApiError> + Send + 'static,
+    ) -> Result<GroupHits, ApiError> {
+        let left = until.saturating_duration_since(Instant::now());
+        let permit = self.searches.enter_as(admitted.permit_priority(), left).await?;
+        let found = self.work.run(move || {
+            let _permit = permit;
+            search()
+        });
+        found.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))
+    }
+
+    /// An opaque token for an answer's log positions. The positions themselves are in its event.
+    fn position_token(&self, positions: &[Position]) -> String {
+        let mut bytes = Vec::new();
+        for position in positions {
+            bytes.extend_from_slice(position.group.as_bytes());
+            bytes.push(0);
+            bytes.extend_from_slice(&position.applied.to_be_bytes());
+        }
+        self.records.keys().ring().position(&bytes).to_string()
+    }
+
+    /// The policies in force with their calibration, both of one moment.
+    pub fn rules(&self, purpose: Purpose) -> Result<Rules, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let cached = &self.matching;
+        let read = cached.read(directory, |state| Ok((state.policies()?.unwrap_or_default(), state.list_size()?)))?;
+        Ok(Rules { policies: read.0.clone(), purpose, list_size: Some(read.1) })
+    }
+}

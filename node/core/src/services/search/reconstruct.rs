@@ -1,0 +1,62 @@
+//! Searches the lookouts as they were at an earlier time.
+
+use std::sync::Arc;
+
+use model::audit::event::ResultRef;
+use model::base::ids::{GroupId, RecordId};
+use model::screening::policy::Policies;
+use tokio::time::Instant;
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::screening::question::ScreeningQuery;
+use crate::screening::replica::Again;
+use crate::services::search::Searcher;
+
+impl Searcher {
+    /// The matching policies of a version, or the defaults before the first version.
+    pub(crate) async fn policies_of_event(
+        &self,
+        admitted: &Admitted,
+        version: u64,
+    ) -> Result<Option<Policies>, ApiError> {
+        if version == 0 {
+            return Ok(Some(Policies::default()));
+        }
+        let directory = self.groups.get(GroupId::Directory)?;
+        directory.linearize(admitted.left()?).await?;
+        Ok(directory.read(|state| state.policies_of(version))?)
+    }
+
+    /// Recomputes a query's hits among its event's results, group by group like the original search.
+    pub(crate) async fn recompute_hits(
+        &self,
+        admitted: &Admitted,
+        question: Arc<ScreeningQuery>,
+        results: &[ResultRef],
+    ) -> Result<Again, ApiError> {
+        let mut all = Again::default();
+        if results.is_empty() {
+            return Ok(all);
+        }
+        for share in self.shards.current(admitted).await?.shares().cloned().collect::<Vec<_>>() {
+            let own = results.iter().filter(|result| share.slots().contains(RecordId(result.id).slot()));
+            let (replica, results) = (self.replicas.get(share.id())?, own.cloned().collect::<Vec<_>>());
+            if results.is_empty() {
+                continue;
+            }
+            let place = self.searches.enter(admitted.left()?).await?;
+            let (question, until) = (question.clone(), Instant::now() + admitted.left()? / 2);
+            let built = self.work.run(move || {
+                let _place = place;
+                replica.again(&share, &question, &results, until)
+            });
+            let built = built.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
+            all.hits.extend(built.hits);
+            all.labels.extend(built.labels);
+        }
+        // The event has the order in which they were shown, whichever release ordered them.
+        all.hits.sort_by_key(|hit| results.iter().position(|result| result.id == hit.id.0));
+        Ok(all)
+    }
+}

@@ -1,0 +1,143 @@
+//! The parts of a verdict that lanes and `screen` share: flags, partners' gaps and instructions, and how an audit event keeps
+//! them so that the answer can be rebuilt.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::audit::event::Term;
+use model::base::ids::RecordId;
+use model::records::lookout::Lookout;
+use model::screening::primary::{Cause, VEHICLE, of_hits};
+use model::screening::screen::Hit;
+use model::screening::verdict::{Findings, Flag, instructions_of};
+use proto::convert::verdict::verdict_to;
+use proto::v1 as message;
+
+use crate::services::search::Searcher;
+
+/// The audit term for a flag: its code and the traveller's position.
+pub(crate) const FLAG: &str = "flag";
+/// The audit term for a partner that was not checked.
+pub(crate) const PARTNER_GAP: &str = "partner_unchecked";
+const UNREADABLE: &str = "its instructions could not be read; open the lookout";
+
+/// What is known about a party besides its lookouts and documents.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Flags {
+    /// By the traveller's position, from 1. [`VEHICLE`] also has the gaps, which concern everybody.
+    pub raised: BTreeSet<(u16, Flag)>,
+    /// Which partners were not checked, and why.
+    pub partner_gaps: Vec<String>,
+}
+
+impl Flags {
+    pub fn from_terms(terms: &[Term]) -> Self {
+        let gaps = terms.iter().filter(|term| term.field == PARTNER_GAP).map(|term| term.value.clone());
+        Self { raised: terms.iter().filter_map(flag_of).collect(), partner_gaps: gaps.collect() }
+    }
+
+    pub fn to_terms(&self) -> Vec<Term> {
+        let flags = self.raised.iter().map(|(whom, flag)| (FLAG, format!("{flag} {whom}")));
+        let terms = flags.chain(self.partner_gaps.iter().map(|gap| (PARTNER_GAP, gap.clone())));
+        terms.map(|(field, value)| Term { field: field.into(), value }).collect()
+    }
+
+    pub fn has(&self, flag: Flag) -> bool {
+        self.raised.iter().any(|(_, raised)| *raised == flag)
+    }
+
+    /// Notes that a partner was not checked.
+    pub fn add_gap(&mut self, flag: Flag, line: String) {
+        self.raised.insert((VEHICLE, flag));
+        self.partner_gaps.push(line);
+    }
+
+    pub fn extend(&mut self, other: Self) {
+        self.raised.extend(other.raised);
+        self.partner_gaps.extend(other.partner_gaps);
+    }
+
+    /// The verdict for findings together with all gaps, and the flags of the subjects that `covers` selects.
+    pub fn verdict(&self, findings: &Findings, covers: impl Fn(u16) -> bool) -> message::Verdict {
+        let mut findings = findings.clone();
+        let flags = self.raised.iter().filter(|(whom, flag)| flag.is_gap() || covers(*whom));
+        findings.flags.extend(flags.map(|(_, flag)| *flag));
+        let mut verdict = verdict_to(findings.verdict());
+        verdict.unchecked.extend_from_slice(&self.partner_gaps);
+        verdict
+    }
+
+    /// The verdicts for a party and for each traveller, from their local findings.
+    pub fn verdicts(&self, local: &PartyFindings) -> (message::Verdict, Vec<message::Verdict>) {
+        let own = |(place, findings)| self.verdict(findings, |whom| whom == place || whom == VEHICLE);
+        (self.verdict(&local.party, |_| true), (1..).zip(&local.travellers).map(own).collect())
+    }
+}
+
+/// The flag in an audit term, with the traveller's position.
+pub(crate) fn flag_of(term: &Term) -> Option<(u16, Flag)> {
+    let (code, whom) = term.value.split_once(' ').filter(|_| term.field == FLAG)?;
+    Some((whom.parse().ok()?, Flag::from_code(code)?))
+}
+
+/// What this cluster's lookouts and documents say about a party.
+pub struct PartyFindings {
+    pub party: Findings,
+    /// Each includes what was found about the vehicle.
+    pub travellers: Vec<Findings>,
+}
+
+/// The instructions of lookouts, by id.
+#[derive(Default)]
+pub struct Instructions(BTreeMap<RecordId, Vec<String>>);
+
+impl Instructions {
+    /// Reads those of some hits. It never fails, so that a hit is never lost over them.
+    pub fn read<'a>(hits: impl IntoIterator<Item = &'a Hit>, open: impl Fn(&Hit) -> Option<Lookout>) -> Self {
+        let of_hit = |hit: &Hit| {
+            let lines = open(hit).map_or_else(|| vec![UNREADABLE.into()], |lookout| instructions_of(&lookout));
+            (hit.id, lines.into_iter().map(|line| format!("{}: {line}", hit.name)).collect())
+        };
+        Self(hits.into_iter().filter(|hit| instructs(hit)).map(of_hit).collect())
+    }
+
+    /// Those of the hits that the caller sees in full.
+    pub fn of(&self, hits: &[Hit]) -> Vec<String> {
+        let shown = hits.iter().filter(|hit| instructs(hit)).filter_map(|hit| self.0.get(&hit.id));
+        shown.flatten().cloned().collect()
+    }
+}
+
+/// The remarks of a list entry describe its subject, and instruct nobody.
+fn instructs(hit: &Hit) -> bool {
+    let is_weak = |cause: Cause| matches!(cause, Cause::Possible | Cause::Overridden);
+    !hit.minimal && hit.source.is_none() && !of_hits(0, std::slice::from_ref(hit)).iter().all(|it| is_weak(it.cause))
+}
+
+impl Searcher {
+    /// The instructions of hits, from the watch set.
+    pub fn instructions<'a>(&self, hits: impl IntoIterator<Item = &'a Hit>) -> Instructions {
+        Instructions::read(hits, |hit| self.records.open(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_travellers_flag_is_their_own_but_gaps_and_the_vehicles_concern_everybody() {
+        let clear = Findings::new([], Vec::new(), true);
+        let local = PartyFindings { party: clear.clone(), travellers: vec![clear.clone(), clear] };
+        let states = |flags: &Flags| {
+            assert_eq!(&Flags::from_terms(&flags.to_terms()), flags);
+            let (party, travellers) = flags.verdicts(&local);
+            Vec::from_iter([party].into_iter().chain(travellers).map(|verdict| verdict.state))
+        };
+        let mut flags = Flags { raised: [(2, Flag::PartnerHit)].into(), ..Flags::default() };
+        assert_eq!(states(&flags), ["refer", "go", "refer"]);
+        flags.add_gap(Flag::PartnerPending, "partner nlets: pending".into());
+        assert_eq!(states(&flags), ["refer", "wait", "refer"]);
+        flags.raised.insert((VEHICLE, Flag::PartnerHit));
+        assert_eq!(states(&flags), ["refer"; 3]);
+    }
+}

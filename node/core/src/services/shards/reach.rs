@@ -1,0 +1,94 @@
+//! Limits what a lane waits for from other nodes (decision 88).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::base::ids::GroupId;
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::remote::Query;
+use raft::routing::{Routing, Share};
+use tokio::time::{Instant, timeout_at};
+
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::screening::LOCAL_AGE_MAX;
+use crate::services::shards::Shards;
+
+/// How long a lane waits for other nodes, beyond what their distance explains.
+pub const LANE_WAIT: Duration = Duration::from_secs(1);
+
+/// The records groups that one request can read beyond their watch sets, and until when.
+#[derive(Clone)]
+pub struct Reach {
+    pub routing: Arc<Routing>,
+    /// The groups that are not asked.
+    pub missing: BTreeSet<GroupId>,
+    /// Whether a lane goes on without history and issuer records.
+    pub may_defer: bool,
+    /// None without a layout: every read is local then.
+    until: Option<Instant>,
+}
+
+/// Whether a group's leader was heard recently.
+pub fn is_up(group: &Group) -> bool {
+    group.staleness().is_some_and(|age| age <= LOCAL_AGE_MAX)
+}
+
+pub fn out_of_reach(group: GroupId) -> ApiError {
+    GroupError::Unavailable { group, reason: "this node cannot reach it".into() }.into()
+}
+
+impl Shards {
+    /// The wait never takes more than a third of the request's remaining time.
+    pub fn reach(&self, admitted: &Admitted, wait: Duration) -> Result<Reach, ApiError> {
+        let mut reach = Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, until: None };
+        let Some(layout) = self.groups.layout()? else { return Ok(reach) };
+        let mut distance = Duration::ZERO;
+        for group in reach.routing.shares().map(Share::group) {
+            if !is_up(group) || (admitted.on_island && group.is_mirror()) {
+                reach.missing.insert(group.id());
+            } else if let Some((age, silence)) = group.staleness().zip(group.silence()) {
+                distance = distance.max(age.saturating_sub(silence));
+            }
+        }
+        reach.may_defer = !layout.requires_issuer_record;
+        reach.until = Some(Instant::now() + (wait + distance).min(admitted.left()? / 3));
+        Ok(reach)
+    }
+}
+
+impl Reach {
+    pub fn is_sharded(&self) -> bool {
+        self.until.is_some()
+    }
+
+    /// Gives work up when the time is over.
+    pub async fn within<T, E>(&self, work: impl Future<Output = Result<T, E>>) -> Result<T, ApiError>
+    where
+        ApiError: From<E>,
+    {
+        let done = match self.until {
+            Some(until) => timeout_at(until, work).await.ok(),
+            None => Some(work.await),
+        };
+        done.map_or(Err(ApiError::Deadline), |result| result.map_err(<ApiError as From<E>>::from))
+    }
+
+    /// The same for work that needs every group. It is not started if one is missing.
+    pub async fn of_all<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
+        match self.missing.first() {
+            Some(group) => Err(out_of_reach(*group)),
+            None => self.within(work).await,
+        }
+    }
+
+    /// Runs a query on a share, unless it is missing.
+    pub async fn query<Q: Query>(&self, share: &Share, query: Q) -> Result<Q::Output, ApiError> {
+        if self.missing.contains(&share.id()) {
+            return Err(out_of_reach(share.id()));
+        }
+        self.within(share.query(&query)).await
+    }
+}

@@ -1,0 +1,371 @@
+//! Builds each service from the parts and the other services that it needs.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use model::command::envelope::Caller;
+use tokio_util::task::TaskTracker;
+
+use super::Parts;
+use crate::services::audit_log::AuditService;
+use crate::services::audit_log::visibility::AuditRedactor;
+use crate::services::cases::visibility::CaseReader;
+use crate::services::cases::write::CaseWriter;
+use crate::services::crossings::CrossingReader;
+use crate::services::documents::DocumentLookup;
+use crate::services::images::ImageService;
+use crate::services::manifests::ManifestReader;
+use crate::services::offline::OfflineDecisions;
+use crate::services::overrides::OverrideService;
+use crate::services::partners::consult::Consultations;
+use crate::services::partners::link::PartnerLinks;
+use crate::services::primary::PrimaryService;
+use crate::services::primary::dispose::Dispositions;
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::queries::QueryHistory;
+use crate::services::reading::RecordReader;
+use crate::services::reference::ReferenceService;
+use crate::services::requests::Requests;
+use crate::services::screening::ScreeningService;
+use crate::services::screening::calibration::Calibrator;
+use crate::services::search::Searcher;
+use crate::services::shards::Shards;
+use crate::services::shards::health::Health;
+use crate::services::writing::RecordWriter;
+use crate::services::writing::handlers::RecordHandlers;
+use crate::services::writing::operations::Operations;
+
+/// The services that the node and the back-office crates use.
+pub struct Core {
+    pub shards: Arc<Shards>,
+    pub health: Arc<Health>,
+    pub requests: Arc<Requests>,
+    pub reader: Arc<RecordReader>,
+    pub writer: Arc<RecordWriter>,
+    pub record_handlers: Arc<RecordHandlers>,
+    pub operations: Arc<Operations>,
+    pub documents: Arc<DocumentLookup>,
+    pub links: Arc<PartnerLinks>,
+    pub consultations: Arc<Consultations>,
+    pub searcher: Arc<Searcher>,
+    pub crossings: Arc<CrossingReader>,
+    pub redactor: Arc<AuditRedactor>,
+    pub case_reader: Arc<CaseReader>,
+    pub case_writer: Arc<CaseWriter>,
+    pub manifests: Arc<ManifestReader>,
+    pub pending: Arc<OfflineDecisions>,
+    pub images: Arc<ImageService>,
+    pub overrides: Arc<OverrideService>,
+    pub reference: Arc<ReferenceService>,
+    pub inspector: Arc<Inspector>,
+    pub dispositions: Arc<Dispositions>,
+    pub history: Arc<QueryHistory>,
+    pub primary: Arc<PrimaryService>,
+    pub screening: Arc<ScreeningService>,
+    pub calibrator: Arc<Calibrator>,
+    pub audit: Arc<AuditService>,
+}
+
+impl Core {
+    pub fn new(parts: &Parts) -> Self {
+        let shards =
+            Arc::new(Shards { groups: parts.groups.clone(), island: parts.island.clone(), store: parts.store.clone() });
+        let health = Arc::new(Health {
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            records: parts.records.clone(),
+            stopping: parts.stopping.clone(),
+            shards: shards.clone(),
+        });
+        let requests = Arc::new(Requests {
+            gate: parts.gate.clone(),
+            admission: parts.admission.clone(),
+            denials: parts.denials.clone(),
+            spending: parts.spending.clone(),
+            groups: parts.groups.clone(),
+            pipeline: parts.pipeline.clone(),
+            island: parts.island.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            metrics: parts.metrics.clone(),
+            keepers: parts.keepers.clone(),
+            accounts_for_everybody: Arc::default(),
+        });
+        let reader = Arc::new(RecordReader {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+        });
+        let writer = Arc::new(RecordWriter {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            pipeline: parts.pipeline.clone(),
+            records: parts.records.clone(),
+            entries: parts.entries.clone(),
+            shards: shards.clone(),
+            reader: reader.clone(),
+        });
+        let record_handlers =
+            Arc::new(RecordHandlers { records: parts.records.clone(), reader: reader.clone(), writer: writer.clone() });
+        let operations = Arc::new(Operations { groups: parts.groups.clone(), pipeline: parts.pipeline.clone() });
+        let documents = Arc::new(DocumentLookup {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+        });
+        let links = Arc::new(PartnerLinks {
+            groups: parts.groups.clone(),
+            entries: parts.entries.clone(),
+            shards: shards.clone(),
+        });
+        let consultations = Arc::new(Consultations {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            entries: parts.entries.clone(),
+            tables: parts.tables.clone(),
+            stopping: parts.stopping.clone(),
+            shards: shards.clone(),
+            writer: writer.clone(),
+            documents: documents.clone(),
+            links: links.clone(),
+            federation: Arc::default(),
+        });
+        let searcher = Arc::new(Searcher {
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            searches: parts.searches.clone(),
+            work: parts.work.clone(),
+            shards: shards.clone(),
+            consultations: consultations.clone(),
+            matching: Arc::default(),
+        });
+        let crossings = Arc::new(CrossingReader {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            documents: documents.clone(),
+        });
+        let redactor = Arc::new(AuditRedactor {
+            gate: parts.gate.clone(),
+            store: parts.store.clone(),
+            reader: reader.clone(),
+            documents: documents.clone(),
+            crossings: crossings.clone(),
+        });
+        let case_reader = Arc::new(CaseReader {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+            documents: documents.clone(),
+            zones: Arc::default(),
+        });
+        let case_writer = Arc::new(CaseWriter {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            stopping: parts.stopping.clone(),
+            keepers: parts.keepers.clone(),
+            shards: shards.clone(),
+            writer: writer.clone(),
+            case_reader: case_reader.clone(),
+        });
+        let manifests = Arc::new(ManifestReader {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            documents: documents.clone(),
+            case_reader: case_reader.clone(),
+        });
+        let pending = Arc::new(OfflineDecisions {
+            groups: parts.groups.clone(),
+            pipeline: parts.pipeline.clone(),
+            island: parts.island.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+        });
+        let images = Arc::new(ImageService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            writer: writer.clone(),
+        });
+        let overrides = Arc::new(OverrideService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            writer: writer.clone(),
+        });
+        let reference = Arc::new(ReferenceService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            writer: writer.clone(),
+            operations: operations.clone(),
+        });
+        let inspector = Arc::new(Inspector {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            metrics: parts.metrics.clone(),
+            tables: parts.tables.clone(),
+            notices: parts.notices.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            documents: documents.clone(),
+            consultations: consultations.clone(),
+            searcher: searcher.clone(),
+            crossings: crossings.clone(),
+            redactor: redactor.clone(),
+            case_writer: case_writer.clone(),
+            manifests: manifests.clone(),
+            pending: pending.clone(),
+            advice: Arc::default(),
+            parties: Arc::default(),
+        });
+        let dispositions = Arc::new(Dispositions {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            tables: parts.tables.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            writer: writer.clone(),
+            crossings: crossings.clone(),
+            case_reader: case_reader.clone(),
+            case_writer: case_writer.clone(),
+            pending: pending.clone(),
+            inspector: inspector.clone(),
+        });
+        let history = Arc::new(QueryHistory {
+            records: parts.records.clone(),
+            tables: parts.tables.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            crossings: crossings.clone(),
+            redactor: redactor.clone(),
+        });
+        let primary = Arc::new(PrimaryService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            record_handlers: record_handlers.clone(),
+            crossings: crossings.clone(),
+            case_reader: case_reader.clone(),
+            manifests: manifests.clone(),
+            pending: pending.clone(),
+            images: images.clone(),
+            inspector: inspector.clone(),
+            dispositions: dispositions.clone(),
+            history: history.clone(),
+        });
+        let screening = Arc::new(ScreeningService {
+            gate: parts.gate.clone(),
+            admission: parts.admission.clone(),
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            metrics: parts.metrics.clone(),
+            tables: parts.tables.clone(),
+            searches: parts.searches.clone(),
+            notices: parts.notices.clone(),
+            work: parts.work.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            writer: writer.clone(),
+            operations: operations.clone(),
+            documents: documents.clone(),
+            consultations: consultations.clone(),
+            searcher: searcher.clone(),
+            inspector: inspector.clone(),
+        });
+        let calibrator = Arc::new(Calibrator {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            pipeline: parts.pipeline.clone(),
+            stopping: parts.stopping.clone(),
+            shards: shards.clone(),
+            health: health.clone(),
+            searcher: searcher.clone(),
+        });
+        let audit = Arc::new(AuditService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            tables: parts.tables.clone(),
+            searches: parts.searches.clone(),
+            colleagues: parts.colleagues.clone(),
+            work: parts.work.clone(),
+            shards: shards.clone(),
+            requests: requests.clone(),
+            reader: reader.clone(),
+            searcher: searcher.clone(),
+            redactor: redactor.clone(),
+            inspector: inspector.clone(),
+        });
+        Self {
+            shards,
+            health,
+            requests,
+            reader,
+            writer,
+            record_handlers,
+            operations,
+            documents,
+            links,
+            consultations,
+            searcher,
+            crossings,
+            redactor,
+            case_reader,
+            case_writer,
+            manifests,
+            pending,
+            images,
+            overrides,
+            reference,
+            inspector,
+            dispositions,
+            history,
+            primary,
+            screening,
+            calibrator,
+            audit,
+        }
+    }
+
+    /// Starts the task that calibrates the default policy.
+    pub fn calibrate(&self, tasks: &TaskTracker, node: &Caller) {
+        tasks.spawn((*self.calibrator).clone().keep_calibrated(node.clone()).boxed());
+    }
+}

@@ -1,0 +1,70 @@
+//! Audits what operators do, and sends their orders.
+
+use model::audit::event::Verdict;
+use model::base::ids::GroupId;
+use model::command::{Command, Outcome};
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+
+use crate::audit::Pipeline;
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::requests::{Call, REFUSAL_DEADLINE, known_of, recorded_as};
+
+/// Audits what operators do, and sends their orders to the directory.
+#[derive(Clone)]
+pub struct Operations {
+    pub groups: Groups,
+    pub pipeline: Pipeline,
+}
+
+impl Operations {
+    /// Audits the progress of an administrative call.
+    pub async fn note(
+        &self,
+        call: Call,
+        admitted: &Admitted,
+        (verdict, code): (Verdict, Option<&str>),
+    ) -> Result<(), ApiError> {
+        let mut header = admitted.event(call.kind);
+        header.verdict = verdict.number();
+        header.code = code.map(str::to_string);
+        admitted.mark_audited();
+        self.pipeline.record(header, &known_of(call, admitted)).await?;
+        Ok(())
+    }
+
+    /// Audits the intent, makes a change to the cluster, and audits the outcome.
+    pub async fn administer<T>(
+        &self,
+        call: Call,
+        admitted: &Admitted,
+        act: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
+        self.note(call, admitted, (Verdict::Begun, None)).await?;
+        let done = act.await;
+        let outcome = match &done {
+            Ok(_) => Some((Verdict::Changed, None)),
+            // Audited when the error is returned.
+            Err(error) if recorded_as(error).is_some() => None,
+            Err(error) if error.is_refusal() => Some((Verdict::Refused, Some(error.code()))),
+            Err(error) => Some((Verdict::Failed, Some(error.code()))),
+        };
+        if let Some(outcome) = outcome {
+            // The change stands even if this audit write fails, as it does on a node that has removed itself.
+            let left = admitted.left().unwrap_or_default().min(REFUSAL_DEADLINE);
+            if !matches!(tokio::time::timeout(left, self.note(call, admitted, outcome)).await, Ok(Ok(()))) {
+                tracing::warn!(call = call.name, "timed out writing the outcome to the audit log");
+            }
+        }
+        done
+    }
+
+    /// Proposes an administrative command to the directory. The caller audits it.
+    pub async fn order(&self, admitted: &Admitted, command: Command) -> Result<(), ApiError> {
+        match self.groups.get(GroupId::Directory)?.propose(&of_the_cluster(command), admitted.left()?).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
+    }
+}

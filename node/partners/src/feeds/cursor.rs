@@ -1,0 +1,86 @@
+//! The cursor of a feed. It is encrypted, because it can point at hidden records and decides what is withdrawn.
+
+use model::base::codec;
+use model::base::codec::Stored;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
+use model::records::record::Dataset;
+use node_core::records::Records;
+use node_core::records::changes::ChangeCursor;
+use node_core::runtime::error::ApiError;
+use serde::{Deserialize, Serialize};
+
+use crate::feeds::scope::Scope;
+
+/// Replaced scopes that a cursor tells apart; older ones are merged.
+const FORMER_MAX: usize = 8;
+/// The hexadecimal digits at the start of a token that name its key.
+const KEY_DIGITS: usize = 8;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FeedCursor {
+    pub changes: ChangeCursor,
+    pub scope: Scope,
+    /// Replaced scopes whose records may not all be withdrawn yet.
+    pub former: Vec<Scope>,
+    /// How far the existing records have been sent; None once all are.
+    pub backfill: Option<(Dataset, Option<RecordId>)>,
+    /// When the backfill began.
+    pub begun: UnixMillis,
+    /// When the last resend began, or 0. Item versions start above it, so they supersede all that were sent before.
+    pub floor: UnixMillis,
+}
+
+impl Stored for FeedCursor {
+    const TAG: u16 = 277;
+    const VERSION: u8 = 1;
+}
+
+impl FeedCursor {
+    pub fn new(changes: ChangeCursor, scope: Scope, now: UnixMillis) -> Self {
+        let backfill = scope.datasets().min().map(|dataset| (dataset, None));
+        Self { changes, scope, former: Vec::new(), backfill, begun: now, floor: UnixMillis(0) }
+    }
+
+    /// Starts sending everything again.
+    pub fn resend(&mut self, scope: Scope, narrowed: UnixMillis, now: UnixMillis) {
+        let mut before = std::mem::replace(&mut self.scope, scope);
+        if before.rights.agency != self.scope.rights.agency {
+            self.former.clear();
+        } else if before != self.scope {
+            before.until = Some(narrowed.min(now));
+            self.former.push(before);
+        }
+        if self.former.len() > FORMER_MAX {
+            let second = self.former.remove(1);
+            self.former[0].absorb(second);
+        }
+        (self.begun, self.floor) = (now, now.max(self.floor).after(1));
+        self.backfill_after(None);
+    }
+
+    /// Moves the backfill to the next dataset, or ends it.
+    pub fn backfill_after(&mut self, done: Option<Dataset>) {
+        let datasets = self.former.iter().chain([&self.scope]).flat_map(|scope| scope.datasets());
+        self.backfill = datasets.filter(|it| Some(*it) > done).min().map(|dataset| (dataset, None));
+    }
+}
+
+pub fn seal<T: Stored>(records: &Records, cursor: &T) -> Result<String, ApiError> {
+    records.place_token(&codec::encode(cursor).map_err(|error| ApiError::Internal(error.to_string()))?)
+}
+
+pub fn open<T: Stored>(records: &Records, token: &str) -> Option<T> {
+    codec::decode(&records.place_of(token)?).ok()
+}
+
+/// Whether a token names an earlier key than the one that new tokens get.
+pub fn has_old_key(records: &Records, token: &str) -> Result<bool, ApiError> {
+    let key = |token: &str| u32::from_str_radix(token.get(..KEY_DIGITS)?, 16).ok();
+    Ok(key(token).zip(key(&records.place_token(&[])?)).is_some_and(|(own, current)| (1..current).contains(&own)))
+}
+
+pub fn unknown(of: &str) -> ApiError {
+    Invalid::new("cursor", format!("is not a cursor of this {of}; leave it empty to start again")).into()
+}

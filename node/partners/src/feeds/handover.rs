@@ -1,0 +1,224 @@
+//! Feeds.HandOver: every version of an agency's records in a dataset, as of one moment (F9).
+
+use std::collections::BTreeMap;
+
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::access::people::Agreement;
+use model::audit::event::{EventKind, Term};
+use model::base::codec::Stored;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, AgreementId, Epoch, GroupId, RecordId, to_hex};
+use model::base::time::UnixMillis;
+use model::records::record::{Dataset, StoredRecord};
+use node_core::gate::Admitted;
+use node_core::records::changes::ChangeLog;
+use node_core::runtime::error::ApiError;
+use node_core::services::writing::handlers::Reply;
+use proto::v1;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::feeds::FeedService;
+use crate::feeds::cursor::{open, seal, unknown};
+use crate::feeds::handover_lines::NOTES;
+use crate::feeds::page::{CHUNK, Page};
+use crate::feeds::scope::Rights;
+
+/// The cursor of a handover.
+#[derive(Serialize, Deserialize)]
+struct Progress {
+    epoch: Epoch,
+    dataset: Dataset,
+    owner: AgencyId,
+    rights: Rights,
+    as_of: UnixMillis,
+    /// The last record that is finished.
+    after: Option<RecordId>,
+    /// The last version that was sent.
+    sent: Option<(RecordId, u64)>,
+    totals: Totals,
+}
+
+impl Stored for Progress {
+    const TAG: u16 = 278;
+    const VERSION: u8 = 1;
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Totals {
+    records: BTreeMap<String, u64>,
+    left_out: BTreeMap<String, u64>,
+    versions: u64,
+    digest: [u8; 32],
+}
+
+impl Progress {
+    fn summary(self) -> v1::HandoverSummary {
+        let counts = |counts: BTreeMap<String, u64>| {
+            counts.into_iter().map(|(name, count)| v1::HandoverCount { name, count }).collect()
+        };
+        v1::HandoverSummary {
+            dataset: self.dataset.to_string(),
+            owner: self.owner.to_string(),
+            as_of: self.as_of.rfc3339(),
+            records: counts(self.totals.records),
+            versions: self.totals.versions,
+            left_out: counts(self.totals.left_out),
+            notes: NOTES.map(String::from).into(),
+            digest: to_hex(&self.totals.digest),
+        }
+    }
+}
+
+impl FeedService {
+    pub(super) async fn hand_over_dataset(
+        &self,
+        admitted: &Admitted,
+        request: v1::HandoverRequest,
+    ) -> Reply<v1::HandoverPage> {
+        let dataset = Dataset::from_code(&request.dataset)
+            .ok_or_else(|| Invalid::new("dataset", "must be tecs, apis, niis, bci or seacats".into()))?;
+        let agreement = self.handover_agreement(admitted, &request.agreement, dataset).await?;
+        self.store.catch_up(None, admitted.left()?).await?;
+        let (log, epoch) = (ChangeLog(&self.groups), self.groups.router().epoch());
+        let owner = self.handover_owner(&agreement, &request.owner)?;
+        let rights = self.rights_under(admitted, &agreement)?;
+        let mut at = match request.cursor.as_str() {
+            "" => Progress {
+                epoch,
+                dataset,
+                owner,
+                rights,
+                as_of: log.time()?,
+                after: None,
+                sent: None,
+                totals: Totals::default(),
+            },
+            token => {
+                match open::<Progress>(&self.records, token).filter(|it| it.dataset == dataset && it.owner == owner) {
+                    Some(at) if (at.epoch, &at.rights) == (epoch, &rights) => at,
+                    Some(_) => {
+                        let reason = "is from before a restore or a change of rights; start the handover again";
+                        return Err(Invalid::new("cursor", reason.into()).into());
+                    }
+                    None => return Err(unknown("handover")),
+                }
+            }
+        };
+        let turn = self.admission.turn(admitted).await;
+        let (mut page, mut body) =
+            (self.begin_page(admitted, &agreement, request.page_size)?, v1::HandoverPage::default());
+        let is_complete = 'page: loop {
+            let existing = log.existing(dataset, at.after, CHUNK).await?;
+            for record in &existing.rows {
+                if page.is_full()
+                    || !Box::pin(self.hand_over_record(admitted, record, &mut at, &mut page, &mut body.lines)).await?
+                {
+                    break 'page false;
+                }
+                at.after = Some(record.header.id);
+                page.examine().await;
+            }
+            if !existing.cut {
+                break true;
+            }
+        };
+        drop(turn);
+        let mut admitted = admitted.clone();
+        if is_complete {
+            let summary = body.summary.insert(at.summary());
+            admitted.terms.push(Term { field: "digest".into(), value: summary.digest.clone() });
+        } else {
+            body.cursor = seal(&self.records, &at)?;
+        }
+        self.release_outbound(&admitted, EventKind::Handover, page, body).await
+    }
+
+    /// Adds the versions of a record that fit the page. Returns whether none is left.
+    async fn hand_over_record(
+        &self,
+        admitted: &Admitted,
+        newest: &StoredRecord,
+        at: &mut Progress,
+        page: &mut Page,
+        lines: &mut Vec<String>,
+    ) -> Result<bool, ApiError> {
+        let (header, totals) = (&newest.header, &mut at.totals);
+        if header.owner != at.owner || header.created.at > at.as_of {
+            return Ok(true);
+        }
+        if let Some(reason) = self.why_left_out(&at.rights, newest).await? {
+            *totals.left_out.entry(reason.into()).or_default() += 1;
+            return Ok(true);
+        }
+        let first = at.sent.filter(|(id, _)| *id == header.id).map_or(1, |(_, version)| version + 1);
+        for version in first..=header.version {
+            if page.is_full() {
+                return Ok(false);
+            }
+            // A record that was purged and listed again lacks its first versions.
+            let Some(record) = self.store.version(header.dataset, header.id, version).await? else { continue };
+            if record.header.updated.at > at.as_of || !at.rights.cover(&record.header) {
+                continue;
+            }
+            // A version that changed only a screening result would tell a carrier of a hit.
+            if self
+                .manifest_service
+                .manifest_of_record(&record)
+                .await?
+                .is_some_and(|(_, stated_in)| stated_in != version)
+            {
+                continue;
+            }
+            let line = self.handover_line(admitted, &record).await?;
+            if at.sent.replace((header.id, version)).is_none_or(|(id, _)| id != header.id) {
+                *totals.records.entry(header.kind.to_string()).or_default() += 1;
+            }
+            totals.versions += 1;
+            totals.digest = Sha256::new().chain_update(totals.digest).chain_update(&line).finalize().into();
+            page.show(&self.records, &record, line.len())?;
+            page.examine().await;
+            lines.push(line);
+        }
+        Ok(true)
+    }
+
+    /// Whose records are taken. The operating agency consents by approving the agreement.
+    fn handover_owner(&self, agreement: &Agreement, named: &str) -> Result<AgencyId, ApiError> {
+        let id = if named.is_empty() { agreement.agency.clone() } else { AgencyId::new(named)? };
+        let directory = self.groups.get(GroupId::Directory)?;
+        let agencies = directory.read(|state| Ok(state.agency(&id)?.zip(state.agency(&agreement.agency)?)))?;
+        if agencies.is_some_and(|(owner, taker)| owner.id == taker.id || (owner.operator && !taker.external)) {
+            return Ok(id);
+        }
+        let reason = "must be your agency, or the operating agency if yours is inside the department";
+        Err(Invalid::new("owner", reason.into()).into())
+    }
+
+    /// The agreement, if it lets the calling system take this dataset now.
+    async fn handover_agreement(&self, admitted: &Admitted, id: &str, dataset: Dataset) -> Result<Agreement, ApiError> {
+        let (caller, directory, code) = (&admitted.caller, self.groups.get(GroupId::Directory)?, AgreementId::new(id)?);
+        directory.linearize(admitted.left()?).await?;
+        let agreement = directory.read(|state| state.agreement(&caller.agency, &code))?.filter(|it| {
+            it.in_force(admitted.at)
+                && it.terms.systems.iter().any(|named| named.system == caller.user)
+                && it.terms.functions.is_superset(&[Function::InterfaceExchange, Function::Export].into())
+                && it.terms.datasets.contains(&dataset)
+        });
+        let Some(agreement) = agreement else {
+            let text = format!(
+                "{} has no agreement {code} in force that names the system {}, the dataset {dataset}, and the functions \
+                 interface-exchange and export",
+                caller.agency, caller.user
+            );
+            return Err(Invalid::new("agreement", text).into());
+        };
+        // The gate has matched the certificate to these agreements.
+        let is_proven = admitted.authorised.as_ref().is_none_or(|on| {
+            on.known.agreed(Function::Export, admitted.at).contains(&code.to_string())
+                && self.gate.may_use(admitted, Function::Export)
+        });
+        if is_proven { Ok(agreement) } else { Err(ApiError::denied(Denial::Function)) }
+    }
+}

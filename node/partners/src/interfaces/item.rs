@@ -1,0 +1,216 @@
+//! Reads an inbound item: which record it is about, and that record's new body.
+
+use model::access::interface::{DataType, Direction, ItemKind, Received};
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, Token, check_code};
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::case::Case;
+use model::records::crossing::Crossing;
+use model::records::lookout::Lookout;
+use model::records::record::Source;
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::{TravelDocument, TravelDocumentKind};
+use node_core::gate::Admitted;
+use node_core::runtime::error::{ApiError, Result};
+use node_core::services::partners::link::Link;
+use node_core::services::reference::Codes;
+use node_core::services::writing::{codes, writer};
+use proto::convert::documents::travel_document_from;
+use proto::convert::lookout_from;
+use proto::convert::subjects::subject_from;
+use proto::v1;
+
+use crate::interfaces::InterfaceService;
+use crate::interfaces::cases::stated;
+use crate::interfaces::json::read;
+
+/// The lane of a crossing whose sender names none.
+const NO_LANE: &str = "unknown";
+
+/// A valid item.
+pub(crate) struct Item {
+    pub id: RecordId,
+    pub kind: ItemKind,
+    pub source: Source,
+    pub received: Received,
+    /// None for a deletion.
+    pub body: Option<Body>,
+}
+
+pub(crate) enum Body {
+    Lookout(Box<Lookout>),
+    Subject(Box<SubjectRecord>),
+    Document { document: Box<TravelDocument>, has_status: bool },
+    Crossing(Box<Crossing>, UnixMillis),
+    Case(Box<Case>, Option<UnixMillis>),
+}
+
+/// Checks that the interface takes an item, and fills in the item's defaults.
+pub(super) fn classify(link: &Link, item: &mut v1::InterfaceItem) -> Result<(DataType, ItemKind)> {
+    let inbound = &link.declaration.inbound;
+    let only = inbound.first().copied().filter(|_| inbound.len() == 1 && item.r#type.is_empty());
+    let unknown = || codes("type", DataType::ALL.iter().map(|it| it.code()));
+    let data_type = only.or(DataType::from_code(&item.r#type)).ok_or_else(unknown)?;
+    link.allow(Direction::Inbound, data_type)?;
+    let kinds = || link.declaration.kinds_of(data_type);
+    let kind = kinds().find(|it| item.kind.is_empty() || ItemKind::from_code(&item.kind) == Some(*it));
+    let kind = kind.ok_or_else(|| codes("kind", kinds().map(|it| it.code())))?;
+    if !link.agreement.terms.datasets.contains(&kind.dataset()) {
+        return Err(Invalid::new("kind", format!("the agreement does not name the dataset {}", kind.dataset())).into());
+    }
+    match item.operation.as_str() {
+        "" => item.operation = "upsert".into(),
+        "upsert" | "delete" => {}
+        _ => return Err(codes("operation", ["upsert", "delete"].into_iter()).into()),
+    }
+    check_code("reference", &item.reference)?;
+    (item.r#type, item.kind, item.version) = (data_type.to_string(), kind.to_string(), item.version.max(1));
+    Ok((data_type, kind))
+}
+
+/// An error about a field, one level further out.
+pub(super) fn within(outer: &str, error: ApiError) -> ApiError {
+    match error {
+        ApiError::Invalid(invalid) => invalid.within(outer).into(),
+        other => other,
+    }
+}
+
+impl InterfaceService {
+    pub(super) fn read_item(
+        &self,
+        link: &Link,
+        (data_type, kind): (DataType, ItemKind),
+        item: &v1::InterfaceItem,
+        codes: &mut Codes<'_>,
+    ) -> Result<Item> {
+        let source = Source { list: data_type.source(&link.declaration.name)?, reference: item.reference.clone() };
+        // No code has a space, so no list, load or other interface can name this record.
+        let id = RecordId::of_source(
+            &format!("received {kind} {} {}", link.declaration.partner, source.list),
+            &item.reference,
+        );
+        let (content, body) = match item.operation.as_str() {
+            "delete" => (None, None),
+            _ => Some(self.read_item_data(&link.admitted, (id, data_type, kind), &item.data, codes)?).unzip(),
+        };
+        Ok(Item { id, kind, source, received: Received { version: item.version, content }, body })
+    }
+
+    fn inbound_crossing(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+        mut message: v1::CrossingRecord,
+        codes: &mut Codes<'_>,
+    ) -> Result<Body> {
+        // A plate reader names no traveller, which the rules of the lane require.
+        let is_vehicle = message.name.is_empty() && message.document.is_empty() && !message.plate.is_empty();
+        if is_vehicle {
+            message.name = "Unnamed Driver".into();
+        }
+        let (at, mut crossing) = self.dispositions.past_crossing(admitted, id, &past(message), codes)?;
+        crossing.name.take_if(|_| is_vehicle);
+        Ok(Body::Crossing(Box::new(crossing), at))
+    }
+
+    /// The digest is that of the message, so it does not depend on the format that carried it.
+    fn read_item_data(
+        &self,
+        admitted: &Admitted,
+        (id, data_type, kind): (RecordId, DataType, ItemKind),
+        data: &str,
+        codes: &mut Codes<'_>,
+    ) -> Result<(Token, Body)> {
+        let (digest, body) = match kind {
+            ItemKind::Lookout => {
+                let message: v1::Lookout = read(kind.message(), data)?;
+                (self.case_writer.request_digest(&message), lookout(message))
+            }
+            ItemKind::Subject => {
+                let message: v1::Subject = crate::interfaces::json::read(kind.message(), data)?;
+                (self.case_writer.request_digest(&message), subject(admitted, message))
+            }
+            ItemKind::TravelDocument => {
+                let message: v1::TravelDocument = crate::interfaces::json::read(kind.message(), data)?;
+                (self.case_writer.request_digest(&message), document(data_type, message, admitted.at))
+            }
+            ItemKind::Crossing => {
+                let message: v1::CrossingRecord = crate::interfaces::json::read(kind.message(), data)?;
+                (self.case_writer.request_digest(&message), self.inbound_crossing(admitted, id, message, codes))
+            }
+            ItemKind::Secondary | ItemKind::Cmir | ItemKind::I94 => {
+                let message = stated(crate::interfaces::json::read(kind.message(), data)?);
+                (self.case_writer.request_digest(&message), self.inbound_case(admitted, (id, kind), &message, codes))
+            }
+            ItemKind::Moir | ItemKind::Manifest => {
+                return Err(Invalid::new("kind", format!("a {kind} cannot be received")).into());
+            }
+        };
+        Ok((digest, body.map_err(|error| within("data", error))?))
+    }
+}
+
+/// Another cluster sends social security numbers masked. They match nothing, and must not keep a lookout off primary.
+fn drop_masked(documents: &mut Vec<v1::Document>) {
+    documents.retain(|it| !ssn::is_masked(&it.number));
+}
+
+fn lookout(mut message: v1::Lookout) -> Result<Body> {
+    drop_masked(&mut message.documents);
+    // A system has no mailbox.
+    (message.notify_on_query, message.notify_on_encounter) = (Some(false), Some(false));
+    Ok(Body::Lookout(Box::new(lookout_from(message)?)))
+}
+
+fn subject(admitted: &Admitted, mut message: v1::Subject) -> Result<Body> {
+    drop_masked(&mut message.documents);
+    // The sender's authors must not pass for users of this cluster.
+    for narrative in message.narratives.iter_mut().filter(|it| !it.author.is_empty()) {
+        narrative.text = format!("{}: {}", std::mem::take(&mut narrative.author), narrative.text);
+    }
+    Ok(Body::Subject(Box::new(subject_from(message, &writer(admitted, admitted.request))?)))
+}
+
+fn document(data_type: DataType, mut message: v1::TravelDocument, now: UnixMillis) -> Result<Body> {
+    let is_certificate = data_type == DataType::CertificateOfEligibility;
+    if is_certificate && message.kind.is_empty() {
+        message.kind = TravelDocumentKind::Other.to_string();
+    }
+    let has_status = !message.status.trim().is_empty();
+    let document = Box::new(travel_document_from(message, now)?);
+    if is_certificate && document.kind != TravelDocumentKind::Other {
+        return Err(Invalid::new("kind", "must be `other` for a certificate of eligibility".into()).into());
+    }
+    Ok(Body::Document { document, has_status })
+}
+
+/// A crossing in the form that a load takes.
+pub(super) fn past(message: v1::CrossingRecord) -> v1::PastCrossing {
+    let v1::CrossingRecord {
+        id: _,
+        encounter: _,
+        officer: _,
+        at,
+        port,
+        lane,
+        direction,
+        mode,
+        name,
+        birth_date,
+        nationality,
+        document,
+        plate,
+        conveyance,
+        disposition,
+        class_of_admission,
+        referral,
+        comment,
+    } = message;
+    let traveller = Some(v1::Traveller { name, birth_date, nationality, document, ..Default::default() });
+    let decided =
+        Some(v1::Disposition { traveller, disposition, class_of_admission, referral, comment, ..Default::default() });
+    let lane = if lane.is_empty() { NO_LANE.into() } else { lane };
+    v1::PastCrossing { at, port, lane, direction, mode, plate, conveyance, decided }
+}

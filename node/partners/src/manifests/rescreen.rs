@@ -1,0 +1,205 @@
+//! Screens the entries of one flight again.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::base::ids::{AgencyId, RecordId};
+use model::base::limits::DEADLINE_MAX_MS;
+use model::command::envelope::Caller;
+use model::command::write_manifest::ENTRIES_MAX;
+use model::records::record::{RecordKind, StoredRecord};
+use model::screening::manifest::{Count, Flight, Passenger, Traveller};
+use node_core::gate::Admitted;
+use node_core::records::changes::ChangeLog;
+use node_core::runtime::error::{ApiError, Result};
+use node_core::screening::changed::ChangedRecords;
+use node_core::services::manifests::Opened;
+use proto::metadata;
+use tokio::time::Instant;
+use tonic::metadata::MetadataMap;
+
+use crate::manifests::amend::{Amendment, Screen};
+use crate::manifests::screen::{ManifestScreening, any_lane};
+
+/// A result is withdrawn once its traveller could not be compared with all lookouts for this long. A shorter fault
+/// sends carriers nothing.
+const GRACE: Duration = Duration::from_secs(10);
+
+/// Lookouts and travel documents that have changed.
+pub(crate) struct Changed {
+    active: ChangedRecords,
+    /// Of all, since one that was edited or removed may end a finding.
+    ids: BTreeSet<RecordId>,
+    has_documents: bool,
+}
+
+/// Which entries of a flight are screened.
+#[derive(Clone)]
+pub(crate) enum Visit {
+    /// Those that these records may match or have matched.
+    Changed(Arc<Changed>),
+    /// Those with findings.
+    Review,
+    /// Those that were written since the last such visit.
+    Written,
+    /// Those whose last screening was incomplete.
+    Retry,
+}
+
+/// How far a flight is screened.
+#[derive(Default)]
+pub(crate) struct Progress {
+    /// The version of the flight whose entries are screened against all reported changes, apart from `owed`. 0: none.
+    pub version: u64,
+    /// Entries whose last screening was incomplete, whether or not it was stored.
+    pub owed: BTreeSet<RecordId>,
+    /// Since when searches for entries with a standing result have missed part of the watch set.
+    unsearched_since: Option<Instant>,
+}
+
+/// The entries that a visit screens.
+#[derive(Default)]
+struct Due {
+    /// Their stored screening is incomplete.
+    unchecked: Vec<RecordId>,
+    standing: Vec<RecordId>,
+}
+
+fn mark_unchecked(_: RecordId, stored: Option<&Opened<Passenger>>) -> Result<Option<Passenger>> {
+    Ok(stored.map(|stored| {
+        let mut entry = stored.body.clone();
+        entry.vetting.screening.is_complete = false;
+        entry
+    }))
+}
+
+impl ManifestScreening {
+    pub(super) fn visit_for(&self, records: &[StoredRecord]) -> Result<Visit> {
+        Ok(Visit::Changed(Arc::new(Changed {
+            active: ChangedRecords::new(records, &self.records, &self.tables)?,
+            ids: records.iter().map(|record| record.header.id).collect(),
+            has_documents: records.iter().any(|record| record.header.kind != RecordKind::Lookout),
+        })))
+    }
+
+    /// The node as the caller of one step.
+    fn watch_step(&self, node: &Caller) -> Result<Admitted> {
+        let mut headers = MetadataMap::new();
+        let values = [node.user.as_str(), node.agency.as_str(), node.port.as_str(), node.purpose.as_str()];
+        for (key, value) in
+            [metadata::USER, metadata::AGENCY, metadata::PORT, metadata::PURPOSE].into_iter().zip(values)
+        {
+            headers
+                .insert(key, value.parse().map_err(|_| ApiError::Internal(format!("the node's {key} is not ASCII")))?);
+        }
+        Ok(self.gate.admit(&headers, None)?.prolonged(Duration::from_millis(DEADLINE_MAX_MS)))
+    }
+
+    /// Screens some entries of a flight, and ends its watch when the time is over. It may be cancelled at any point.
+    pub(super) async fn visit_flight(
+        &self,
+        node: &Caller,
+        id: RecordId,
+        visit: &Visit,
+        progress: &mut Progress,
+    ) -> Result<()> {
+        let Some(Opened { header, body: flight }) = self.manifests.apis_record::<Flight>(id).await? else {
+            return Ok(());
+        };
+        let admitted = self.watch_step(node)?;
+        let (now, watched_until, sender) = (admitted.at, flight.watched_until, &header.owner);
+        if !matches!(visit, Visit::Review) || flight.counts.get(Count::WithFindings) > 0 {
+            let mut entries = self.manifests.flight_entries(&admitted, id).await?;
+            if matches!(visit, Visit::Retry) {
+                entries.retain(|entry| progress.owed.contains(&entry.header.id));
+                progress.owed = entries.iter().map(|entry| entry.header.id).collect();
+            }
+            let (service, kind, screened) = (self.clone(), visit.clone(), progress.version);
+            let due = self.work.run(move || service.entries_due(&admitted, (&flight, screened), &entries, &kind)).await;
+            let due = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;
+            // One traveller whose search never finishes must not keep those beside it unchecked.
+            let screen = if matches!(visit, Visit::Retry) { Screen::AgainSeparately } else { Screen::Again };
+            let unsearched = self.screen_due(node, (id, sender), (due.standing, Screen::Again), progress).await?;
+            self.screen_due(node, (id, sender), (due.unchecked, screen), progress).await?;
+            if unsearched.is_empty() {
+                progress.unsearched_since.take_if(|_| progress.owed.is_empty() || matches!(visit, Visit::Retry));
+            } else if progress.unsearched_since.get_or_insert_with(Instant::now).elapsed() >= GRACE {
+                tracing::warn!(flight = %id, "cannot search all lookouts; withdrawing boarding results");
+                let amendment = Amendment { edit_entry: &mark_unchecked, ..Amendment::of(id, sender) };
+                self.amend_flight(&self.watch_step(node)?, amendment, unsearched).await?;
+            }
+        }
+        if matches!(visit, Visit::Written) {
+            progress.version = header.version;
+        }
+        // By log time, so that one wrong clock cannot end the watch.
+        let now = now.min(ChangeLog(&self.groups).time()?);
+        if now >= watched_until {
+            let edit_flight = |flight: &mut Flight| flight.is_watched = now < flight.watched_until;
+            let amendment = Amendment { edit_flight: &edit_flight, ..Amendment::of(id, sender) };
+            self.amend_flight(&self.watch_step(node)?, amendment, Vec::new()).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the entries that were not compared with the whole watch set.
+    async fn screen_due(
+        &self,
+        node: &Caller,
+        (id, sender): (RecordId, &AgencyId),
+        (mut waiting, screen): (Vec<RecordId>, Screen),
+        progress: &mut Progress,
+    ) -> Result<Vec<RecordId>> {
+        let mut unsearched = BTreeSet::new();
+        while !waiting.is_empty() {
+            let batch = Vec::from_iter(waiting.drain(..waiting.len().min(ENTRIES_MAX)));
+            let amendment = Amendment { screen, ..Amendment::of(id, sender) };
+            let done = self.amend_flight(&self.watch_step(node)?, amendment, batch.clone()).await?;
+            if done.incomplete {
+                progress.owed.extend(batch);
+            } else {
+                let mut settled = BTreeSet::from_iter(batch);
+                settled.retain(|id| !done.postponed.contains(id));
+                progress.owed.retain(|id| !settled.contains(id));
+            }
+            unsearched.extend(done.unsearched);
+            waiting.extend(done.postponed);
+        }
+        Ok(unsearched.into_iter().collect())
+    }
+
+    fn entries_due(
+        &self,
+        admitted: &Admitted,
+        (flight, screened): (&Flight, u64),
+        entries: &[Opened<Passenger>],
+        visit: &Visit,
+    ) -> Result<Due> {
+        let (rules, cut, plan, mut due) = (self.boarding_rules()?, any_lane(admitted), flight.plan(), Due::default());
+        let may_match = |identity: &Traveller, changed: &ChangedRecords| {
+            let lookups = self.lookups_for(identity, admitted.at, &rules, &cut);
+            let mut questions = lookups.questions.iter();
+            questions.any(|question| changed.may_match(question, &lookups.documents, &self.records, &self.tables))
+        };
+        for Opened { header, body: entry } in entries {
+            let screening = &entry.vetting.screening;
+            let is_due = match visit {
+                Visit::Changed(changed) => {
+                    let mut found = screening.findings.iter().map(|finding| finding.lookout);
+                    found.any(|lookout| lookout.map_or(changed.has_documents, |id| changed.ids.contains(&id)))
+                        || entry.identities().iter().any(|identity| may_match(identity, &changed.active))
+                }
+                Visit::Review => !screening.findings.is_empty(),
+                Visit::Written => entry.written_after >= screened || !entry.is_settled(flight, &plan),
+                Visit::Retry => true,
+            };
+            match (is_due, screening.is_complete) {
+                (false, _) => {}
+                (true, true) => due.standing.push(header.id),
+                (true, false) => due.unchecked.push(header.id),
+            }
+        }
+        Ok(due)
+    }
+}

@@ -1,0 +1,242 @@
+//! Screens entries by the rules of a lane, against everything on primary. The sender's own sight plays no part.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::base::date::PartialDate;
+use model::base::ids::Purpose;
+use model::base::limits::HITS_MAX;
+use model::base::time::UnixMillis;
+use model::records::travel_document::ShownDocument;
+use model::screening::manifest::{Document, Finding, Passenger, Screening, Traveller};
+use model::screening::primary::{Cause, of_document, of_hits};
+use model::screening::screen::Hit;
+use node_core::audit::Pipeline;
+use node_core::gate::cut::Visibility;
+use node_core::gate::{Admitted, Gate, PRIMARY};
+use node_core::records::Records;
+use node_core::records::notices::Notices;
+use node_core::records::store::RecordStore;
+use node_core::runtime::env::Work;
+use node_core::runtime::error::{ApiError, Result};
+use node_core::screening::question::{Rules, ScreeningQuery};
+use node_core::services::documents::DocumentLookup;
+use node_core::services::manifests::ManifestReader;
+use node_core::services::monitoring::Metrics;
+use node_core::services::partners::consult::Consultations;
+use node_core::services::search::Searcher;
+use node_core::services::search::input::{Freshness, QueryInput};
+use node_core::services::shards::Shards;
+use node_core::services::writing::RecordWriter;
+use raft::groups::Groups;
+use search::presented::{Input, Presented};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+/// Travellers in one search. Lanes get their turn between two searches.
+const TOGETHER: usize = 16;
+/// Separate searches start only within this time, so that each has its full deadline and results are stored soon.
+const SEPARATELY_FOR: Duration = Duration::from_secs(1);
+
+/// What is looked up for one traveller.
+pub(crate) struct Lookups {
+    /// One for each name, and one for each further document.
+    pub questions: Vec<ScreeningQuery>,
+    pub documents: Vec<ShownDocument>,
+    problems: Vec<String>,
+}
+
+/// A screening with the hits behind its findings.
+pub(crate) struct Screened {
+    pub screening: Screening,
+    pub hits: Vec<Hit>,
+    /// Whether the whole watch set was searched, even if the screening is incomplete for another reason.
+    pub is_searched: bool,
+}
+
+/// What every lane is shown, whoever its officer is.
+pub(super) fn any_lane(admitted: &Admitted) -> Visibility {
+    let grants = Arc::new(Grants::none(admitted.caller.user.clone(), admitted.caller.agency.clone()));
+    Visibility::Gated { grants, function: Function::PrimaryQuery, second: None }
+}
+
+fn is_safety_warning(hit: &Hit) -> bool {
+    of_hits(1, std::slice::from_ref(hit)).iter().any(|ground| ground.cause.rule().safety.is_some())
+}
+
+fn input_of(document: &Document) -> Input<'_> {
+    Input {
+        document: &document.number,
+        document_kind: &document.kind,
+        document_country: &document.country,
+        ..Input::default()
+    }
+}
+
+/// Screens the travellers of a flight, and stores the results.
+#[derive(Clone)]
+pub struct ManifestScreening {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) pipeline: Pipeline,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) notices: Notices,
+    pub(crate) work: Work,
+    pub(crate) stopping: CancellationToken,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) writer: Arc<RecordWriter>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) consultations: Arc<Consultations>,
+    pub(crate) searcher: Arc<Searcher>,
+    pub(crate) manifests: Arc<ManifestReader>,
+}
+
+impl ManifestScreening {
+    pub(super) fn boarding_rules(&self) -> Result<Rules> {
+        self.searcher.rules(Purpose::new(PRIMARY)?)
+    }
+
+    pub(super) fn lookups_for(
+        &self,
+        traveller: &Traveller,
+        at: UnixMillis,
+        rules: &Rules,
+        visibility: &Visibility,
+    ) -> Lookups {
+        let mut lookups =
+            Lookups { questions: Vec::new(), documents: Vec::new(), problems: traveller.problems.clone() };
+        lookups.problems.extend(traveller.missing().iter().map(|field| format!("{field}: is missing")));
+        let (name, first) = (traveller.name(), traveller.documents.first().map(input_of).unwrap_or_default());
+        let first = Input { birth_date: &traveller.birth_date, nationality: &traveller.nationality, ..first };
+        let named = std::iter::once(&name).chain(&traveller.other_names).map(|name| Input { name, ..first });
+        for input in named.chain(traveller.documents.iter().skip(1).map(input_of)) {
+            let mut presented = match Presented::read(input, at, &self.tables) {
+                Ok(presented) => presented,
+                Err(error) => {
+                    lookups.problems.push(error.to_string());
+                    continue;
+                }
+            };
+            presented.expect_person();
+            presented.main.query.limit = HITS_MAX;
+            for problem in presented.checklist.unchecked().map(|part| part.to_string()) {
+                if !lookups.problems.contains(&problem) {
+                    lookups.problems.push(problem);
+                }
+            }
+            lookups.documents.append(&mut presented.documents);
+            lookups.documents.append(&mut presented.doubtful_documents);
+            if !presented.is_empty() {
+                let question = QueryInput::from(presented).question(at, rules, visibility, &self.tables);
+                lookups.questions.push(question.with_possible().on_primary());
+            }
+        }
+        lookups
+    }
+
+    /// Screens entries against every write that was acknowledged before. What fails, or is not reached by `until`, is
+    /// returned as incomplete.
+    ///
+    /// With `separately`, each entry has its own search, and the result may cover only the first entries, at least one.
+    pub(super) async fn screen_entries(
+        &self,
+        admitted: &Admitted,
+        entries: &[&Passenger],
+        until: Instant,
+        separately: bool,
+    ) -> Result<Vec<Screened>> {
+        let left = || until.saturating_duration_since(Instant::now());
+        // A stale replica clears nobody, but what it finds counts.
+        let is_current = !entries.is_empty() && !left().is_zero() && self.catch_up_watch_set(left() / 2).await;
+        let (rules, visibility, mut all) = (self.boarding_rules()?, any_lane(admitted), Vec::new());
+        let begun = Instant::now();
+        for entries in entries.chunks(if separately { 1 } else { TOGETHER }) {
+            let (mut questions, mut travellers) = (Vec::new(), Vec::new());
+            for entry in entries {
+                let traveller = entry.traveller();
+                let mut lookups = self.lookups_for(&traveller, admitted.at, &rules, &visibility);
+                let count = lookups.questions.len();
+                questions.append(&mut lookups.questions);
+                travellers.push((traveller, lookups, count));
+            }
+            let answered =
+                Box::pin(self.searcher.search(&admitted.prolonged(left()), &Arc::new(questions), Freshness::Local))
+                    .await
+                    .ok();
+            let is_searched = is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
+            let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
+            for (entry, (traveller, Lookups { documents, problems, .. }, count)) in entries.iter().zip(travellers) {
+                let screening = Screening { problems, identity: traveller.identity(), ..Screening::default() };
+                let mut screened =
+                    Screened { screening, hits: found.by_ref().take(count).flatten().collect(), is_searched };
+                // A possible match matters before boarding only for its safety warning.
+                screened.hits.retain(|hit| !hit.is_possible() || is_safety_warning(hit));
+                self.note_expiry(&mut screened.screening, entry, &traveller);
+                let noted = Box::pin(self.note_findings(&mut screened, &documents, &visibility, admitted.at)).await;
+                screened.screening.is_complete = is_searched && noted.is_ok();
+                all.push(screened);
+            }
+            if separately && begun.elapsed() >= SEPARATELY_FOR {
+                break;
+            }
+            tokio::task::yield_now().await;
+        }
+        let travellers = entries.iter().take(all.len()).map(|entry| (entry.flight, entry.traveller())).collect();
+        let answers = Box::pin(self.partner_answers(&admitted.prolonged(left()), travellers, until)).await;
+        all.iter_mut().zip(answers).for_each(|(it, answer)| self.note_partners(&mut it.screening, answer));
+        Ok(all)
+    }
+
+    fn document_finding(&self, cause: Cause, number: &str) -> Finding {
+        Finding { cause, lookout: None, content: self.records.keys().ring().content(number.as_bytes()) }
+    }
+
+    /// The stated expiry of the first document counts as that of a scanned one does at a lane.
+    fn note_expiry(&self, screening: &mut Screening, entry: &Passenger, traveller: &Traveller) {
+        let Some(document) = traveller.documents.first().filter(|it| !it.expires.is_empty()) else { return };
+        match document.expires.parse::<PartialDate>() {
+            Ok(expires) if entry.journey.first_day().start().day().is_some_and(|day| expires.is_over(day)) => {
+                screening.findings.insert(self.document_finding(Cause::DocumentExpired, &document.number));
+            }
+            Ok(_) => {}
+            Err(error) => screening.problems.push(format!("expires: {}", error.reason)),
+        }
+    }
+
+    async fn note_findings(
+        &self,
+        screened: &mut Screened,
+        documents: &[ShownDocument],
+        visibility: &Visibility,
+        at: UnixMillis,
+    ) -> Result<()> {
+        let findings = &mut screened.screening.findings;
+        for hit in &screened.hits {
+            let content = self.store.watched(hit.id, Some(hit.version))?.ok_or(ApiError::NoRecord)?.header.content;
+            for ground in of_hits(1, std::slice::from_ref(hit)) {
+                findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
+            }
+        }
+        let (mut standings, mut outcome) = (Vec::new(), Ok(()));
+        for shown in documents {
+            // A document that cannot be checked must not conceal another that is reported.
+            match self.documents.document_standing_now((visibility, true), shown, at).await {
+                Ok(standing) => standings.push((shown.number.clone(), standing)),
+                Err(error) => outcome = Err(error),
+            }
+        }
+        for (number, standing) in &standings {
+            // It is enough that one of the traveller's names is the holder's.
+            let differs = standings.iter().all(|(other, standing)| other != number || standing.holder_differs);
+            for ground in of_document(1, &standing.state, differs) {
+                findings.insert(self.document_finding(ground.cause, number));
+            }
+        }
+        outcome
+    }
+}

@@ -1,0 +1,246 @@
+//! Takes a carrier's messages and answers with boarding results.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use access::Act;
+use futures_util::future::BoxFuture;
+use model::access::interface::{DataType, Direction};
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, RecordId};
+use model::base::limits::MESSAGE_BYTES_MAX;
+use model::base::time::UnixMillis;
+use model::screening::manifest::{Action, Boarding, Flight, Message, Passenger, Traveller};
+use node_core::gate::Admitted;
+use node_core::runtime::error::Result;
+use node_core::services::manifests::Opened;
+use node_core::services::requests::request_id;
+use node_core::services::writing::handlers::Reply;
+use prost::Message as _;
+use proto::convert::manifests::{journey_to, message_from};
+use proto::v1;
+use tokio::time::Instant;
+
+use crate::manifests::ManifestService;
+use crate::manifests::amend::{Amendment, Screen};
+
+/// Of an input and of a response. It leaves room for the other fields of a message.
+pub(super) const BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
+const WARNINGS_MAX: usize = 100;
+const PENDING: &str = "screening is not complete; an update will follow";
+const SUPERSEDED: &str = "a later message has other details for this traveller";
+
+/// Where messages come from.
+pub(crate) struct Origin<'a> {
+    pub sender: &'a AgencyId,
+    pub interface: &'a str,
+    pub received: UnixMillis,
+    /// Whether the sender does not get the response, and needs the results as updates.
+    pub is_absent: bool,
+}
+
+/// What depends on the format of a message.
+pub(crate) struct Merging<'a> {
+    /// Merges the message into its flight.
+    pub flight: &'a (dyn Fn(&mut Flight) + Sync),
+    /// Edits each stated entry, and is told whether that is new.
+    pub entry: &'a (dyn Fn(&mut Passenger, bool) + Sync),
+    /// Whether the message may withdraw travellers that it does not name.
+    pub reaches_others: bool,
+    /// Whether the carrier sent it as a change, which settles a conflict whatever its time stamp.
+    pub is_change: bool,
+}
+
+fn keep_entry(_: &mut Passenger, _: bool) {}
+
+/// What a carrier learns of an entry.
+pub(super) fn boarding_result(id: RecordId, entry: &Passenger) -> v1::BoardingResult {
+    let (Traveller { surname, given_names, locator, reference, .. }, vetting) = (entry.traveller(), &entry.vetting);
+    let mut problems = vetting.screening.problems.clone();
+    problems.extend((!vetting.screening.is_complete).then(|| PENDING.to_string()));
+    let (passenger, result, sequence) = (id.to_string(), vetting.result().to_string(), vetting.sequence);
+    v1::BoardingResult { passenger, surname, given_names, locator, reference, result, problems, sequence }
+}
+
+/// The answer to one statement. Details that do not prevail are never answered with board.
+fn answer_to(stated: &Traveller, id: RecordId, entry: &Passenger) -> v1::BoardingResult {
+    let mut answer = boarding_result(id, entry);
+    if entry.contradicts(stated) {
+        (answer.surname, answer.given_names) = (stated.surname.clone(), stated.given_names.clone());
+        if entry.vetting.result() == Boarding::Board {
+            (answer.result, answer.sequence) = (Boarding::Unchecked.to_string(), 0);
+            answer.problems = vec![SUPERSEDED.to_string()];
+        }
+    }
+    answer
+}
+
+/// Makes a response fit a message, and says what it leaves out.
+pub(super) fn fitted(mut response: v1::SubmitManifestResponse) -> v1::SubmitManifestResponse {
+    let further = response.warnings.len().saturating_sub(WARNINGS_MAX);
+    response.warnings.truncate(WARNINGS_MAX);
+    response.warnings.extend((further > 0).then(|| format!("and {further} further warnings")));
+    if response.encoded_len() > BYTES_MAX {
+        for it in response.receipts.iter_mut().flat_map(|receipt| &mut receipt.results) {
+            let v1::BoardingResult { passenger, result, sequence, .. } = std::mem::take(it);
+            *it = v1::BoardingResult { passenger, result, sequence, ..Default::default() };
+        }
+        response.warnings.push("the results are too many to include names and problems; send smaller parts".into());
+    }
+    response
+}
+
+impl ManifestService {
+    /// Checks the caller of the service Manifests, and the interface if a gateway names one.
+    pub(super) async fn require_carrier(
+        &self,
+        admitted: &Admitted,
+        interface: &str,
+        direction: Direction,
+    ) -> Result<()> {
+        self.manifests.require_manifests(admitted, Act::Create).await?;
+        if !interface.is_empty() {
+            Box::pin(self.links.interface_link(admitted, interface)).await?.allow(direction, DataType::Apis)?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn submit_manifest(
+        &self,
+        admitted: &Admitted,
+        request: v1::SubmitManifestRequest,
+    ) -> Reply<v1::SubmitManifestResponse> {
+        let received = request_id(&request.request_id)?.time().min(admitted.at);
+        self.require_carrier(admitted, &request.interface, Direction::Inbound).await?;
+        let origin =
+            Origin { sender: &admitted.caller.agency, interface: &request.interface, received, is_absent: false };
+        let mut response = v1::SubmitManifestResponse::default();
+        match (request.manifest, request.edifact.is_empty()) {
+            (Some(manifest), true) => {
+                let message = message_from(manifest, received).map_err(|error| error.within("manifest"))?;
+                response.receipts.push(self.take_message(admitted, &origin, &message, &mut response.warnings).await?);
+            }
+            (None, false) => response = self.take_edifact(admitted, &origin, &request.edifact).await?,
+            _ => return Err(Invalid::new("manifest", "give either this or `edifact`".into()).into()),
+        }
+        if !response.error.is_empty() {
+            response.quarantined =
+                Box::pin(self.put_in_quarantine(admitted, &request.edifact, &response.error)).await?;
+        }
+        let flights = response.receipts.iter().filter_map(|receipt| receipt.flight.parse().ok()).collect();
+        self.manifests.release_apis(admitted, EventKind::ManifestSubmit, flights, fitted(response)).await
+    }
+
+    /// Merges one message, and screens the travellers that it states. If it fails halfway, a repetition completes it.
+    pub(super) async fn take_message(
+        &self,
+        admitted: &Admitted,
+        origin: &Origin<'_>,
+        message: &Message,
+        warnings: &mut Vec<String>,
+    ) -> Result<v1::ManifestReceipt> {
+        let flight = |flight: &mut Flight| flight.merge(message, admitted.at);
+        let reaches_others = message.action == Action::List && message.sent.revision > 1;
+        let merging = Merging {
+            flight: &flight,
+            entry: &keep_entry,
+            reaches_others,
+            is_change: message.action == Action::Change,
+        };
+        self.merge_message(admitted, origin, message, merging, warnings).await
+    }
+
+    /// The same by the rules of another format.
+    pub(super) fn merge_message<'a>(
+        &'a self,
+        admitted: &'a Admitted,
+        origin: &'a Origin<'a>,
+        message: &'a Message,
+        merging: Merging<'a>,
+        warnings: &'a mut Vec<String>,
+    ) -> BoxFuture<'a, Result<v1::ManifestReceipt>> {
+        Box::pin(async move {
+            let flight = message.journey.id(origin.sender);
+            let known = self.check_references(admitted, flight, message, warnings).await?;
+            let (mut stated, mut by_entry) = (Vec::new(), BTreeMap::<RecordId, Vec<&Traveller>>::new());
+            for (key, traveller) in message.statements(&known) {
+                // Keyed, so that an id does not confirm a guessed name.
+                let id = RecordId::of_image(flight, self.records.keys().ring().content(key.as_bytes()));
+                stated.push((id, traveller));
+                by_entry.entry(id).or_default().push(traveller);
+            }
+            let mut blank =
+                Passenger { interface: origin.interface.into(), ..Passenger::new(origin.sender, &message.journey) };
+            // The response carries the first result.
+            blank.vetting.acknowledged = 1;
+            let edit_entry = |id: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
+                let mut entry = stored.map_or(&blank, |stored| &stored.body).clone();
+                for traveller in by_entry.get(&id).into_iter().flatten().copied() {
+                    entry.state(message, traveller, merging.is_change);
+                }
+                (merging.entry)(&mut entry, stored.is_none());
+                if origin.is_absent {
+                    entry.vetting.acknowledged = 0;
+                }
+                Ok(Some(entry))
+            };
+            let screen = Screen::Until(Instant::now() + admitted.left()? * 2 / 3);
+            let amendment = Amendment {
+                screen,
+                edit_flight: merging.flight,
+                edit_entry: &edit_entry,
+                ..Amendment::of(flight, origin.sender)
+            };
+            let ids = Vec::from_iter(by_entry.keys().copied());
+            let done = self.vetting.amend_flight(admitted, amendment, ids).await?;
+            let mut changed = done.restated || done.replanned;
+            if done.replanned || message.refers_back() || merging.reaches_others {
+                changed |= self.settle_flight(admitted, (flight, origin.sender), &done.flight).await?;
+            }
+            let results =
+                stated.iter().filter_map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?))).collect();
+            let journey = Some(journey_to(done.flight.plan().journey));
+            Ok(v1::ManifestReceipt { flight: flight.to_string(), journey, results, changed })
+        })
+    }
+
+    /// For a cancellation or close-out, returns the selectors of the flight's entries, and warns of lines that match none.
+    async fn check_references(
+        &self,
+        admitted: &Admitted,
+        flight: RecordId,
+        message: &Message,
+        warnings: &mut Vec<String>,
+    ) -> Result<BTreeSet<u64>> {
+        if !message.refers_back() {
+            return Ok(BTreeSet::new());
+        }
+        self.shards.fresh(admitted, flight).await?;
+        let entries = self.manifests.flight_entries(admitted, flight).await?;
+        let known: BTreeSet<u64> = entries.iter().flat_map(|entry| entry.body.traveller().selectors()).collect();
+        for (place, line) in message.travellers.iter().enumerate() {
+            if line.selector().is_none_or(|selector| !known.contains(&selector)) {
+                warnings.push(format!("traveller {}: matches nobody who was announced so far", place + 1));
+            }
+        }
+        Ok(known)
+    }
+
+    /// Rewrites the entries whose status or journey a message changed without stating them. Returns whether there were any.
+    async fn settle_flight(
+        &self,
+        admitted: &Admitted,
+        (id, sender): (RecordId, &AgencyId),
+        flight: &Flight,
+    ) -> Result<bool> {
+        self.shards.fresh(admitted, id).await?;
+        let (entries, plan) = (self.manifests.flight_entries(admitted, id).await?, flight.plan());
+        let behind: Vec<RecordId> =
+            entries.iter().filter(|it| !it.body.is_settled(flight, &plan)).map(|it| it.header.id).collect();
+        let changed = !behind.is_empty();
+        if changed {
+            self.vetting.amend_flight(admitted, Amendment::of(id, sender), behind).await?;
+        }
+        Ok(changed)
+    }
+}

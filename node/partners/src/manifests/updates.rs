@@ -1,0 +1,132 @@
+//! Changed boarding results. The queue is an index over the entries, so a result cannot change without being queued.
+
+use std::collections::BTreeMap;
+
+use access::Act;
+use model::access::interface::Direction;
+use model::audit::event::{EventKind, Term};
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::limits::PAGE_MAX;
+use model::base::text::bounded;
+use model::screening::manifest::{Flight, Listing, Passenger};
+use node_core::audit::Released;
+use node_core::gate::Admitted;
+use node_core::runtime::error::Result;
+use node_core::services::cases::page::Page;
+use node_core::services::manifests::Opened;
+use node_core::services::writing::handlers::Reply;
+use prost::Message;
+use proto::convert::manifests::journey_to;
+use proto::v1;
+
+use crate::manifests::ManifestService;
+use crate::manifests::amend::Amendment;
+use crate::manifests::answers::unsolicited;
+use crate::manifests::submit::boarding_result;
+
+fn update_of(Opened { header, body: entry }: &Opened<Passenger>) -> v1::BoardingUpdate {
+    let (id, result) = (format!("{}-{}", header.id, entry.vetting.sequence), boarding_result(header.id, entry));
+    let at = entry.vetting.results.last().map_or(header.created.at, |(at, _)| *at);
+    v1::BoardingUpdate {
+        cusres: unsolicited(&id, entry, &result, at),
+        id,
+        flight: entry.flight.to_string(),
+        journey: Some(journey_to(entry.journey.clone())),
+        result: Some(result),
+        at: at.rfc3339_seconds(),
+    }
+}
+
+fn read_id(id: &str) -> Option<(RecordId, u32)> {
+    let (entry, sequence) = id.split_once('-')?;
+    entry.parse().ok().zip(sequence.parse().ok())
+}
+
+impl ManifestService {
+    /// An entry of the caller's agency whose result is not acknowledged.
+    async fn updated_entry(&self, admitted: &Admitted, id: RecordId) -> Result<Option<Opened<Passenger>>> {
+        match self.manifests.apis_record::<Passenger>(id).await? {
+            Some(entry) if entry.header.owner == admitted.caller.agency && entry.body.has_update() => {
+                Ok(self.manifests.apis_record::<Flight>(entry.body.flight).await?.and(Some(entry)))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    pub(super) async fn boarding_updates(
+        &self,
+        admitted: &Admitted,
+        request: v1::BoardingUpdatesRequest,
+    ) -> Reply<v1::BoardingUpdatesResponse> {
+        self.require_carrier(admitted, &request.interface, Direction::Outbound).await?;
+        // A stale replica could repeat a board that has since been withdrawn.
+        let reachable = self.vetting.reachable(admitted).await?;
+        let (mut walk, mut page) = (
+            self.manifests.walk_listing(admitted, Listing::Updates(&admitted.caller.agency)),
+            Page::new(request.page_size)?,
+        );
+        walk.slots = Some(reachable.slots);
+        let more = loop {
+            let Some(row) = walk.next_row().await? else { break false };
+            if !reachable.has(row.id) {
+                continue;
+            }
+            let Some(entry) = self.updated_entry(admitted, row.id).await? else { continue };
+            if page.is_full() {
+                break true;
+            }
+            let update = update_of(&entry);
+            page.push(entry.header, update.encoded_len(), update);
+        };
+        let missing_groups = reachable.missing_groups();
+        if page.rows.is_empty() {
+            return Ok(Released::no_updates(missing_groups));
+        }
+        // Named as terms: returning a carrier's own data to it is no disclosure.
+        let mut admitted = admitted.clone();
+        admitted.terms.extend(page.headers.iter().map(|it| Term { field: "record".into(), value: it.id.to_string() }));
+        let body = v1::BoardingUpdatesResponse { updates: page.rows, more, audit: None, missing_groups };
+        self.manifests.release_apis(&admitted, EventKind::BoardingUpdate, Vec::new(), body).await
+    }
+
+    pub(super) async fn acknowledge_boarding(
+        &self,
+        admitted: &Admitted,
+        request: v1::AcknowledgeBoardingRequest,
+    ) -> Reply<v1::AcknowledgeBoardingResponse> {
+        self.manifests.require_manifests(admitted, Act::Create).await?;
+        bounded("ids", request.ids.len(), PAGE_MAX)?;
+        let reachable = self.vetting.reachable(admitted).await?;
+        let (mut flights, mut outcome) = (BTreeMap::<RecordId, BTreeMap<RecordId, u32>>::new(), Ok(()));
+        for (place, id) in request.ids.iter().enumerate() {
+            let Some((id, sequence)) = read_id(id) else {
+                return Err(Invalid::new(format!("ids[{place}]"), "is not the ID of an update".into()).into());
+            };
+            if !reachable.has(id) {
+                outcome = reachable.whole();
+            } else if let Some(entry) =
+                self.updated_entry(admitted, id).await?.filter(|it| it.body.vetting.sequence == sequence)
+            {
+                flights.entry(entry.body.flight).or_default().insert(id, sequence);
+            }
+        }
+        for (flight, delivered) in flights {
+            let edit_entry = |id: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
+                Ok(stored.zip(delivered.get(&id)).map(|(stored, sequence)| {
+                    let mut entry = stored.body.clone();
+                    entry.vetting.acknowledged = entry.vetting.acknowledged.max(*sequence);
+                    entry
+                }))
+            };
+            let amendment = Amendment { edit_entry: &edit_entry, ..Amendment::of(flight, &admitted.caller.agency) };
+            let ids = Vec::from_iter(delivered.keys().copied());
+            self.vetting.amend_flight(admitted, amendment, ids).await?;
+        }
+        // Only now, so that the updates of the other groups are not sent again.
+        outcome?;
+        self.manifests
+            .release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default())
+            .await
+    }
+}

@@ -1,0 +1,122 @@
+//! The end of an import: removes the source's records that it did not name.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId};
+use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::slots::SlotSet;
+use model::command::import::ImportSweep;
+use model::command::{Command, Outcome};
+use node_core::gate::Admitted;
+use node_core::records::DATASET;
+use node_core::runtime::error::ApiError;
+use node_core::services::writing::propose::unexpected;
+use proto::v1 as message;
+
+use crate::imports::{ActiveImport, ImportService, add};
+
+impl ImportService {
+    pub(super) async fn remove_unnamed(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+    ) -> Result<message::ImportProgress, ApiError> {
+        if self.named(admitted, running).await? == 0 {
+            let text = "the list is empty and probably broken, so nothing is removed";
+            return Err(Invalid::new("entries", text.into()).into());
+        }
+        self.runs.count_sweep(admitted, running).await?;
+        self.sweep_groups(admitted, running).await
+    }
+
+    /// Removes the records without the import's mark, and ends the import in every group.
+    pub(super) async fn sweep_groups(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+    ) -> Result<message::ImportProgress, ApiError> {
+        let mut progress = message::ImportProgress::default();
+        // A sweep skips slots that are moving, so a slot is done only once it has stayed in one group for a whole
+        // sweep.
+        let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
+        while let Some(first) = left.iter().next() {
+            let before = self.shards.writable(&renewed(), &[first]).await?;
+            for group in left.iter().filter_map(|slot| before.taker(slot)).collect::<BTreeSet<_>>() {
+                self.sweep(admitted, running, group, &mut progress).await?;
+            }
+            let after = self.shards.current(&renewed()).await?;
+            let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
+            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| stood(*slot, group))).collect();
+        }
+        Ok(progress)
+    }
+
+    /// Removes what the import did not name of the records of one group.
+    async fn sweep(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+        group: GroupId,
+        progress: &mut message::ImportProgress,
+    ) -> Result<(), ApiError> {
+        let mut after = None;
+        loop {
+            after = self.skip_named(running, group, after).await?;
+            let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
+            let command = ImportSweep {
+                source: running.source.clone(),
+                import: running.import,
+                dataset: DATASET,
+                after,
+                event: self.import_event(&admitted, running)?,
+            };
+            let request = self.gate.request_id();
+            match self.writer.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
+                Outcome::Imported(imported) => {
+                    add(progress, &imported);
+                    after = imported.next;
+                }
+                other => return Err(unexpected(other)),
+            }
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Advances to just before the next record that lacks the import's mark, so that only removals cost log entries.
+    ///
+    /// This replica has applied the import's batches. Only a later import can take a mark away, and then the sweep is refused.
+    async fn skip_named(
+        &self,
+        running: &ActiveImport,
+        group: GroupId,
+        mut after: Option<RecordId>,
+    ) -> Result<Option<RecordId>, ApiError> {
+        loop {
+            let page = self.groups.get(group)?.read(|state| state.marks(&running.source, after))?;
+            for (id, mark) in page.rows {
+                if mark != running.import {
+                    return Ok(after);
+                }
+                after = Some(id);
+            }
+            if !page.cut {
+                return Ok(after);
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+
+    /// How many entries the import has named in the logs. Waits until this node has applied them.
+    async fn named(&self, admitted: &Admitted, running: &ActiveImport) -> Result<u64, ApiError> {
+        let mut named = 0;
+        for share in self.shards.current(admitted).await?.shares() {
+            let state = share.read(|state| state.import(&running.source))?;
+            named += state.filter(|state| state.import == running.import).map_or(0, |state| state.named);
+        }
+        Ok(named)
+    }
+}

@@ -1,0 +1,76 @@
+//! Cases in a subject query. Candidates share a document, a date of birth or a whole name with the query.
+
+use std::collections::BTreeSet;
+
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
+use model::records::case::{CaseKey, CaseState, Person};
+use model::records::crossing::Way;
+use model::records::lookout::Lookout;
+use model::screening::screen::Query;
+use node_core::gate::Admitted;
+use node_core::runtime::error::ApiError;
+use node_core::screening::question::ScreeningQuery;
+use node_core::services::cases::visibility::SeenCase;
+use search::PreparedQuery;
+
+use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+
+const OLDER_CASES: &str = "older cases: there are many; the traveller's timeline shows all";
+
+impl InquiryService {
+    pub(super) async fn find_cases(
+        &self,
+        admitted: &Admitted,
+        question: &ScreeningQuery,
+        (kinds, from): (&[Kind], UnixMillis),
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        if !kinds.iter().any(|kind| matches!(kind, Kind::Record(kind) if kind.is_case())) {
+            return Ok(());
+        }
+        findings.has_all_groups()?;
+        let (query, _) = question.beside(None);
+        let prepared = PreparedQuery::new(&query, &self.tables);
+        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.tables);
+        let mut found = BTreeSet::new();
+        for key in keys(&question.query) {
+            let (mut walk, mut candidates) = (self.case_reader.walk_cases(admitted, &[key], (Some(from), None)), 0);
+            while let Some(SeenCase { header, case, .. }) = walk.next().await? {
+                candidates += 1;
+                if candidates > PASSAGES_MAX {
+                    findings.unchecked.push(OLDER_CASES);
+                    break;
+                }
+                let kind =
+                    Some(Kind::Record(header.kind)).filter(|it| kinds.contains(it) && case.state != CaseState::Void);
+                let Some(kind) = kind.filter(|_| found.insert(header.id)) else { continue };
+                let best =
+                    self.case_reader.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
+                let stood = Some((header.created.at, case.port));
+                findings.rows.extend(best.map(|alike| Row {
+                    kind,
+                    id: header.id,
+                    version: header.version,
+                    alike,
+                    stood,
+                }));
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn likeness(Person { name, birth_date, nationality, document, .. }: Person) -> Lookout {
+    let (name, document) = (Some(name).filter(|name| !name.is_empty()), document.map(|it| it.number));
+    Query { name, birth_date, nationality, document, ..Query::default() }.likeness()
+}
+
+pub(super) fn keys(query: &Query) -> Vec<CaseKey> {
+    let (name, born) = (query.name.as_deref(), query.birth_date);
+    let mut ways =
+        Vec::from_iter(query.document.iter().flat_map(|it| Way::document(model::identity::written::number_in(it))));
+    ways.extend(name.zip(born).and_then(|(name, born)| Way::person(name, born)));
+    ways.extend(born.map(|date| Way::Born(date.to_string())));
+    ways.iter().map(CaseKey::traveller).chain(name.and_then(CaseKey::name)).collect()
+}

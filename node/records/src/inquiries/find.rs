@@ -1,0 +1,231 @@
+//! The subject query (F24): one query over lookouts, subject records, travel documents, crossings and primary queries.
+//! Each kind finds candidates in its own way, and all are scored alike.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use model::access::admit::Hidden;
+use model::access::function::Function;
+use model::audit::denied::Denied;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::limits::{HITS_MAX, LIST_LOOKED_AT_MAX};
+use model::base::time::UnixMillis;
+use model::records::record::{RecordKind, StoredRecord};
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::TravelDocument;
+use model::screening::screen::{Hit, Query};
+use node_core::audit::Released;
+use node_core::gate::Admitted;
+use node_core::records::DATASET;
+use node_core::runtime::error::ApiError;
+use node_core::screening::question::{Rules, ScreeningQuery};
+use node_core::screening::replica::denied_record;
+use node_core::services::primary::crossings::time;
+use node_core::services::requests::{TICK, tick_after};
+use node_core::services::screening::GroupResults;
+use node_core::services::search::input::{Freshness, QueryInput};
+use node_core::services::writing::{codes, present};
+use proto::v1 as message;
+use search::PreparedQuery;
+use tokio::time::Instant;
+
+use crate::inquiries::{
+    Alike, FIND, Findings, InquiryService, Kind, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Row,
+    lacks_crossing_key,
+};
+
+/// Blocking keys that a record must share with the query, if the query has that many.
+const CLUES_SHARED: usize = 2;
+/// Hidden records that are scored for the audit log. More would show in the response time.
+const HIDDEN_SCORED_MAX: usize = 64;
+/// Candidates that are read at a time.
+const CHUNK: usize = 256;
+const SOME_RECORDS: &str = "some subject records and travel documents";
+const PARTIAL: &str = "part of the records did not answer in time: ask again";
+const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
+const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
+
+fn kinds_of(asked: &[String]) -> Result<Vec<Kind>, Invalid> {
+    let all = Kind::all();
+    let unknown = || codes("kinds", all.iter().map(|kind| kind.code()));
+    match asked {
+        [] => Ok(all.clone()),
+        asked => {
+            asked.iter().map(|code| all.iter().copied().find(|kind| kind.code() == code).ok_or_else(unknown)).collect()
+        }
+    }
+}
+
+impl From<Hit> for Row {
+    fn from(Hit { id, version, name, score, sentence, .. }: Hit) -> Self {
+        Self {
+            kind: Kind::Record(RecordKind::Lookout),
+            id,
+            version,
+            alike: Alike { name, score, sentence },
+            stood: None,
+        }
+    }
+}
+
+impl InquiryService {
+    pub(super) async fn find(
+        &self,
+        admitted: &Admitted,
+        request: message::FindRequest,
+    ) -> Result<Released<message::FindResponse>, ApiError> {
+        let asked = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
+        let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
+        let freshness = input.freshness;
+        let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
+        let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
+        let logs =
+            if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.shards.logs() };
+        // Nobody is referred by this search, so it lists whatever resembles the query.
+        let rules = Rules { list_size: None, ..self.searcher.rules(admitted.caller.purpose.clone())? };
+        let question = input.question(admitted.at, &rules, &admitted.visibility, &self.tables);
+        let (asked, begun) = (Arc::new(vec![question.auditing_denied()]), Instant::now());
+        // Run this whichever kinds are requested, because it also detects a stale replica.
+        let GroupResults { mut hits, shortened, partial, denied, .. } =
+            self.searcher.search(admitted, &asked, freshness).await?;
+        let unchecked_input =
+            input.presented.checklist.unchecked().map(|it| format!("{}: {}", it.field, it.reason)).collect();
+        let mut findings = Findings { denied, unchecked_input, ..Findings::default() };
+        findings.unchecked.extend(partial.then_some(PARTIAL));
+        findings.unchecked.extend((kinds.contains(&Kind::Query) && !logs.behind.is_empty()).then_some(NEWEST_QUERIES));
+        if kinds.contains(&Kind::Record(RecordKind::Lookout)) {
+            findings.rows.extend(hits.pop().into_iter().flatten().map(Row::from));
+            findings.unchecked.extend(shortened.map(|_| MORE_LOOKOUTS));
+        }
+        let others = move |service: Self, admitted: Admitted| async move {
+            for question in asked.iter() {
+                if kinds.contains(&Kind::Record(RecordKind::Subject))
+                    || kinds.contains(&Kind::Record(RecordKind::TravelDocument))
+                {
+                    service.find_records(&admitted, question, &kinds, &mut findings).await?;
+                }
+                service.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
+                let searched = service.find_manifests(&admitted, question, (&kinds, from), &mut findings).await;
+                findings.unless_missing("manifests", searched)?;
+                let searched = service.find_cases(&admitted, question, (&kinds, from), &mut findings).await;
+                findings.unless_missing("cases", searched)?;
+            }
+            findings.unchecked.extend((!partial && !findings.missing.is_empty()).then_some(PARTIAL));
+            Ok(findings)
+        };
+        let findings = self.aside(admitted, others).await?;
+        // Round the duration up, because the event records it and part of it was spent on hidden records.
+        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.release_page((FIND, admitted), findings, page).await
+    }
+
+    /// Subject records and travel documents.
+    async fn find_records(
+        &self,
+        admitted: &Admitted,
+        question: &ScreeningQuery,
+        kinds: &[Kind],
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        let (query, _) = question.beside(None);
+        let prepared = PreparedQuery::new(&query, &self.tables);
+        let alike = |record: &StoredRecord| {
+            let whom = match record.header.kind {
+                RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
+                _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
+            };
+            Ok::<_, ApiError>(Alike::of((&query, &prepared), &whom, &self.tables))
+        };
+        let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
+        let (ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
+        for (at, &id) in ids.iter().enumerate() {
+            admitted.left()?;
+            if read.is_empty() {
+                let wanted = Vec::from_iter(ids[at..].iter().take(CHUNK).map(|id| (DATASET, *id, None)));
+                read = VecDeque::from(self.store.get_many(&wanted).await?);
+            }
+            let Some(record) = read.pop_front().flatten() else { continue };
+            let (kind, version) = match record.header.kind {
+                RecordKind::Subject => (Kind::Record(RecordKind::Subject), record.header.version),
+                RecordKind::TravelDocument => (Kind::Record(RecordKind::TravelDocument), record.header.version),
+                _ => continue,
+            };
+            if !kinds.contains(&kind) {
+                continue;
+            }
+            let Ok(seen) = admitted.visibility.admit(Hidden::new(record.clone())) else {
+                hidden += 1;
+                if hidden > HIDDEN_SCORED_MAX {
+                    continue;
+                }
+                denied.extend(denied_record(question, Hidden::new(record), |record| Some(alike(record).ok()??.score)));
+                continue;
+            };
+            opened += 1;
+            if opened > LIST_LOOKED_AT_MAX {
+                let reason = "matches too many records: add more of the name, a date of birth or a number";
+                return Err(Invalid::new("name", reason.into()).into());
+            }
+            findings.rows.extend(alike(seen.get())?.map(|alike| Row { kind, id, version, alike, stood: None }));
+        }
+        if let Some(of_lookouts) = findings.denied.take() {
+            findings.denied = Some(Denied::of(of_lookouts.records().cloned().chain(denied).collect()));
+        }
+        Ok(())
+    }
+
+    /// The records that have one of a query's numbers, or enough of its blocking keys.
+    async fn candidates(
+        &self,
+        admitted: &Admitted,
+        query: &Query,
+        prepared: &PreparedQuery,
+        findings: &mut Findings,
+    ) -> Result<Vec<RecordId>, ApiError> {
+        let (ring, clues) = (self.records.keys().ring(), self.records.clues(&query.likeness()));
+        let enough = clues.len().clamp(1, CLUES_SHARED);
+        let numbers = prepared.number_keys().iter().map(|key| (ring.token(key), enough));
+        let tokens: Vec<_> = numbers.chain(clues.into_iter().map(|clue| (clue, 1))).collect();
+        let (found, mut all) = (self.store.candidates(tokens, enough, admitted.left()? / 2).await?, Vec::new());
+        for ids in found.groups.into_iter().map(|(_, ids)| ids).chain(found.missing.map(Err)) {
+            all.extend(findings.unless_missing(SOME_RECORDS, ids)?.unwrap_or_default());
+        }
+        all.sort_unstable();
+        Ok(all)
+    }
+
+    /// Crossings and primary queries, for callers who may read their history.
+    async fn find_passages(
+        &self,
+        admitted: &Admitted,
+        question: &ScreeningQuery,
+        (kinds, from): (&[Kind], UnixMillis),
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        let (query, _) = question.beside(None);
+        let (prepared, whom) = (PreparedQuery::new(&query, &self.tables), question.query.likeness());
+        let alike = |who: &Query| Alike::of((&query, &prepared), &who.likeness(), &self.tables);
+        let reader = self.gate.also_as(admitted, Function::QueryHistory);
+        for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
+            let Some(reader) = &reader else {
+                findings.unchecked.push(NO_HISTORY);
+                break;
+            };
+            let passages = if kind == Kind::Record(RecordKind::Crossing) {
+                findings.unchecked.extend(lacks_crossing_key(&whom).then_some(NO_CROSSING_KEY));
+                let searched = match findings.has_all_groups() {
+                    Ok(()) => self.history.crossings_like(reader, &whom, from).await,
+                    Err(error) => Err(error),
+                };
+                let Some(crossings) = findings.unless_missing("crossings", searched)? else { continue };
+                crossings
+            } else {
+                self.history.queries_like(reader, &whom, &self.history.period_from(from).await?).await?
+            };
+            findings.unchecked.extend(passages.is_cut.then_some(OLDER_PASSAGES));
+            findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, alike)));
+        }
+        Ok(())
+    }
+}

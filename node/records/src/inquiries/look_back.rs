@@ -1,0 +1,277 @@
+//! Reverse screening: matches a lookout, as a lane would, against travellers who passed before it existed. Its writer
+//! gets notices in the background, and the call lists the travellers.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::audit::event::{Term, UNCHECKED};
+use model::base::error::Invalid;
+use model::base::ids::{Purpose, RecordId, RequestId};
+use model::base::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, LOOK_BACK_NOTICES_MAX, NOTICES_QUEUE_MAX};
+use model::cluster::level::Level;
+use model::command::Outcome;
+use model::command::notices::{Met, owner};
+use model::records::life::NoticeKind;
+use model::records::record::{RecordKind, StoredRecord};
+use model::screening::screen::Query;
+use node_core::audit::Released;
+use node_core::gate::{Admitted, PRIMARY};
+use node_core::records::DATASET;
+use node_core::runtime::error::ApiError;
+use node_core::screening::question::ScreeningQuery;
+use node_core::services::primary::passages::Period;
+use node_core::services::reading::require_visible;
+use prometheus::IntGauge;
+use proto::v1 as message;
+use raft::error::GroupError;
+use search::PreparedRecord;
+use search::grade::Grade;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use crate::inquiries::{
+    Alike, Findings, InquiryService, LOOK_BACK, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row,
+    lacks_crossing_key,
+};
+
+const REGISTRATIONS: &str = "its registrations and tags: no crossing or query is found by them";
+const MORE_ENCOUNTERS: &str = "further encounters, for which no notice was sent";
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+/// The delay after a write, for batching and for the events of lane queries that were answered meanwhile.
+const LINGER: Duration = Duration::from_millis(500);
+/// The deadline for catching up, and for each look-back.
+const DEADLINE: Duration = Duration::from_secs(10);
+/// Look-backs that share a permit and a thread at most, and the time after which they let other inquiries in.
+const TURN_MAX: usize = 128;
+const TURN: Duration = Duration::from_millis(50);
+
+/// A lookout that was written, and by whom.
+pub struct Written(RecordId, Admitted);
+
+/// What a look-back has to tell the writer.
+struct Missed {
+    reader: Admitted,
+    version: u64,
+    encounters: Vec<(RequestId, Row)>,
+    is_shortened: bool,
+}
+
+/// The queue of pending look-backs.
+#[derive(Clone)]
+pub struct LooksBack {
+    queue: mpsc::Sender<Written>,
+    waiting: IntGauge,
+}
+
+impl LooksBack {
+    /// Pass the returned receiver to [`Self::keep_looking_back`].
+    pub fn new(waiting: IntGauge) -> (Self, mpsc::Receiver<Written>) {
+        let (queue, written) = mpsc::channel(NOTICES_QUEUE_MAX);
+        (Self { queue, waiting }, written)
+    }
+}
+
+impl InquiryService {
+    pub(super) async fn look_back(
+        &self,
+        admitted: &Admitted,
+        request: message::LookBackRequest,
+    ) -> Result<Released<message::FindResponse>, ApiError> {
+        let page = self.page_of(request.page_size, &request.page_token)?;
+        let days = match request.days {
+            0 => LOOK_BACK_DAYS,
+            days @ ..=LOOK_BACK_DAYS_MAX => days,
+            days => {
+                return Err(Invalid::new("days", format!("is {days}, at most {LOOK_BACK_DAYS_MAX} are allowed")).into());
+            }
+        };
+        let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
+        let quoted = Some(record.header.id);
+        let lookout = self.records.open(&record)?;
+        let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
+        let (missed, is_cut) = self
+            .aside(admitted, move |service, admitted| async move {
+                let period = service.history.period_from(admitted.at.before(u64::from(days) * DAY_MS)).await?;
+                service.missed(&admitted, &record, &period).await
+            })
+            .await?;
+        let rows = missed.into_iter().map(|(_, row)| row).collect();
+        let unchecked = [
+            (is_cut, OLDER_PASSAGES),
+            (is_behind, NEWEST_QUERIES),
+            (!lookout.registrations.is_empty(), REGISTRATIONS),
+            (!lookout.names.is_empty() && lacks_crossing_key(&lookout), NO_CROSSING_KEY),
+        ];
+        let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
+        let findings = Findings { rows, unchecked: unchecked.collect(), quoted, ..Findings::default() };
+        self.release_page((LOOK_BACK, admitted), findings, page).await
+    }
+
+    /// The encounters in a period that a lookout would have hit but did not, each with its crossing if any, and whether
+    /// the list was truncated.
+    async fn missed(
+        &self,
+        reader: &Admitted,
+        record: &StoredRecord,
+        period: &Period,
+    ) -> Result<(Vec<(RequestId, Row)>, bool), ApiError> {
+        let lookout = self.records.open(record)?;
+        let crossings = self.history.crossings_like(reader, &lookout, period.from).await?;
+        let queries = self.history.queries_like(reader, &lookout, period).await?;
+        let is_cut = crossings.is_cut || queries.is_cut;
+        if crossings.all.is_empty() && queries.all.is_empty() {
+            return Ok((Vec::new(), is_cut));
+        }
+        let list = record.header.source.as_ref().map(|source| &source.list);
+        let (rules, tables) = (self.searcher.rules(Purpose::new(PRIMARY)?)?, &*self.tables);
+        let prepared = PreparedRecord::new(&lookout, tables);
+        let alike = |who: &Query| {
+            // As at the lane, the vehicle is a separate query.
+            let asked = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
+            let answers = asked.into_iter().filter_map(|asked| {
+                let question = ScreeningQuery::new(
+                    (&asked.into(), &[]),
+                    reader.at,
+                    None,
+                    rules.clone(),
+                    reader.visibility.clone(),
+                    tables,
+                );
+                let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
+                let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
+                let is_hit = question.grade(search, list, (&lookout, &prepared), &scored, tables) == Grade::Hit;
+                is_hit.then(|| Alike::of((&search.query, &search.prepared), &lookout, tables))?
+            });
+            let best = answers.max_by_key(|alike| alike.score)?;
+            Some(Alike { name: who.likeness().display_name().to_string(), ..best })
+        };
+        let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
+        let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
+        let all = crossings.all.iter().chain(&queries.all);
+        let rows = all.filter_map(|passage| Some((passage.encounter, Row::of_passage(passage, alike)?)));
+        Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), is_cut))
+    }
+
+    /// Queues a look-back for a lookout that was just written. A full queue counts as a lost notice.
+    pub(crate) fn look_back_later(&self, admitted: &Admitted, outcome: &Outcome) {
+        if let Outcome::Changed(changed) = outcome
+            && changed.change.is_some()
+        {
+            match self.looks_back.queue.try_send(Written(changed.id, admitted.clone())) {
+                Ok(()) => self.looks_back.waiting.inc(),
+                Err(_) => self.notices.lose(),
+            }
+        }
+    }
+
+    /// Runs queued look-backs in batches, until the node stops.
+    pub(crate) async fn keep_looking_back(self, mut written: mpsc::Receiver<Written>) {
+        let work = async {
+            let mut batch = Vec::new();
+            while written.recv_many(&mut batch, NOTICES_QUEUE_MAX).await > 0 {
+                tokio::time::sleep(LINGER).await;
+                // A replica that stays behind still has nearly all of the last days.
+                let logs = self.catch_up(&batch[0].1.renewed(DEADLINE)).await;
+                let lacks_shard = logs.is_err() && matches!(self.groups.layout(), Ok(Some(_)));
+                if !logs.is_ok_and(|logs| logs.behind.is_empty()) {
+                    self.notices.lose();
+                }
+                self.look_back_for(std::mem::take(&mut batch).into(), lacks_shard).await;
+            }
+        };
+        self.stopping.run_until_cancelled(work).await;
+    }
+
+    async fn look_back_for(&self, batch: Arc<[Written]>, lacks_shard: bool) {
+        let mut next = 0;
+        while let Some(Written(_, first)) = batch.get(next) {
+            let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
+            let turn = move |service: Self, _: Admitted| async move {
+                let (period, begun, mut looks) = (service.history.period_from(from).await?, Instant::now(), Vec::new());
+                for written in all[next..].iter().take(TURN_MAX) {
+                    looks.push(service.find_missed(written, &period, lacks_shard).await);
+                    if begun.elapsed() >= TURN {
+                        break;
+                    }
+                }
+                Ok(looks)
+            };
+            // A turn that fails counts against its first lookout only.
+            let looks = self.aside(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
+            for look in looks {
+                let told = match look {
+                    Ok(Some(missed)) => self.tell_missed(&batch[next], missed).await,
+                    other => other.map(drop),
+                };
+                if let Err(error) = told {
+                    tracing::info!(code = error.code(), "the look-back for a new lookout failed");
+                    self.notices.lose();
+                }
+                self.looks_back.waiting.dec();
+                next += 1;
+            }
+        }
+    }
+
+    /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
+    async fn find_missed(
+        &self,
+        Written(id, writer): &Written,
+        period: &Period,
+        lacks_shard: bool,
+    ) -> Result<Option<Missed>, ApiError> {
+        let Some(reader) = self.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
+            return Ok(None);
+        };
+        let record = require_visible(&writer.visibility, self.store.watched(*id, None)?)?.into_inner();
+        let header = &record.header;
+        if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
+            return Ok(None);
+        }
+        let (mut encounters, is_cut) = match self.missed(&reader, &record, period).await {
+            // The writer is told that the look-back is incomplete, and can run it again.
+            Err(ApiError::Group(GroupError::Unavailable { group, .. })) => {
+                tracing::warn!(%group, lookout = %id, "a look-back is incomplete: a group is not available");
+                (Vec::new(), true)
+            }
+            missed => missed.map(|(encounters, is_cut)| (encounters, is_cut || lacks_shard))?,
+        };
+        if encounters.is_empty() && !is_cut {
+            return Ok(None);
+        }
+        encounters.sort_by_cached_key(|(_, row)| Reverse(row.place()));
+        let is_shortened = is_cut || encounters.len() > LOOK_BACK_NOTICES_MAX;
+        encounters.truncate(LOOK_BACK_NOTICES_MAX);
+        Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
+    }
+
+    async fn tell_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
+        let Missed { reader, version, encounters: missed, is_shortened } = missed;
+        let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
+        let met = missed.iter().filter_map(|(question, row)| {
+            let (at, port) = row.stood.clone()?;
+            Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })
+        });
+        let mut met: Vec<Met> = met.collect();
+        // Before the writer is notified, the crossings are charged, accounted for and audited as if the writer had
+        // queried them.
+        reader.request = self.gate.request_id();
+        if is_shortened && self.shards.routing()?.holder(id.slot())?.read(|state| state.level())? >= Level::CALIBRATION
+        {
+            let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
+            met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
+        }
+        reader.terms = vec![Term { field: "lookout".into(), value: id.to_string() }];
+        reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
+        let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
+        drop(
+            self.release_page((LOOK_BACK, &reader), findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None })
+                .await?,
+        );
+        self.notices.send(&writer.caller.user, met);
+        Ok(())
+    }
+}

@@ -1,0 +1,72 @@
+//! Manifest entries in a subject query. Candidates are found as cases are.
+
+use std::collections::BTreeSet;
+
+use model::access::function::Function;
+use model::base::ids::PortId;
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
+use model::records::record::RecordKind;
+use model::screening::manifest::{Listing, Passenger};
+use node_core::gate::Admitted;
+use node_core::runtime::error::ApiError;
+use node_core::runtime::topology::NO_PORT;
+use node_core::screening::question::ScreeningQuery;
+use search::PreparedQuery;
+
+use crate::inquiries::cases::{keys, likeness};
+use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+
+const NO_FUNCTION: &str = "manifests: they need the function manifest-view";
+const OLDER_ENTRIES: &str = "older manifests: there are many; the traveller's timeline shows all";
+
+impl InquiryService {
+    pub(super) async fn find_manifests(
+        &self,
+        admitted: &Admitted,
+        question: &ScreeningQuery,
+        (kinds, from): (&[Kind], UnixMillis),
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        if !kinds.contains(&Kind::Record(RecordKind::Manifest)) {
+            return Ok(());
+        }
+        let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) else {
+            // Unless they were asked for by kind, they are left out as a closed dataset is.
+            findings.unchecked.extend((kinds != Kind::all()).then_some(NO_FUNCTION));
+            return Ok(());
+        };
+        findings.has_all_groups()?;
+        let (query, _) = question.beside(None);
+        let (prepared, mut found) = (PreparedQuery::new(&query, &self.tables), BTreeSet::new());
+        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.tables);
+        for key in keys(&question.query) {
+            let (mut walk, mut candidates) =
+                (self.case_reader.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
+            while let Some(row) = walk.next_row().await? {
+                let Some(entry) = self.manifests.see_apis_record::<Passenger>(&reader, walk.record(row).await?)? else {
+                    continue;
+                };
+                candidates += 1;
+                if candidates > PASSAGES_MAX {
+                    findings.unchecked.push(OLDER_ENTRIES);
+                    break;
+                }
+                let people = self.manifests.shown_traveller(&entry.body).await?.people();
+                let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { continue };
+                if found.insert(row.id) {
+                    let port = PortId::new(&entry.body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
+                    // The version would show how often the result has changed.
+                    findings.rows.push(Row {
+                        kind: Kind::Record(RecordKind::Manifest),
+                        id: row.id,
+                        version: 0,
+                        alike,
+                        stood: Some((row.at, port)),
+                    });
+                }
+            }
+        }
+        Ok(())
+    }
+}

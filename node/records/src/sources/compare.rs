@@ -1,0 +1,330 @@
+//! Compares an import with what its source holds. Previews and imports share this, so that they count alike.
+
+use std::collections::BTreeSet;
+
+use model::base::codec;
+use model::base::error::Invalid;
+use model::base::ids::{ImportId, RecordId, SourceList, Token, check_code};
+use model::base::limits::IMPORT_BATCH_MAX;
+use model::command::import::list_of_another;
+use model::records::lookout::Lookout;
+use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::records::source::{Harm, ImportChange};
+use model::records::travel_document::TravelDocument;
+use model::storage::tables::SOURCE_MARKS;
+use node_core::gate::Admitted;
+use node_core::records::DATASET;
+use node_core::runtime::error::ApiError;
+use proto::convert::documents::travel_document_from;
+use proto::convert::lookout_from;
+use proto::v1 as message;
+
+use crate::imports::{ActiveImport, Content, Entry, ImportKind};
+use crate::sources::runs::SourceRuns;
+
+/// Harmed entries that a preview names.
+const EXAMPLES_MAX: usize = 20;
+/// Where counting a source stops. A size that is too small only makes a change look larger.
+pub(super) const COUNT_MAX: u64 = 2_000_000;
+
+/// The counts so far.
+#[derive(Default)]
+pub struct Tally {
+    pub change: ImportChange,
+    pub reports_kept: u64,
+    pub examples: Vec<(RecordId, message::PreviewExample)>,
+}
+
+impl Tally {
+    fn add(&mut self, header: &RecordHeader, harm: Harm) {
+        self.change.add(harm);
+        // Enhanced documents are read at primary only.
+        if let Some((source, change)) = header.source.as_ref().zip(harm.worst())
+            && header.kind != RecordKind::EnhancedDocument
+            && self.examples.len() < EXAMPLES_MAX
+        {
+            self.examples.push((
+                header.id,
+                message::PreviewExample { source_ref: source.reference.clone(), change: change.into() },
+            ));
+        }
+    }
+}
+
+/// A valid entry of a list.
+pub struct Listed {
+    pub id: RecordId,
+    pub reference: String,
+    pub body: Body,
+}
+
+/// An entry that is stored as it is listed.
+pub struct Unchanged {
+    pub listed: Listed,
+    pub content: Token,
+    /// Whether a linearizable read found it with this content and the import's mark.
+    pub is_marked: bool,
+}
+
+/// A batch, sorted by what an import must do.
+#[derive(Default)]
+pub struct Compared {
+    pub changed: Vec<Listed>,
+    pub unchanged: Vec<Unchanged>,
+    pub kept: Vec<RecordId>,
+    pub rejected: Vec<message::ImportRejection>,
+    /// The stored records that the batch names.
+    pub known: Vec<RecordId>,
+}
+
+/// The content of an imported record.
+pub enum Body {
+    Lookout(Box<Lookout>),
+    Document(Box<TravelDocument>),
+}
+
+/// Refuses a record of another agency.
+pub(super) fn check_owner(
+    admitted: &Admitted,
+    source: &SourceList,
+    record: Option<&StoredRecord>,
+) -> Result<(), ApiError> {
+    match record {
+        Some(record) if record.header.owner != admitted.caller.agency => Err(list_of_another(source).into()),
+        _ => Ok(()),
+    }
+}
+
+impl SourceRuns {
+    /// Refuses a source that holds another agency's records.
+    pub(super) async fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
+        let (routing, mut first) = (self.shards.routing()?, Vec::new());
+        routing.whole()?;
+        for share in routing.shares() {
+            first.extend(share.read(|state| state.source_records(source, None, 1))?);
+        }
+        self.newest_records(&first).await?.iter().try_for_each(|it| check_owner(admitted, source, it.as_ref()))
+    }
+
+    async fn newest_records(&self, ids: &[RecordId]) -> Result<Vec<Option<StoredRecord>>, ApiError> {
+        let wanted = Vec::from_iter(ids.iter().map(|id| (DATASET, *id, None)));
+        self.store.get_many(&wanted).await
+    }
+
+    /// The stored entries of an import. Every node has the lookouts.
+    async fn imported_records(
+        &self,
+        running: &ActiveImport,
+        ids: &[RecordId],
+    ) -> Result<Vec<Option<StoredRecord>>, ApiError> {
+        match running.brings {
+            ImportKind::Lookouts => ids.iter().map(|id| self.store.watched(*id, None)).collect(),
+            _ => self.newest_records(ids).await,
+        }
+    }
+
+    pub(super) fn body(&self, record: &StoredRecord) -> Result<Body, ApiError> {
+        Ok(match record.header.kind {
+            RecordKind::Lookout => Body::Lookout(Box::new(self.records.open(record)?)),
+            _ => Body::Document(Box::new(self.records.open_as(record)?)),
+        })
+    }
+
+    /// Counts what happens to a record: it gets a new body, or without one is removed.
+    pub(super) fn count_change(
+        &self,
+        tally: &mut Tally,
+        stored: Option<&StoredRecord>,
+        after: Option<&Body>,
+    ) -> Result<(), ApiError> {
+        let Some(stored) = stored.filter(|stored| stored.header.state == RecordState::Active) else {
+            tally.change.created += u64::from(after.is_some());
+            return Ok(());
+        };
+        tally.change.updated += u64::from(after.is_some());
+        let harm = match (self.body(stored)?, after) {
+            (Body::Lookout(before), Some(Body::Lookout(after))) => Harm::to_lookout(&before, Some(after)),
+            (Body::Lookout(before), _) => Harm::to_lookout(&before, None),
+            (Body::Document(before), Some(Body::Document(after))) => Harm::to_document(&before, Some(after)),
+            (Body::Document(before), _) => Harm::to_document(&before, None),
+        };
+        tally.add(&stored.header, harm);
+        Ok(())
+    }
+
+    /// Checks and counts the entries of a batch.
+    pub(crate) async fn compare_batch(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+        (entries, kept): (Vec<Entry>, Vec<String>),
+        tally: &mut Tally,
+    ) -> Result<Compared, ApiError> {
+        let count = entries.len() + kept.len();
+        if count > IMPORT_BATCH_MAX {
+            let text = format!("has {count} entries, at most {IMPORT_BATCH_MAX} are allowed");
+            return Err(Invalid::new("entries", text).into());
+        }
+        kept.iter().try_for_each(|reference| check_code("kept", reference))?;
+        // The log does not check an entry that is skipped for its mark, nor whether a document was just reported.
+        if running.is_repeat || entries.iter().any(|entry| entry.content.lacks_status()) {
+            self.shards.current(admitted).await?;
+        }
+        let id_of = |reference: &String| RecordId::of_source(running.source.as_str(), reference);
+        let ids: Vec<RecordId> = entries.iter().map(|entry| id_of(&entry.reference)).collect();
+        let mut compared = Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() };
+        let slots: Vec<_> = ids.iter().chain(&compared.kept).map(|id| id.slot()).collect();
+        self.shards.writable(admitted, &slots).await?;
+        let kept = self.imported_records(running, &compared.kept).await?;
+        compared.known.extend(kept.into_iter().flatten().map(|record| record.header.id));
+
+        let (service, admitted, running, mut counts) =
+            (self.clone(), admitted.clone(), running.clone(), std::mem::take(tally));
+        let compare = async move {
+            let mut seen = BTreeSet::new();
+            let stored = service.imported_records(&running, &ids).await?;
+            for ((id, entry), stored) in ids.into_iter().zip(entries).zip(stored) {
+                let row = entry.row;
+                let taken = match seen.contains(&id) {
+                    true => {
+                        Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into())
+                    }
+                    false => {
+                        service.compare_entry(&admitted, &running, (id, entry), stored, &mut compared, &mut counts)
+                    }
+                };
+                match taken {
+                    Ok(()) => {
+                        seen.insert(id);
+                    }
+                    Err(ApiError::Invalid(Invalid { field, reason })) => {
+                        compared.rejected.push(message::ImportRejection { row, field, reason })
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+            Ok((compared, counts))
+        };
+        let panicked = || ApiError::Internal("comparing a batch panicked".into());
+        let (compared, counts) = self.work.drive(Box::pin(compare)).await.ok_or_else(panicked)??;
+        *tally = counts;
+        Ok(compared)
+    }
+
+    fn compare_entry(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+        (id, Entry { reference, content, .. }): (RecordId, Entry),
+        stored: Option<StoredRecord>,
+        compared: &mut Compared,
+        tally: &mut Tally,
+    ) -> Result<(), ApiError> {
+        check_owner(admitted, &running.source, stored.as_ref())?;
+        check_code("source_ref", &reference)?;
+        let listed = Listed { id, reference, body: self.listed_body(admitted, content, stored.as_ref(), tally)? };
+        match &stored {
+            Some(StoredRecord { header, .. }) if header.is_as_listed(self.body_digest(&listed.body)?) => {
+                tally.change.unchanged += 1;
+                let is_marked = running.is_repeat && self.source_mark(&running.source, id)? == Some(running.import);
+                compared.unchanged.push(Unchanged { listed, content: header.content, is_marked });
+            }
+            _ => {
+                self.count_change(tally, stored.as_ref(), Some(&listed.body))?;
+                compared.changed.push(listed);
+            }
+        }
+        compared.known.extend(stored.map(|_| id));
+        Ok(())
+    }
+
+    /// The import that named a record last.
+    fn source_mark(&self, source: &SourceList, id: RecordId) -> Result<Option<ImportId>, ApiError> {
+        Ok(self.shards.routing()?.holder(id.slot())?.read(|state| SOURCE_MARKS.get(state.0, &(source.clone(), id)))?)
+    }
+
+    /// Validates an entry. A document without a status keeps the stored report.
+    fn listed_body(
+        &self,
+        admitted: &Admitted,
+        content: Content,
+        stored: Option<&StoredRecord>,
+        tally: &mut Tally,
+    ) -> Result<Body, ApiError> {
+        let (missing, lacks_status) = (|field| Invalid::new(field, "is missing".into()), content.lacks_status());
+        Ok(match content {
+            Content::Lookout(lookout) => {
+                Body::Lookout(Box::new(lookout_from(lookout.ok_or_else(|| missing("lookout"))?)?))
+            }
+            Content::Document(document) => {
+                let mut document = travel_document_from(document.ok_or_else(|| missing("document"))?, admitted.at)?;
+                if let Some(stored) = stored.filter(|stored| lacks_status && stored.header.state == RecordState::Active)
+                {
+                    tally.reports_kept += u64::from(document.keep_report_of(&self.records.open_as(stored)?)?);
+                }
+                Body::Document(Box::new(document))
+            }
+        })
+    }
+
+    /// The digest that a draft of this body would have.
+    fn body_digest(&self, body: &Body) -> Result<Token, ApiError> {
+        let plain = match body {
+            Body::Lookout(lookout) => codec::encode(&**lookout),
+            Body::Document(document) => codec::encode(&**document),
+        };
+        Ok(self.records.keys().ring().content(&plain.map_err(|error| ApiError::Internal(error.to_string()))?))
+    }
+
+    /// Counts the records that a sweep would remove, and returns the size of the source.
+    pub(crate) async fn count_removals(
+        &self,
+        admitted: &Admitted,
+        source: &SourceList,
+        is_named: impl Fn(RecordId, ImportId) -> bool + Sync,
+        tally: &mut Tally,
+    ) -> Result<u64, ApiError> {
+        let mut unnamed = Vec::new();
+        let size = self
+            .visit_marks(source, u64::MAX, &mut |id, mark| unnamed.extend((!is_named(id, mark)).then_some(id)))
+            .await?;
+        for ids in unnamed.chunks(IMPORT_BATCH_MAX) {
+            for stored in self.newest_records(ids).await? {
+                let swept =
+                    stored.filter(|it| it.header.owner == admitted.caller.agency && it.header.life.holds.is_empty());
+                self.count_change(tally, swept.as_ref(), None)?;
+                tokio::task::coop::consume_budget().await;
+            }
+        }
+        Ok(size)
+    }
+
+    /// The entries of a source, counted up to about `limit`.
+    pub(super) async fn source_size(&self, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
+        self.visit_marks(source, limit, &mut |_, _| {}).await
+    }
+
+    pub(crate) async fn visit_marks(
+        &self,
+        source: &SourceList,
+        limit: u64,
+        visit: &mut (dyn FnMut(RecordId, ImportId) + Send),
+    ) -> Result<u64, ApiError> {
+        let (routing, mut count) = (self.shards.routing()?, 0);
+        routing.whole()?;
+        for share in routing.shares() {
+            let mut after = None;
+            while count < limit {
+                let page = share.read(|state| state.marks(source, after))?;
+                count += page.rows.len() as u64;
+                page.rows.iter().for_each(|(id, mark)| visit(*id, *mark));
+                after = page.rows.last().map(|(id, _)| *id);
+                if !page.cut {
+                    break;
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(count)
+    }
+}

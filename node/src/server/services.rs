@@ -1,0 +1,92 @@
+//! Builds the services of all crates, starts their background tasks, and routes calls to them.
+
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use model::command::envelope::Caller;
+use node_core::services::requests::v1::Servers;
+use node_core::services::{Core, Parts};
+use tokio_util::task::TaskTracker;
+use tonic::service::Routes;
+
+pub(super) struct Services {
+    pub core: Core,
+    pub admin: node_admin::Services,
+    pub routes: Routes,
+}
+
+impl Services {
+    /// `node` is the caller in the audit events of background tasks.
+    pub fn start(parts: &Parts, tasks: &TaskTracker, node: &Caller) -> Self {
+        let core = Core::new(parts);
+        let records = node_records::Services::start(parts, &core, tasks);
+        let cases = node_cases::Services::new(parts, &core);
+        let partners = node_partners::Services::start(parts, &core, tasks, node);
+        let accounts = node_accounts::Services::new(parts, &core);
+        let retention = node_retention::Services::new(parts, &core);
+        core.calibrate(tasks, node);
+        let admin = node_admin::Services::start(parts, &core, tasks, node);
+        let servers = Arc::new(Servers {
+            access_policies: accounts.users.access_policies_server(),
+            agencies: accounts.users.agencies_server(),
+            agreements: accounts.agreements.agreements_server(),
+            api_keys: accounts.portal.api_keys_server(),
+            audit: core.audit.audit_server(),
+            backups: admin.backup_service.backups_server(),
+            cases: cases.cases.cases_server(),
+            catalog: accounts.portal.catalog_server(),
+            cluster: admin.cluster.cluster_server(),
+            copies: accounts.portal.copies_server(),
+            disclosures: accounts.disclosures.disclosures_server(),
+            documents: records.travel_documents.documents_server(),
+            entities: core.screening.entities_server(),
+            exchange: partners.interfaces.exchange_server(),
+            federation: partners.federation_service.federation_server(),
+            federation_relay: partners.federation_service.federation_relay_server(),
+            feeds: partners.feeds.feeds_server(),
+            flights: partners.manifest_service.flights_server(),
+            founding: accounts.sessions.founding_server(),
+            images: core.images.images_server(),
+            imports: records.imports.imports_server(),
+            inquiries: records.inquiries.inquiries_server(),
+            interfaces: partners.interfaces.interfaces_server(),
+            islands: admin.islands.islands_server(),
+            jobs: accounts.portal.jobs_server(),
+            links: records.record_links.links_server(),
+            loads: records.imports.loads_server(),
+            lookout_edits: records.lookouts.lookout_edits_server(),
+            lookouts: records.lookouts.lookouts_server(),
+            manifests: partners.manifest_service.manifests_server(),
+            matching: core.screening.matching_server(),
+            memoranda: accounts.agreements.memoranda_server(),
+            notices: records.notice_service.notices_server(),
+            overrides: core.overrides.overrides_server(),
+            personnel: accounts.governance.personnel_server(),
+            placement: admin.placement.placement_server(),
+            primary: core.primary.primary_server(),
+            redress: cases.cases.redress_server(),
+            reference: core.reference.reference_server(),
+            register: accounts.governance.register_server(),
+            reports: retention.report_service.reports_server(),
+            retention: retention.retention.retention_server(),
+            roles: accounts.users.roles_server(),
+            screening: core.screening.screening_server(),
+            secondary: cases.cases.secondary_server(),
+            sessions: accounts.sessions.sessions_server(),
+            single_sign_on: accounts.sessions.single_sign_on_server(),
+            slots: admin.placement.slots_server(),
+            sources: records.sources.sources_server(),
+            subjects: records.subjects.subjects_server(),
+            subscriptions: records.subscriptions.subscriptions_server(),
+            training: accounts.governance.training_server(),
+            upgrades: admin.cluster.upgrades_server(),
+            users: accounts.users.users_server(),
+            watch: admin.watch.watch_server(),
+        });
+        let service = tower::service_fn(move |request: axum::extract::Request| {
+            servers.route(request.map(tonic::body::Body::new)).map(Ok)
+        });
+        // One route for all: the server copies its routes for every connection.
+        Self { core, admin, routes: axum::Router::new().fallback_service(service).into() }
+    }
+}

@@ -34,7 +34,7 @@ impl Services {
             groups: parts.groups.clone(),
             records: parts.records.clone(),
             policies: parts.policies.clone(),
-            work: parts.work.clone(),
+            work: parts.work,
             shards: core.shards.clone(),
             requests: core.requests.clone(),
             writer: core.writer.clone(),
@@ -73,7 +73,7 @@ impl Services {
             records: parts.records.clone(),
             passwords: parts.passwords.clone(),
             id_tokens: parts.id_tokens.clone(),
-            work: parts.work.clone(),
+            work: parts.work,
             requests: core.requests.clone(),
             writer: core.writer.clone(),
         });

@@ -69,7 +69,7 @@ impl Services {
             store: parts.store.clone(),
             metrics: parts.metrics.clone(),
             tables: parts.tables.clone(),
-            work: parts.work.clone(),
+            work: parts.work,
             stopping: parts.stopping.clone(),
             shards: core.shards.clone(),
             health: core.health.clone(),

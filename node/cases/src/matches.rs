@@ -72,8 +72,8 @@ impl CaseService {
         Ok(())
     }
 
-    /// The case and the lookout are in different slots. The case is written first, so that a failure in between leaves a
-    /// rejected match without an override, and never an override without a decision.
+    /// The case and the lookout are in different slots. The case is written first, so that a failure in between leaves
+    /// a rejected match without an override, and never an override without a decision.
     pub(crate) async fn override_case_match(
         &self,
         admitted: &Admitted,

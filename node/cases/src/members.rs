@@ -227,8 +227,8 @@ impl CaseService {
         change_answer(answer.ok_or_else(|| ApiError::Internal(format!("case {first} was not written")))?, warnings)
     }
 
-    /// Reads the partners' answers for the inspections that are being finished. A new hit is stored at once, and refuses
-    /// the request, so that the caller sees it first.
+    /// Reads the partners' answers for the inspections that are being finished. A new hit is stored at once, and
+    /// refuses the request, so that the caller sees it first.
     async fn check_partners(
         &self,
         (admitted, function): (&Admitted, Function),

@@ -1,4 +1,5 @@
-//! The services of a node for lookouts, subjects, documents, imports, subscriptions and inquiries. Internal to `portcullis-node`.
+//! The services of a node for lookouts, subjects, documents, imports, subscriptions and inquiries. Internal to
+//! `portcullis-node`.
 
 #![doc(hidden)]
 // The future of a call holds those of its steps, each within its span.

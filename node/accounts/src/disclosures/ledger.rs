@@ -112,7 +112,7 @@ impl DisclosureService {
         let mut places = next.into_iter();
         let (next, next_added, behind) = (places.next(), places.collect(), logs.told_behind());
         let body = message::ListDisclosuresResponse { entries, next, next_added, behind, audit: None };
-        let event = admitted.event(crate::disclosures::DISCLOSURE_LIST.kind);
+        let event = admitted.event(DISCLOSURE_LIST.kind);
         let payload = EventPayload { beside: Beside::of(named, Vec::new()), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, event, payload)).await
     }

@@ -77,7 +77,7 @@ impl PeopleReader {
             .await?;
         let allowed = found.ok_or(Denial::Suspended).and_then(|Facts { principal, agency, .. }| {
             standing::standing(&principal, admitted.at)?;
-            let function = crate::people::calls::function(call).ok_or(Denial::Function)?;
+            let function = calls::function(call).ok_or(Denial::Function)?;
             standing::function(&principal, function, admitted.at)?;
             Ok(Reader { principal, agency })
         });

@@ -1,4 +1,4 @@
-//! Shows this node's backups and starts one. `crate::backup` does the work.
+//! Shows this node's backups and starts one. `node_core::backup` does the work.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! The feature level, as an operator reads and raises it. `crate::cluster::level` carries it from the directory to all groups.
+//! The feature level, as an operator reads and raises it. `node_core::cluster::level` carries it from the directory to
+//! all groups.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

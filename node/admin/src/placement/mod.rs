@@ -1,4 +1,4 @@
-//! Placement, as an operator plans, applies and watches it. The steps are taken by `crate::cluster::placement`.
+//! Placement, as an operator plans, applies and watches it. The steps are taken by `node_core::cluster::placement`.
 
 pub(crate) mod rebalance;
 pub(crate) mod slots;
@@ -130,7 +130,8 @@ impl PlacementService {
         let follows = before.as_ref().map(|before| before.id);
         let open = before.filter(|before| !before.reached).map(|before| before.placement);
         let survey = match open {
-            // An unfinished rebalance goes on: its drains, unless the node is added again, and its new nodes, if they answer.
+            // An unfinished rebalance goes on: its drains, unless the node is added again, and its new nodes, if they
+            // answer.
             Some(mut open) if self.groups.layout()?.is_some() => {
                 open.removed.retain(|node| further.iter().all(|(added, _)| added != node));
                 removed.extend(open.removed);
@@ -242,7 +243,8 @@ impl PlacementService {
     }
 }
 
-/// An audit group with the voters that a placement would give it: as many as the last one had, or three of a cluster that has so many.
+/// An audit group with the voters that a placement would give it: as many as the last one had, or three of a cluster
+/// that has so many.
 fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
     let cluster = &survey.cluster;
     let mut nodes = cluster.nodes.clone();

@@ -1,4 +1,5 @@
-//! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by `crate::cluster::scale`.
+//! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by
+//! `node_core::cluster::scale`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

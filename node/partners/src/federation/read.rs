@@ -55,7 +55,8 @@ impl FederationService {
         self.gate.admit(request.metadata(), request.extensions().get::<Remote>()).ok()
     }
 
-    /// Returns when the caller's query has progressed. Any error ends the wait: the call that follows reports and audits it.
+    /// Returns when the caller's query has progressed. Any error ends the wait: the call that follows reports and
+    /// audits it.
     pub(super) async fn wait_for_partners(&self, caller: Option<Admitted>, id: &str, seen: u32, within: Duration) {
         let Some(caller) = caller.filter(|it| it.claimed.is_none() && !within.is_zero()) else { return };
         let Ok(_waiting) = self.consultations.federation.waiting.try_acquire() else { return };

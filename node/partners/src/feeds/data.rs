@@ -18,6 +18,7 @@ use serde_json::Value;
 use crate::feeds::FeedService;
 use crate::feeds::fields::redact;
 use crate::feeds::items::Revision;
+use crate::interfaces::json;
 use crate::interfaces::json::write;
 
 impl FeedService {
@@ -39,16 +40,14 @@ impl FeedService {
             ItemKind::Subject => {
                 let mut subject = subject_shown(&records.open_as(record)?);
                 subject.documents.retain(is_whole);
-                crate::interfaces::json::write("Subject", &subject)
+                json::write("Subject", &subject)
             }
-            ItemKind::TravelDocument => {
-                crate::interfaces::json::write("TravelDocument", &travel_document_to(&records.open_as(record)?))
-            }
+            ItemKind::TravelDocument => json::write("TravelDocument", &travel_document_to(&records.open_as(record)?)),
             ItemKind::Crossing => self.crossing_data(record).await,
             ItemKind::Manifest => {
                 let (manifest, _) =
                     self.manifest_service.manifest_for_partner(link, record).await?.ok_or(ApiError::NoRecord)?;
-                crate::interfaces::json::write("Manifest", &manifest)
+                json::write("Manifest", &manifest)
             }
             kind @ (ItemKind::Secondary | ItemKind::Moir | ItemKind::Cmir | ItemKind::I94) => {
                 let (mut header, mut case) = (record.header.clone(), records.open_as::<Case>(record)?);
@@ -73,10 +72,8 @@ impl FeedService {
             None => false,
         };
         let withheld = crossing.document.take_if(|_| is_withheld);
-        let mut data = crate::interfaces::json::write(
-            "CrossingRecord",
-            &crossing_record(record.header.id, &record.header.created, crossing),
-        )?;
+        let mut data =
+            json::write("CrossingRecord", &crossing_record(record.header.id, &record.header.created, crossing))?;
         withheld.iter().for_each(|document| redact(&mut data, &document.number));
         Ok(data)
     }
@@ -87,7 +84,7 @@ impl FeedService {
         if let Details::Secondary(inspection) = &case.details {
             documents.extend(&inspection.crossing.document);
         }
-        let mut data = crate::interfaces::json::write("CaseRecord", message)?;
+        let mut data = json::write("CaseRecord", message)?;
         for document in documents {
             if self.is_never_shared(document).await? {
                 redact(&mut data, &document.number);

@@ -21,6 +21,7 @@ use serde_json::Value;
 
 use crate::feeds::FeedService;
 use crate::feeds::scope::Rights;
+use crate::interfaces::json;
 use crate::interfaces::json::write;
 
 pub const NOTES: [&str; 4] = [
@@ -80,25 +81,23 @@ impl FeedService {
         let (records, header, mut attached_to) = (&self.records, &record.header, None);
         let data = match header.kind {
             K::Lookout => write("Lookout", &lookout_shown(&records.open(record)?)),
-            K::Subject => crate::interfaces::json::write("Subject", &subject_shown(&records.open_as(record)?)),
-            K::TravelDocument => {
-                crate::interfaces::json::write("TravelDocument", &travel_document_to(&records.open_as(record)?))
-            }
+            K::Subject => json::write("Subject", &subject_shown(&records.open_as(record)?)),
+            K::TravelDocument => json::write("TravelDocument", &travel_document_to(&records.open_as(record)?)),
             K::Crossing => self.crossing_data(record).await,
-            K::Link => crate::interfaces::json::write("LinkRecord", &link_to(header, &records.open_as(record)?)),
-            K::Manifest => crate::interfaces::json::write(
+            K::Link => json::write("LinkRecord", &link_to(header, &records.open_as(record)?)),
+            K::Manifest => json::write(
                 "Manifest",
                 &self.manifest_service.manifest_of_record(record).await?.ok_or(ApiError::NoRecord)?.0,
             ),
             K::Note => {
                 let note: Discrepancy = records.open_as(record)?;
                 attached_to = Some(note.record);
-                crate::interfaces::json::write("DiscrepancyNote", &note.message(header))
+                json::write("DiscrepancyNote", &note.message(header))
             }
             K::Biometric => {
                 let biometric: Biometric = records.open_as(record)?;
                 attached_to = Some(biometric.crossing);
-                crate::interfaces::json::write("BiometricReference", &biometric.message(header))
+                json::write("BiometricReference", &biometric.message(header))
             }
             K::Image => {
                 let image: Image = records.open_as(record)?;
@@ -107,7 +106,7 @@ impl FeedService {
                 let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
                 let content = records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
                 let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
-                crate::interfaces::json::write(
+                json::write(
                     "GetImageResponse",
                     &v1::GetImageResponse { image: Some(image.message(header)), content, audit: None },
                 )

@@ -10,6 +10,7 @@ use node_core::services::writing::handlers::Reply;
 use proto::v1;
 
 use crate::feeds::FeedService;
+use crate::feeds::cursor;
 use crate::feeds::cursor::{FeedCursor, open, seal, unknown};
 use crate::feeds::items::Items;
 use crate::feeds::page::CHUNK;
@@ -28,7 +29,7 @@ impl FeedService {
         self.store.catch_up(None, admitted.left()?).await?;
         let (log, records, token) = (ChangeLog(&self.groups), &self.records, request.cursor);
         let (mut items, has_old_key) =
-            (Items::new(self, &link, request.page_size)?, crate::feeds::cursor::has_old_key(records, &token)?);
+            (Items::new(self, &link, request.page_size)?, cursor::has_old_key(records, &token)?);
         let saved = open::<FeedCursor>(records, &token);
         let is_lost = saved.is_none() && has_old_key;
         let mut at = match &saved {
@@ -43,7 +44,8 @@ impl FeedService {
             None if at.scope != items.scope => "scope-changed",
             None => "",
         };
-        // The page that starts a feed or a resend is empty, so that its cursor can be saved before anything is delivered.
+        // The page that starts a feed or a resend is empty, so that its cursor can be saved before anything is
+        // delivered.
         if !resend.is_empty() {
             at.resend(items.scope.clone(), self.last_narrowed(&link)?, log.time()?.max(admitted.at));
         } else if saved.is_some() && (at.backfill.is_some() || changes.oldest().is_some()) {

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::feeds::FeedService;
+use crate::manifests::partner;
 
 /// What a system may receive under one agreement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,7 +116,7 @@ pub struct Scope {
 impl Scope {
     pub fn new(declaration: &Declaration, rights: Rights) -> Self {
         // A carrier's outbound data is its boarding results, never the travellers of other carriers.
-        let is_carrier = crate::manifests::partner::is_carrier(declaration);
+        let is_carrier = partner::is_carrier(declaration);
         let types = declaration.outbound.iter().copied().filter(|it| !is_carrier || *it != DataType::Apis);
         let carries = types.flat_map(|it| declaration.kinds_of(it).map(move |kind| (it, kind))).collect();
         let fields = Sha256::digest(Vec::from_iter(declaration.fields.iter().cloned()).join(" ")).into();

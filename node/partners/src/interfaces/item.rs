@@ -23,6 +23,7 @@ use proto::v1;
 
 use crate::interfaces::InterfaceService;
 use crate::interfaces::cases::stated;
+use crate::interfaces::json;
 use crate::interfaces::json::read;
 
 /// The lane of a crossing whose sender names none.
@@ -129,19 +130,19 @@ impl InterfaceService {
                 (self.case_writer.request_digest(&message), lookout(message))
             }
             ItemKind::Subject => {
-                let message: v1::Subject = crate::interfaces::json::read(kind.message(), data)?;
+                let message: v1::Subject = json::read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), subject(admitted, message))
             }
             ItemKind::TravelDocument => {
-                let message: v1::TravelDocument = crate::interfaces::json::read(kind.message(), data)?;
+                let message: v1::TravelDocument = json::read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), document(data_type, message, admitted.at))
             }
             ItemKind::Crossing => {
-                let message: v1::CrossingRecord = crate::interfaces::json::read(kind.message(), data)?;
+                let message: v1::CrossingRecord = json::read(kind.message(), data)?;
                 (self.case_writer.request_digest(&message), self.inbound_crossing(admitted, id, message, codes))
             }
             ItemKind::Secondary | ItemKind::Cmir | ItemKind::I94 => {
-                let message = stated(crate::interfaces::json::read(kind.message(), data)?);
+                let message = stated(json::read(kind.message(), data)?);
                 (self.case_writer.request_digest(&message), self.inbound_case(admitted, (id, kind), &message, codes))
             }
             ItemKind::Moir | ItemKind::Manifest => {

@@ -36,6 +36,7 @@ use raft::groups::Groups;
 
 use crate::feeds::FeedService;
 use crate::manifests::ManifestService;
+use node_core::runtime::error::BUSY;
 
 type Reply<T> = Result<Released<T>>;
 
@@ -52,7 +53,7 @@ const fn exchange(name: &'static str, kind: EventKind) -> Call {
 
 /// The error after [`ATTEMPTS`] conflicts. The caller can try again.
 fn contended() -> ApiError {
-    ApiError::Overloaded { again: node_core::runtime::error::BUSY }
+    ApiError::Overloaded { again: BUSY }
 }
 
 fn term(field: &str, value: impl ToString) -> Term {

@@ -1,4 +1,5 @@
-//! Adds partners' answers to the screening of manifest entries. The cluster asks for the carrier, who learns only the result.
+//! Adds partners' answers to the screening of manifest entries. The cluster asks for the carrier, who learns only the
+//! result.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -55,8 +56,8 @@ fn cause_of(hit: &v1::PartnerMatch) -> Option<Cause> {
 }
 
 impl ManifestScreening {
-    /// The partners' answers about each traveller of a flight, in order. Empty if there are no partners; None where they
-    /// cannot be read.
+    /// The partners' answers about each traveller of a flight, in order. Empty if there are no partners; None where
+    /// they cannot be read.
     pub(super) async fn partner_answers(
         &self,
         admitted: &Admitted,
@@ -106,7 +107,8 @@ impl ManifestScreening {
         Ok(result)
     }
 
-    /// Adds one traveller's answers. A partner that may still answer leaves the screening incomplete, so it is repeated.
+    /// Adds one traveller's answers. A partner that may still answer leaves the screening incomplete, so it is
+    /// repeated.
     pub(super) fn note_partners(&self, screening: &mut Screening, result: Option<v1::FederatedResult>) {
         let Some(result) = result else {
             screening.is_complete = false;

@@ -10,6 +10,7 @@ use node_core::runtime::error::{ApiError, Result};
 use proto::v1;
 
 use crate::manifests::ManifestService;
+use crate::manifests::answers;
 use crate::manifests::answers::{answer, return_address};
 use crate::manifests::submit::{BYTES_MAX, Merging, Origin};
 use crate::manifests::translate::{merge, message_of};
@@ -101,8 +102,7 @@ impl ManifestService {
             response.receipts.push(receipt);
             results
         };
-        response.cusres +=
-            &crate::manifests::answers::answer((received, origin.sender), Ok(&results[..]), self.gate.request_id());
+        response.cusres += &answers::answer((received, origin.sender), Ok(&results[..]), self.gate.request_id());
         Ok(())
     }
 }

@@ -61,8 +61,8 @@ impl NewsReader {
         Self { cursor: ChangeCursor::start(groups), known: SlotSet::default(), groups: BTreeMap::new() }
     }
 
-    /// The records that changed since the last poll, or None if not all are known: everybody must be screened again then.
-    /// This node's watch set has all changes that are reported either way.
+    /// The records that changed since the last poll, or None if not all are known: everybody must be screened again
+    /// then. This node's watch set has all changes that are reported either way.
     pub async fn poll(&mut self, routing: &Arc<Routing>) -> Result<Option<Vec<StoredRecord>>> {
         let (mut due, begun) = (Vec::new(), Instant::now());
         for share in routing.shares() {

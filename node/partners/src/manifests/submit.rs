@@ -204,7 +204,8 @@ impl ManifestService {
         })
     }
 
-    /// For a cancellation or close-out, returns the selectors of the flight's entries, and warns of lines that match none.
+    /// For a cancellation or close-out, returns the selectors of the flight's entries, and warns of lines that match
+    /// none.
     async fn check_references(
         &self,
         admitted: &Admitted,
@@ -226,7 +227,8 @@ impl ManifestService {
         Ok(known)
     }
 
-    /// Rewrites the entries whose status or journey a message changed without stating them. Returns whether there were any.
+    /// Rewrites the entries whose status or journey a message changed without stating them. Returns whether there were
+    /// any.
     async fn settle_flight(
         &self,
         admitted: &Admitted,

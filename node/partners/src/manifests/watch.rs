@@ -1,8 +1,8 @@
 //! The leader of each records group screens its expected travellers again when lookouts or documents change.
 //!
-//! It stores no progress, and trusts only screenings that it ran after taking its own cursor. So it screens every entry once
-//! after a failover, and once after each write, which covers a lookout that arrived during a submission. That backlog is
-//! worked off in turns, and changed records are applied between them.
+//! It stores no progress, and trusts only screenings that it ran after taking its own cursor. So it screens every entry
+//! once after a failover, and once after each write, which covers a lookout that arrived during a submission. That
+//! backlog is worked off in turns, and changed records are applied between them.
 
 use std::collections::BTreeMap;
 use std::pin::pin;

@@ -88,7 +88,8 @@ impl ImportService {
 
     /// Advances to just before the next record that lacks the import's mark, so that only removals cost log entries.
     ///
-    /// This replica has applied the import's batches. Only a later import can take a mark away, and then the sweep is refused.
+    /// This replica has applied the import's batches. Only a later import can take a mark away, and then the sweep is
+    /// refused.
     async fn skip_named(
         &self,
         running: &ActiveImport,

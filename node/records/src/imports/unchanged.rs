@@ -13,9 +13,11 @@ use proto::v1::ImportProgress;
 use crate::imports::{ActiveImport, ImportService};
 
 impl ImportService {
-    /// Runs the import without batches if they would write nothing. `named` are the records that the preview compared or kept.
+    /// Runs the import without batches if they would write nothing. `named` are the records that the preview compared
+    /// or kept.
     ///
-    /// Returns false if the client must send the list. The run may have begun by then, and the client's import continues it.
+    /// Returns false if the client must send the list. The run may have begun by then, and the client's import
+    /// continues it.
     pub(crate) async fn complete_unchanged(
         &self,
         admitted: &Admitted,

@@ -139,17 +139,17 @@ rpcs! { sources_server::Sources for SourceService, |service, admitted, call, it|
     async fn preview_list(
         &self,
         request: Request<Streaming<message::PreviewRequest>>,
-    ) -> Result<Response<crate::sources::preview::Answers>, Status> {
+    ) -> Result<Response<Answers>, Status> {
         let call = Call { kind: EventKind::Import, ..call("import_preview", Function::ListImport) };
         self.preview(call, ImportKind::Lookouts, request).await
     }
 
-    type PreviewFeedStream = crate::sources::preview::Answers;
+    type PreviewFeedStream = Answers;
 
     async fn preview_feed(
         &self,
         request: Request<Streaming<message::PreviewRequest>>,
-    ) -> Result<Response<crate::sources::preview::Answers>, Status> {
+    ) -> Result<Response<Answers>, Status> {
         let call = Call { kind: EventKind::DocumentFeed, ..call("feed_preview", Function::DocumentFeed) };
         self.preview(call, ImportKind::Documents { partial: false }, request).await
     }

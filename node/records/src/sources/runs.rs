@@ -98,8 +98,8 @@ impl SourceRuns {
         Ok(())
     }
 
-    /// The groups in which a resumed import has begun. It must not supersede a later import: its sweep would then remove the
-    /// entries that it sent earlier and the other one marked again.
+    /// The groups in which a resumed import has begun. It must not supersede a later import: its sweep would then
+    /// remove the entries that it sent earlier and the other one marked again.
     async fn still_running(&self, admitted: &Admitted, running: &ActiveImport) -> Result<Vec<GroupId>, ApiError> {
         let mut begun = Vec::new();
         for share in self.shards.current(admitted).await?.shares() {

@@ -153,7 +153,8 @@ impl SubscriptionService {
         Ok(())
     }
 
-    /// One notice for each of the caller's subscriptions that has hits. They follow from the heads, so none can be lost.
+    /// One notice for each of the caller's subscriptions that has hits. They follow from the heads, so none can be
+    /// lost.
     pub(crate) async fn subscription_notices(
         &self,
         admitted: &Admitted,

@@ -1,4 +1,5 @@
-//! Standing vetting (decision 80): stored rows are screened again when records change, and their owner reads the new hits.
+//! Standing vetting (decision 80): stored rows are screened again when records change, and their owner reads the new
+//! hits.
 
 pub(crate) mod check;
 pub(crate) mod hits;

@@ -85,8 +85,8 @@ impl Events<'_> {
 }
 
 impl RetentionService {
-    /// Refuses an audit key whose events concern a held record, or account for a disclosure of a record that still exists.
-    /// Fails unless every log can be read.
+    /// Refuses an audit key whose events concern a held record, or account for a disclosure of a record that still
+    /// exists. Fails unless every log can be read.
     pub(super) async fn refuse_needed_evidence(&self, admitted: &Admitted, key: u32) -> Result<()> {
         let schedule = self.current_schedule(admitted).await?;
         let stored = self.shards.directory(admitted, |state| DATA_KEYS.get(state.0, &key)).await?;

@@ -1,5 +1,6 @@
-//! Matches departures to I-94s. A read compares an open I-94 with its holder's later crossings, so that a departure counts
-//! even if it was loaded or delivered late. A lane's departure also closes the stored I-94, which keeps the lists short.
+//! Matches departures to I-94s. A read compares an open I-94 with its holder's later crossings, so that a departure
+//! counts even if it was loaded or delivered late. A lane's departure also closes the stored I-94, which keeps the
+//! lists short.
 
 use std::time::Duration;
 
@@ -22,7 +23,8 @@ const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 const CASES_LOOKED_AT_MAX: usize = 32;
 
 impl CaseWriter {
-    /// Closes the I-94s that a recorded disposition ends, in the background. If that fails, reads still show them closed.
+    /// Closes the I-94s that a recorded disposition ends, in the background. If that fails, reads still show them
+    /// closed.
     pub(crate) fn close_stays(&self, admitted: &Admitted, crossings: Vec<(RecordId, Crossing)>) {
         if crossings.is_empty() || self.keepers.len() >= BACKGROUND_TASKS_MAX {
             return;

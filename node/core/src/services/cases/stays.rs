@@ -80,7 +80,8 @@ impl CaseReader {
         Ok((Some(i94), warnings))
     }
 
-    /// Settles the class in the conclusion of an inspection, and refuses one whose I-94 could not be issued at sign-off.
+    /// Settles the class in the conclusion of an inspection, and refuses one whose I-94 could not be issued at
+    /// sign-off.
     pub fn check_admission(&self, case: &Case, step: &mut Step, at: UnixMillis) -> Result<(), ApiError> {
         let (Step::Conclude(outcome), Details::Secondary(inspection), [person]) =
             (step, &case.details, &case.people[..])

@@ -19,7 +19,8 @@ use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::{CaseReader, SeenCase};
 
 impl CaseReader {
-    /// Whether a quoted number is that of a granted misidentification case of the traveller. It only informs the officer.
+    /// Whether a quoted number is that of a granted misidentification case of the traveller. It only informs the
+    /// officer.
     async fn redress_status(
         &self,
         admitted: &Admitted,

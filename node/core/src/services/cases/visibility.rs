@@ -115,8 +115,8 @@ impl CaseReader {
         Ok(people)
     }
 
-    /// What a lookout tells officers to do, if the caller may see it. It is read now, because a case copies nothing from
-    /// a lookout. As at the lane, the remarks of an imported list entry instruct nobody.
+    /// What a lookout tells officers to do, if the caller may see it. It is read now, because a case copies nothing
+    /// from a lookout. As at the lane, the remarks of an imported list entry instruct nobody.
     pub fn instructions_for(&self, admitted: &Admitted, found: &Match) -> Result<Vec<String>, ApiError> {
         // This node may lack the slot during a split, which must not hide the referral.
         let Ok(record) = self.store.watched(found.lookout, None) else {

@@ -106,8 +106,8 @@ impl DocumentLookup {
         self.standing_among(shown, admitted.at, (&admitted.visibility, &opens), known)
     }
 
-    /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may know.
-    /// It reads only the watch set. The search that goes with it has checked that this is fresh.
+    /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may
+    /// know. It reads only the watch set. The search that goes with it has checked that this is fresh.
     pub fn first_reported(
         &self,
         admitted: &Admitted,
@@ -157,8 +157,8 @@ impl DocumentLookup {
         Ok(self.known_documents(number, fresh_for, &fetched)?.strict())
     }
 
-    /// The documents with a number that are on this node or were fetched. With `fresh_for`, a watch set that is too stale
-    /// for that request counts as not answering.
+    /// The documents with a number that are on this node or were fetched. With `fresh_for`, a watch set that is too
+    /// stale for that request counts as not answering.
     pub(super) fn known_documents(
         &self,
         number: &str,

@@ -92,7 +92,7 @@ impl Metrics {
             hashing: Hashing::new(searches.div_ceil(2), &registry)?,
             keys: KeyMetrics::new(&registry)?,
             retention: RetentionMetrics::new(&registry)?,
-            manifests: crate::services::manifests::work::ManifestWork::new(&registry)?,
+            manifests: ManifestWork::new(&registry)?,
             vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             sources: IntGaugeVec::new(

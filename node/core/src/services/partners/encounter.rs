@@ -53,8 +53,8 @@ impl PartnerFindings {
 }
 
 impl Consultations {
-    /// It never fails: what cannot be read is unchecked. With `ask`, a caller who may ask partners sends what they have not
-    /// answered yet, and waits briefly.
+    /// It never fails: what cannot be read is unchecked. With `ask`, a caller who may ask partners sends what they have
+    /// not answered yet, and waits briefly.
     pub(crate) async fn partner_findings(
         &self,
         admitted: &Admitted,

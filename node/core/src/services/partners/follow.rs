@@ -1,5 +1,5 @@
-//! Merges partners' answers into the verdict of an inspection or a `screen`: within the call, or in `Follow` calls for a
-//! client that shows the local result first.
+//! Merges partners' answers into the verdict of an inspection or a `screen`: within the call, or in `Follow` calls for
+//! a client that shows the local result first.
 
 use std::time::Duration;
 

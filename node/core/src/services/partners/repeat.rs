@@ -1,5 +1,5 @@
-//! Lets a repeated check take over the answers that came too late for the first one. Otherwise a client whose deadline is
-//! shorter than a partner's response time could never get GO.
+//! Lets a repeated check take over the answers that came too late for the first one. Otherwise a client whose deadline
+//! is shorter than a partner's response time could never get GO.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -17,7 +17,8 @@ use crate::services::partners::stored::folder;
 const REPEATED_WITHIN_MS: u64 = 120_000;
 const CHECKS_MAX: usize = 1_024;
 
-/// This node's newest checks that ended while a partner was pending: a digest of user and request, the time and the query.
+/// This node's newest checks that ended while a partner was pending: a digest of user and request, the time and the
+/// query.
 #[derive(Default)]
 pub struct Unfinished(Mutex<VecDeque<(Token, UnixMillis, RecordId)>>);
 

@@ -63,8 +63,8 @@ pub struct SubjectDigest {
 }
 
 impl SubjectDigest {
-    /// The positions among `own` of a subject that was asked about. If none is the same, it is those that were not asked
-    /// about and share its name or document, or else have its position in a party of the same size.
+    /// The positions among `own` of a subject that was asked about. If none is the same, it is those that were not
+    /// asked about and share its name or document, or else have its position in a party of the same size.
     pub fn places(&self, asked: &[Self], own: &[Self]) -> Vec<u32> {
         let is_new = |it: &Self| asked.iter().all(|other| other.digest != it.digest);
         let tests: [&dyn Fn(&Self) -> bool; 3] = [

@@ -1,4 +1,5 @@
-//! Compares a decision with the node's own advice. What goes against it needs a reason, and is flagged for a supervisor.
+//! Compares a decision with the node's own advice. What goes against it needs a reason, and is flagged for a
+//! supervisor.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -31,8 +32,8 @@ const PARTIES_MAX: usize = 8_192;
 /// Older advice may lack a lookout that was entered since.
 const ADVICE_LASTS_MS: u64 = 15 * 60 * 1_000;
 
-/// Whom this node's newest encounters were about, so that their advice is applied to nobody else. Each traveller is a keyed
-/// digest of their details and their vehicle.
+/// Whom this node's newest encounters were about, so that their advice is applied to nobody else. Each traveller is a
+/// keyed digest of their details and their vehicle.
 #[derive(Default)]
 pub struct RecentParties(Mutex<BTreeMap<RequestId, Vec<Token>>>);
 

@@ -142,7 +142,8 @@ pub(super) fn answer_of(
 }
 
 impl Notes {
-    /// Adds one traveller, or the vehicle. Returns the answer about that one, still without a verdict, and the findings.
+    /// Adds one traveller, or the vehicle. Returns the answer about that one, still without a verdict, and the
+    /// findings.
     fn add(
         &mut self,
         (whom, presented): (u16, &Presented),

@@ -1,5 +1,5 @@
-//! Corrects or voids a crossing. History rows, tallies, redress counts and feeds follow from its new version; its I-94, its
-//! inspection and the stay that it ended are changed here.
+//! Corrects or voids a crossing. History rows, tallies, redress counts and feeds follow from its new version; its I-94,
+//! its inspection and the stay that it ended are changed here.
 
 use model::access::function::Function;
 use model::access::principal::Category;

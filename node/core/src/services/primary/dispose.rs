@@ -1,5 +1,5 @@
-//! Records the officer's decision: a crossing for each traveller, a secondary inspection for each referral, and an I-94 for
-//! each nonimmigrant admission. All are one log entry, so a retry finds all of them or none.
+//! Records the officer's decision: a crossing for each traveller, a secondary inspection for each referral, and an I-94
+//! for each nonimmigrant admission. All are one log entry, so a retry finds all of them or none.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,6 +40,7 @@ use crate::services::offline::OfflineDecisions;
 use crate::services::primary::DISPOSE;
 use crate::services::primary::crossings::{encounter_of, given};
 use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane;
 use crate::services::primary::lane::{Lane, check_count, check_typed, field_of, within};
 use crate::services::reading::RecordReader;
 use crate::services::reference::Codes;
@@ -314,9 +315,7 @@ impl Dispositions {
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
         let traveller = decided.traveller.clone().unwrap_or_default();
-        let presented = crate::services::primary::lane::traveller(&traveller, together.request.time(), &self.tables)?
-            .strict()?
-            .presented;
+        let presented = lane::traveller(&traveller, together.request.time(), &self.tables)?.strict()?.presented;
         let (query, document) = (presented.main.query, presented.documents.into_iter().next());
         let mut code =
             |field: &str, table, text: &str| given(text).map(|code| codes.in_force(field, table, code)).transpose();

@@ -36,7 +36,8 @@ pub(super) fn manifest_instruction(entry: &message::ManifestMatch) -> Option<Str
 }
 
 impl Inspector {
-    /// The flags of each traveller. While the port is offline or a group is down, its undelivered decisions count as history.
+    /// The flags of each traveller. While the port is offline or a group is down, its undelivered decisions count as
+    /// history.
     pub(super) async fn party_flags(
         &self,
         admitted: &Admitted,

@@ -107,7 +107,8 @@ pub struct Party {
 }
 
 impl Party {
-    /// Reads a request as of a time. What is unreadable is reported in the answer, unless nothing at all can be checked.
+    /// Reads a request as of a time. What is unreadable is reported in the answer, unless nothing at all can be
+    /// checked.
     pub fn read(request: &message::InspectRequest, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
         let message::InspectRequest { travellers, plate, rfid, conveyance, lane: _, direction: _, mode: _, device: _ } =
             request;

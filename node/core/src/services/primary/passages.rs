@@ -19,6 +19,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::reads::Order;
 use crate::services::primary::crossings::{VisibleCrossing, given};
+use crate::services::primary::lane;
 use crate::services::primary::queries::QueryHistory;
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
@@ -133,10 +134,7 @@ impl QueryHistory {
     fn passage_of(&self, encounter: RequestId, query: &message::QueryRecord) -> Result<Passage, ApiError> {
         let (at, plate) = (UnixMillis::read("at", &query.at)?, given(&query.plate).map(plate_with_state));
         // A traveller who presented only hidden data cannot be parsed and is skipped.
-        let read = query
-            .travellers
-            .iter()
-            .filter_map(|traveller| crate::services::primary::lane::traveller(traveller, at, &self.tables).ok());
+        let read = query.travellers.iter().filter_map(|traveller| lane::traveller(traveller, at, &self.tables).ok());
         let mut who: Vec<Query> =
             read.filter(|input| !input.presented.is_empty()).map(|input| input.presented.main.query).collect();
         if who.is_empty() {

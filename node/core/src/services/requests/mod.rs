@@ -197,7 +197,8 @@ impl Requests {
         }
     }
 
-    /// Whether this node still lacks a copy of a group that the cluster began with. An added group may reach it at any time.
+    /// Whether this node still lacks a copy of a group that the cluster began with. An added group may reach it at any
+    /// time.
     pub fn is_joining(&self) -> bool {
         let groups = &self.groups;
         let is_needed = |group| {
@@ -290,7 +291,7 @@ impl Requests {
         &self,
         admitted: &Admitted,
         answer: Unreleased<T>,
-        fetched: &crate::services::requests::shown::Fetched,
+        fetched: &Fetched,
     ) -> Result<Released<T>, ApiError> {
         self.step_up_for_level_four(admitted, answer.told().1, fetched).await?;
         self.charge(admitted, answer.told().1).await?;

@@ -33,8 +33,10 @@ macro_rules! rpcs {
             ) -> $crate::services::requests::v1::$module::$method::Gives {
                 let ($service, $it) = (self, request.get_ref());
                 let $call = $declared;
-                let requests = &$service.requests;
-                requests.serve($call, request, |$it| $crate::rpcs!(@terms $terms), async |$admitted, $it| $handler).await
+                $service
+                    .requests
+                    .serve($call, request, |$it| $crate::rpcs!(@terms $terms), async |$admitted, $it| $handler)
+                    .await
             })*
             $($others)*
         }

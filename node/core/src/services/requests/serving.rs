@@ -1,5 +1,5 @@
-//! The path of one request: admission, authorisation, deadline, the audit of a refusal, and metrics. Only the call of the
-//! handler is generic; everything around it is compiled once.
+//! The path of one request: admission, authorisation, deadline, the audit of a refusal, and metrics. Only the call of
+//! the handler is generic; everything around it is compiled once.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};

@@ -1,4 +1,4 @@
-//! Screening: asks every records group, merges, audits, answers.
+//! Single queries: searches, adds documents and partners, and releases one verdict.
 
 pub mod batch;
 pub mod calibration;

@@ -41,7 +41,8 @@ use crate::services::screening::GroupResults;
 use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
 
-/// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets more.
+/// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets
+/// more.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
 
 /// Runs a query on every shard under the matching policies.
@@ -140,7 +141,8 @@ impl Searcher {
         }
     }
 
-    /// Searches all groups in one pass. One that lags or fails is then searched alone, so that it cannot cost the others' hits.
+    /// Searches all groups in one pass. One that lags or fails is then searched alone, so that it cannot cost the
+    /// others' hits.
     async fn search_groups(
         &self,
         (admitted, routing): (&Admitted, &Routing),

@@ -17,6 +17,7 @@ use raft::storage;
 use search::Tables;
 use tokio::time::Instant;
 
+use crate::gate::PRIMARY;
 use crate::gate::cut::Visibility;
 use crate::keys::Keys;
 use crate::records::Records;
@@ -117,10 +118,7 @@ impl OtherWorld {
             standing: None,
             is_standing_unknown: false,
             flags: Flags::default(),
-            instructions: Instructions::read(
-                hits.iter().filter(|_| rules.purpose.as_str() == crate::gate::PRIMARY),
-                open,
-            ),
+            instructions: Instructions::read(hits.iter().filter(|_| rules.purpose.as_str() == PRIMARY), open),
             partial,
             policy_version: version,
         };

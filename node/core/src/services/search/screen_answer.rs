@@ -1,4 +1,5 @@
-//! The answer to one query, from what was looked up. It reads nothing, so the answer can be rebuilt from its audit event.
+//! The answer to one query, from what was looked up. It reads nothing, so the answer can be rebuilt from its audit
+//! event.
 
 use model::audit::event::{GROUND, Term, UNCHECKED};
 use model::screening::primary::{Cause, Ground, of_document, of_hits};

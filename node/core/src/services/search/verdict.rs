@@ -1,5 +1,5 @@
-//! The parts of a verdict that lanes and `screen` share: flags, partners' gaps and instructions, and how an audit event keeps
-//! them so that the answer can be rebuilt.
+//! The parts of a verdict that lanes and `screen` share: flags, partners' gaps and instructions, and how an audit event
+//! keeps them so that the answer can be rebuilt.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -18,8 +18,8 @@ impl RecordWriter {
         Ok(written(Box::pin(self.propose_about(home, admitted, self.entries.new_id(), command)).await?)?.version)
     }
 
-    /// Writes a batch with the call's audit event, once for a request id. `asked` is the encoded request: a retry with the
-    /// same bytes gets the first result, whatever its batch. After a conflict the id can be used again.
+    /// Writes a batch with the call's audit event, once for a request id. `asked` is the encoded request: a retry with
+    /// the same bytes gets the first result, whatever its batch. After a conflict the id can be used again.
     pub async fn write_entries_audited(
         &self,
         admitted: &Admitted,

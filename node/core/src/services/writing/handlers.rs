@@ -59,8 +59,8 @@ impl Handlers<'_> {
         self.write(request, (Heading { level, labels, ..heading }, None), body).await
     }
 
-    /// Replaces the body of a version. `edit` gets the newest header and that version's body; if there is no such version,
-    /// or a newer one, the log refuses the change.
+    /// Replaces the body of a version. `edit` gets the newest header and that version's body; if there is no such
+    /// version, or a newer one, the log refuses the change.
     pub async fn change<T: RecordType>(
         self,
         request: RequestId,

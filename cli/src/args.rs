@@ -254,11 +254,13 @@ pub enum Command {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command_line::{self, parse_invocation};
     use clap::CommandFactory;
 
     #[test]
     fn the_command_line_is_consistent() {
         Cli::command().debug_assert();
+        command_line::command().debug_assert();
     }
 
     #[test]
@@ -474,7 +476,7 @@ mod tests {
             "completion bash",
         ] {
             let words = std::iter::once("portcullis").chain(line.split(' '));
-            if let Err(error) = Cli::try_parse_from(words) {
+            if let Err(error) = parse_invocation(words.map(Into::into)) {
                 panic!("{line}: {error}");
             }
         }
@@ -525,7 +527,7 @@ mod tests {
             "import --format x P",
         ] {
             let words = std::iter::once("portcullis").chain(line.split(' '));
-            assert_eq!(Cli::try_parse_from(words).map(|_| ()).expect_err(line).exit_code(), 2);
+            assert_eq!(parse_invocation(words.map(Into::into)).map(|_| ()).expect_err(line).exit_code(), 2);
         }
     }
 }

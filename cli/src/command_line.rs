@@ -1,11 +1,16 @@
-//! Parses the command line, adding grouped help and `screen NAME` to the definitions in `args`.
+//! Parses the command line. To the definitions in `args` it adds grouped help, `screen NAME`, and the flags and
+//! subcommands that the released types cannot hold.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches, CommandFactory, FromArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Subcommand};
+use cli_base::output::Form;
 
 use crate::args::{Cli, Command};
+use crate::commands::records::crossing::correct;
+use crate::commands::records::lookout::edits;
 
 /// Headings in `portcullis --help`, each with its commands in display order.
 const GROUPS: &[(&str, &[&str])] = &[
@@ -63,8 +68,85 @@ const TEMPLATE: &str = "{about}\n\n{usage-heading} {usage}\n\n{before-help}Optio
 /// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
 const NAME_WORDS: &str = "name_words";
 
+const STRICT: &str = "strict";
+const SOURCE_IDS: &str = "source-ids";
+
+/// A parsed command line, including what [`Cli`] cannot hold.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Invocation {
+    pub context: Option<PathBuf>,
+    pub identity: Option<String>,
+    pub output: Form,
+    pub(crate) action: Action,
+}
+
+#[derive(Debug)]
+pub(crate) enum Action {
+    Released(Box<Command>, AddedFlags),
+    Correction(correct::Command),
+    Edit(edits::Command),
+}
+
+/// Flags that were added to released commands.
+#[derive(Debug, Default)]
+pub(crate) struct AddedFlags {
+    /// Of `lane` and `primary dispose`.
+    pub strict: bool,
+    /// Of `api-key issue`.
+    pub source_ids: bool,
+}
+
 /// The complete command definition.
 pub fn command() -> clap::Command {
+    with_additions(released_command())
+}
+
+/// The definition for completion scripts, which have no use for grouped help or `screen NAME`.
+pub(crate) fn for_completion() -> clap::Command {
+    with_additions(Cli::command())
+}
+
+fn with_additions(command: clap::Command) -> clap::Command {
+    let switch =
+        |name: &'static str, help: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
+    command.mut_subcommands(|sub| match sub.get_name() {
+        "lane" => {
+            let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
+                        with a warning";
+            sub.arg(switch(STRICT, help))
+        }
+        "primary" => sub.mut_subcommand("dispose", |dispose| {
+            let help = "Fail if a class or a reason is missing, instead of recording the decision with a warning";
+            // --request-id stays last, before --help, which clap puts at 999.
+            dispose.arg(switch(STRICT, help)).mut_arg("request_id", |id| id.display_order(998))
+        }),
+        "api-key" => sub.mut_subcommand("issue", |issue| {
+            let help = "Make the yente-compatible API give each result the ID of its source list as `id`";
+            issue.arg(switch(SOURCE_IDS, help))
+        }),
+        "crossing" => insert_after::<correct::Command>(sub, "get"),
+        "lookout" => insert_after::<edits::Command>(sub, "update"),
+        _ => sub,
+    })
+}
+
+/// Adds the subcommands of `S`, which the help lists after the one named.
+fn insert_after<S: Subcommand>(parent: clap::Command, name: &str) -> clap::Command {
+    let names = |command: &clap::Command| Vec::from_iter(command.get_subcommands().map(|it| it.get_name().to_string()));
+    // Augmenting the parent itself would replace its description with that of `S`.
+    let added = S::augment_subcommands(clap::Command::new("added"));
+    let mut order = names(&parent);
+    let later = order.split_off(order.iter().position(|it| it == name).map_or(order.len(), |place| place + 1));
+    order.extend(names(&added).into_iter().chain(later));
+    parent.subcommands(added.get_subcommands().cloned()).mut_subcommands(|sub| {
+        let place = order.iter().take_while(|it| it.as_str() != sub.get_name()).count();
+        sub.display_order(place)
+    })
+}
+
+/// The part of the definition that [`Cli`] can hold.
+fn released_command() -> clap::Command {
     let name = Arg::new(NAME_WORDS)
         .value_name("NAME")
         .num_args(1..)
@@ -75,10 +157,45 @@ pub fn command() -> clap::Command {
     command.before_help(list).help_template(TEMPLATE)
 }
 
-/// Parses arguments, starting with the program name.
+/// Parses arguments, starting with the program name. A flag or subcommand that [`Cli`] cannot hold is an error.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
+    cli_from(&released_command().try_get_matches_from(arguments)?)
+}
+
+/// As [`parse`], for the complete definition.
+#[doc(hidden)]
+pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result<Invocation, clap::Error> {
     let matches = command().try_get_matches_from(arguments)?;
-    let mut cli = Cli::from_arg_matches(&matches)?;
+    let action = if let Some(command) = added_subcommand(&matches, "crossing")? {
+        Action::Correction(command)
+    } else if let Some(command) = added_subcommand(&matches, "lookout")? {
+        Action::Edit(command)
+    } else {
+        let is_set = |path: &[&str], flag: &str| {
+            let leaf = path.iter().try_fold(&matches, |parent, name| parent.subcommand_matches(name));
+            leaf.is_some_and(|leaf| leaf.get_flag(flag))
+        };
+        let flags = AddedFlags {
+            strict: is_set(&["lane"], STRICT) || is_set(&["primary", "dispose"], STRICT),
+            source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
+        };
+        Action::Released(Box::new(cli_from(&matches)?.command), flags)
+    };
+    Ok(Invocation {
+        context: matches.get_one("context").cloned(),
+        identity: matches.get_one("identity").cloned(),
+        output: matches.get_one("output").copied().unwrap_or_default(),
+        action,
+    })
+}
+
+fn added_subcommand<S: Subcommand>(matches: &ArgMatches, parent: &str) -> Result<Option<S>, clap::Error> {
+    let parent = matches.subcommand_matches(parent);
+    parent.filter(|it| it.subcommand_name().is_some_and(S::has_subcommand)).map(S::from_arg_matches).transpose()
+}
+
+fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
+    let mut cli = Cli::from_arg_matches(matches)?;
     if let Command::Screen(args) = &mut cli.command
         && let Some(screen) = matches.subcommand_matches("screen")
         && let Some(name) = positional_name(screen)?
@@ -132,6 +249,36 @@ mod tests {
 
     fn parsed(line: &str) -> Result<Command, clap::Error> {
         parse(line.split(' ').map(OsString::from)).map(|cli| cli.command)
+    }
+
+    fn invocation(line: &str) -> Invocation {
+        parse_invocation(line.split(' ').map(OsString::from)).expect(line)
+    }
+
+    #[test]
+    fn an_added_flag_is_read_or_refused_but_never_dropped() {
+        for (line, flag, expected) in [
+            ("portcullis lane 4", "--strict", (true, false)),
+            ("portcullis primary dispose 00 --lane 4 --name N --disposition admitted", "--strict", (true, false)),
+            ("portcullis api-key issue TSA vetting", "--source-ids", (false, true)),
+        ] {
+            let flags = |line: &str| match invocation(line).action {
+                Action::Released(_, flags) => (flags.strict, flags.source_ids),
+                other => panic!("{other:?}"),
+            };
+            let flagged = format!("{line} {flag}");
+            assert_eq!((flags(line), flags(&flagged)), ((false, false), expected), "{line}");
+            assert!(parsed(line).is_ok() && parsed(&flagged).is_err(), "{line}");
+        }
+    }
+
+    #[test]
+    fn an_added_subcommand_takes_the_global_flags() {
+        let it = invocation("portcullis --context C crossing history 00 --as U --output json");
+        assert!(matches!(it.action, Action::Correction(correct::Command::History { .. })));
+        assert_eq!((it.context, it.identity, it.output), (Some("C".into()), Some("U".into()), Form::Json));
+        assert!(matches!(invocation("portcullis lookout pending").action, Action::Edit(_)));
+        assert!(matches!(invocation("portcullis lookout history 00").action, Action::Released(..)));
     }
 
     #[test]

@@ -8,12 +8,12 @@ use portcullis_cli::playground::suspension;
 use portcullis_cli::{command_line, commands};
 
 fn main() -> ExitCode {
-    let cli = command_line::parse(std::env::args_os()).unwrap_or_else(|error| error.exit());
-    let (context, form) = (cli.context.clone(), cli.output);
+    let invocation = command_line::parse_invocation(std::env::args_os()).unwrap_or_else(|error| error.exit());
+    let (context, form) = (invocation.context.clone(), invocation.output);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let result = match runtime {
         Ok(runtime) => {
-            let result = runtime.block_on(commands::run(cli));
+            let result = runtime.block_on(commands::run_invocation(invocation));
             // A reader of a list may still sit in a blocking read; the process need not wait for it.
             runtime.shutdown_background();
             result

@@ -16,26 +16,43 @@ use cli_base::error::CliError;
 use cli_base::output::Output;
 
 use crate::args::{Cli, Command};
+use crate::command_line::{Action, AddedFlags, Invocation};
 use crate::context::Globals;
 
 /// Runs a command to its end.
 pub async fn run(cli: Cli) -> Result<(), CliError> {
-    let globals = Globals { context: cli.context, identity: cli.identity, output: Output::new(cli.output) };
-    match cli.command {
+    let Cli { context, identity, output, command } = cli;
+    let action = Action::Released(Box::new(command), AddedFlags::default());
+    run_invocation(Invocation { context, identity, output, action }).await
+}
+
+/// As [`run`], including the flags and subcommands that [`Cli`] cannot hold.
+#[doc(hidden)]
+pub async fn run_invocation(Invocation { context, identity, output, action }: Invocation) -> Result<(), CliError> {
+    let globals = Globals { context, identity, output: Output::new(output) };
+    match action {
+        Action::Released(command, flags) => run_released(globals, *command, flags).await,
+        Action::Correction(command) => records::crossing::correct::run(&globals, command).await,
+        Action::Edit(command) => records::lookout::edits::run(&globals, command).await,
+    }
+}
+
+async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> Result<(), CliError> {
+    match command {
         Command::Playground(args) => tools::playground::run(&globals, args).await,
         Command::Gateway(args) => partners::gateway::run(&globals, *args).await,
         Command::Portal(args) => tools::portal::run(&globals, *args).await,
-        Command::ApiKey(command) => accounts::api_key::run(&globals, command).await,
+        Command::ApiKey(command) => accounts::api_key::run_with(&globals, command, flags.source_ids).await,
         Command::Interface(command) => partners::interface::run(&globals, command).await,
         Command::Import(args) => records::import::run(&globals, args).await,
         Command::Source(args) => records::source::run(&globals, args).await,
         Command::Retention(command) => records::retention::run(&globals, command).await,
         Command::Vet(args) => screening::vet::run(&globals, *args).await,
         Command::Screen(args) => screening::screen::run(&globals, args).await,
-        Command::Primary(command) => screening::primary::run(&globals, command).await,
+        Command::Primary(command) => screening::primary::run_with(&globals, command, flags.strict).await,
         Command::Partner(command) => partners::partner::run(&globals, command).await,
         Command::Manifest(command) => screening::manifest::run(&globals, *command).await,
-        Command::Lane(args) => screening::lane::run(&globals, args).await,
+        Command::Lane(args) => screening::lane::run_with(&globals, args, flags.strict).await,
         Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => screening::find::run(&globals, *args).await,
         Command::Crossing(command) => records::crossing::run(&globals, command).await,

@@ -70,7 +70,8 @@ fn decode(row: files::Traveller) -> Result<Traveller, FileError> {
 
 fn judge(Screened { traveller, mut line, receipts }: Screened) -> Result<files::Screened, FileError> {
     // The largest part of an answer, which neither the page nor the report shows.
-    line.hits.iter_mut().chain(&mut line.possible).flat_map(|hit| &mut hit.explanation).for_each(|it| it.words.clear());
+    let matches = line.view.hits.iter_mut().chain(&mut line.view.possible);
+    matches.flat_map(|hit| &mut hit.explanation).for_each(|it| it.words.clear());
     let mut answer = serde_json::to_value(&line).map_err(internal)?;
     answer["receipts"] = receipts.into();
     let verdict = RowResult::parse(&answer.to_string())?;

@@ -7,13 +7,13 @@ use batch::answer::{AsOf, AuditRef, DocumentCheck, Hit, WITHHELD, Warning};
 use cli_base::output::Colour;
 use cli_base::text::{optional, percent, wrapped};
 use client::v1;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
 use super::crossing::Crossing;
 use super::document::Standing;
 
-/// The answer about all who stand at a lane.
-#[derive(Debug, Clone, PartialEq, Serialize)]
+/// The answer about all who stand at a lane. The verdicts are not part of it: read them from the response.
+#[derive(Debug, Clone, PartialEq)]
 pub struct Inspection {
     pub encounter: String,
     /// `refer`, `ask-again` or `go`.
@@ -26,11 +26,9 @@ pub struct Inspection {
     /// Who looks for the vehicle.
     pub vehicle: Vec<Hit>,
     /// More lookouts matched than are listed; present only then.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_vehicle_hits: bool,
     /// Weaker matches, which refer nobody.
     pub vehicle_possible: Vec<Hit>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_vehicle_possible: bool,
     pub vehicle_crossings: Vec<Crossing>,
     pub unchecked: Vec<String>,
@@ -38,9 +36,61 @@ pub struct Inspection {
     pub policy_version: u64,
     pub as_of: Option<AsOf>,
     pub audit: Option<AuditRef>,
-    /// Absent if the node is too old to give one.
-    #[serde(skip_serializing_if = "Option::is_none")]
+}
+
+/// An inspection with its verdicts, which are absent if the node is too old to give them. Commands print this.
+#[derive(Debug, Clone)]
+pub(crate) struct AdvisedInspection {
+    pub view: Inspection,
     pub verdict: Option<Verdict>,
+    /// In the order of the travellers.
+    traveller_verdicts: Vec<Option<Verdict>>,
+}
+
+/// The JSON of both. `flatten` cannot put a verdict into each traveller and keep the order of the keys.
+#[derive(Serialize)]
+struct InspectionJson<'a> {
+    encounter: &'a str,
+    advice: &'a str,
+    refer: bool,
+    reason: &'a str,
+    referral: Option<&'a str>,
+    safety: &'a [String],
+    travellers: Vec<TravellerJson<'a>>,
+    vehicle: &'a [Hit],
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    more_vehicle_hits: bool,
+    vehicle_possible: &'a [Hit],
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    more_vehicle_possible: bool,
+    vehicle_crossings: &'a [Crossing],
+    unchecked: &'a [String],
+    partial: bool,
+    policy_version: u64,
+    as_of: Option<&'a AsOf>,
+    audit: Option<&'a AuditRef>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<&'a Verdict>,
+}
+
+#[derive(Serialize)]
+struct TravellerJson<'a> {
+    #[serde(flatten)]
+    view: &'a Traveller,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<&'a Verdict>,
+}
+
+impl Serialize for Inspection {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.json_with(None, &[]).serialize(serializer)
+    }
+}
+
+impl Serialize for AdvisedInspection {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.view.json_with(self.verdict.as_ref(), &self.traveller_verdicts).serialize(serializer)
+    }
 }
 
 /// The answer about one of them.
@@ -68,8 +118,6 @@ pub struct Traveller {
     pub crossings: Vec<Crossing>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub manifest: Option<super::manifest::Match>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub verdict: Option<Verdict>,
 }
 
 impl Traveller {
@@ -92,7 +140,6 @@ impl Traveller {
             possible: message.possible.into_iter().map(Hit::from).collect(),
             more_possible: message.more_possible,
             manifest: message.manifest.map(Into::into),
-            verdict: message.verdict.map(Verdict::from),
             document: document.map(Standing::from),
             document_checks,
             warnings: warnings.into_iter().map(Warning::from).collect(),
@@ -142,38 +189,57 @@ impl Inspection {
             policy_version: message.policy_version,
             as_of: message.as_of.map(AsOf::from),
             audit: message.audit.map(AuditRef::from),
-            verdict: message.verdict.map(Verdict::from),
         }
     }
 
     /// What to do, and the colour that it stands in.
     pub fn head(&self) -> (String, Colour) {
-        match headline(self.verdict.as_ref().map_or(&self.advice, |it| &it.state), self.referral.as_deref()) {
+        self.head_with(None)
+    }
+
+    fn head_with(&self, verdict: Option<&Verdict>) -> (String, Colour) {
+        match headline(verdict.map_or(&self.advice, |it| &it.state), self.referral.as_deref()) {
             (head, Colour::Green) if !self.safety.is_empty() || !self.unchecked.is_empty() => (head, Colour::Yellow),
             head => head,
         }
     }
 
-    /// Takes the verdicts that the node gave once partners had answered.
-    pub fn update(&mut self, party: Verdict, travellers: Vec<v1::Verdict>) {
-        self.unchecked.retain(|line| self.verdict.as_ref().is_none_or(|old| !old.unchecked.contains(line)));
-        self.unchecked.extend_from_slice(&party.unchecked);
-        for (shown, verdict) in self.travellers.iter_mut().zip(travellers) {
-            (shown.refer, shown.reason) = (verdict.advice == "refer", verdict.reason.clone());
-            (shown.referral, shown.verdict) = (optional(verdict.referral.clone()), Some(verdict.into()));
+    fn json_with<'a>(&'a self, verdict: Option<&'a Verdict>, of_each: &'a [Option<Verdict>]) -> InspectionJson<'a> {
+        let verdict_at = |place: usize| of_each.get(place).and_then(Option::as_ref);
+        let travellers = self.travellers.iter().enumerate();
+        InspectionJson {
+            encounter: &self.encounter,
+            advice: &self.advice,
+            refer: self.refer,
+            reason: &self.reason,
+            referral: self.referral.as_deref(),
+            safety: &self.safety,
+            travellers: travellers.map(|(place, view)| TravellerJson { view, verdict: verdict_at(place) }).collect(),
+            vehicle: &self.vehicle,
+            more_vehicle_hits: self.more_vehicle_hits,
+            vehicle_possible: &self.vehicle_possible,
+            more_vehicle_possible: self.more_vehicle_possible,
+            vehicle_crossings: &self.vehicle_crossings,
+            unchecked: &self.unchecked,
+            partial: self.partial,
+            policy_version: self.policy_version,
+            as_of: self.as_of.as_ref(),
+            audit: self.audit.as_ref(),
+            verdict,
         }
-        let Verdict { advice, reason, referral, safety, .. } = party.clone();
-        (self.refer, self.advice, self.reason, self.referral) = (advice == "refer", advice, reason, referral);
-        (self.safety, self.verdict) = (safety, Some(party));
     }
 
     /// What to do, on the first line alone; then why, what the officer must know for his own safety, and what it stands
     /// on.
     pub fn to_text(&self) -> String {
-        let mut text = self.head().0 + "\n";
+        self.text_with(None)
+    }
+
+    fn text_with(&self, verdict: Option<&Verdict>) -> String {
+        let mut text = self.head_with(verdict).0 + "\n";
         text.push_str(&wrapped(0, &self.reason));
         text.push_str(&safety_line(&self.safety));
-        text.extend(self.verdict.iter().map(Verdict::instruction_lines));
+        text.extend(verdict.map(Verdict::instruction_lines));
         text.push_str(&AsOf::warning(&self.as_of));
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
         for (place, traveller) in self.travellers.iter().enumerate() {
@@ -188,6 +254,36 @@ impl Inspection {
         }
         let _ = writeln!(text, "\nEncounter {}", self.encounter);
         text
+    }
+}
+
+impl AdvisedInspection {
+    pub fn new(mut message: v1::InspectResponse, asked: &[v1::Traveller]) -> Self {
+        let verdict = message.verdict.take().map(Verdict::from);
+        let traveller_verdicts = message.travellers.iter_mut().map(|it| it.verdict.take().map(Verdict::from)).collect();
+        Self { view: Inspection::new(message, asked), verdict, traveller_verdicts }
+    }
+
+    pub fn head(&self) -> (String, Colour) {
+        self.view.head_with(self.verdict.as_ref())
+    }
+
+    pub fn to_text(&self) -> String {
+        self.view.text_with(self.verdict.as_ref())
+    }
+
+    /// Takes the verdicts that the node gave once partners had answered.
+    pub fn update(&mut self, party: Verdict, travellers: Vec<v1::Verdict>) {
+        let view = &mut self.view;
+        view.unchecked.retain(|line| self.verdict.as_ref().is_none_or(|old| !old.unchecked.contains(line)));
+        view.unchecked.extend_from_slice(&party.unchecked);
+        for ((shown, kept), verdict) in view.travellers.iter_mut().zip(&mut self.traveller_verdicts).zip(travellers) {
+            (shown.refer, shown.reason) = (verdict.advice == "refer", verdict.reason.clone());
+            (shown.referral, *kept) = (optional(verdict.referral.clone()), Some(verdict.into()));
+        }
+        let Verdict { advice, reason, referral, safety, .. } = party.clone();
+        (view.refer, view.advice, view.reason, view.referral) = (advice == "refer", advice, reason, referral);
+        (view.safety, self.verdict) = (safety, Some(party));
     }
 }
 
@@ -303,6 +399,24 @@ Encounter 0e
         for advice in ["ask-again", "", "of a later node"] {
             assert_eq!(first(advice).as_deref(), Some("NOT FULLY CHECKED: ASK AGAIN"), "{advice}");
         }
+    }
+
+    #[test]
+    fn the_verdicts_end_the_json_of_each_traveller_and_of_the_party() {
+        let verdict = |state: &str| v1::Verdict { state: state.into(), ..Default::default() };
+        let assert_shows = |shown: &AdvisedInspection, state: &str, head: &str| {
+            let json = cli_base::output::json(shown).expect("encodes");
+            for before in [r#""crossings":[]"#, r#""audit":null"#] {
+                assert!(json.contains(&format!(r#"{before},"verdict":{{"advice":"","state":"{state}","#)), "{json}");
+            }
+            assert_eq!(shown.to_text().lines().next(), Some(head));
+        };
+        let mut message = answer("go");
+        (message.verdict, message.travellers[0].verdict) = (Some(verdict("compare")), Some(verdict("compare")));
+        let mut shown = AdvisedInspection::new(message, &asked());
+        assert_shows(&shown, "compare", "COMPARE");
+        shown.update(verdict("refer").into(), vec![verdict("refer")]);
+        assert_shows(&shown, "refer", "REFER");
     }
 
     #[test]

@@ -8,6 +8,7 @@ use cli_base::progress::Progress;
 use serde::Serialize;
 use table::ColumnReport;
 
+use crate::answer::verdict::Advised;
 use crate::outcome::{Outcome, RowResult};
 use crate::report::Report;
 use crate::screening::Screened;
@@ -52,7 +53,7 @@ struct Outcomes {
 #[derive(Serialize)]
 struct Stored<'a> {
     #[serde(flatten)]
-    line: &'a Line,
+    line: &'a Advised<Line>,
     file_row: u64,
     input: &'a str,
     /// Only with a report, which needs them after resuming. Without them, equal answers are equal bytes.
@@ -98,11 +99,11 @@ impl Results {
 
     /// Takes the answer to the next row.
     pub fn push(&mut self, Screened { traveller, line, receipts }: Screened) -> Result<(), CliError> {
-        self.summary.with_hits += u64::from(!line.hits.is_empty());
-        self.summary.with_possible += u64::from(!line.possible.is_empty());
-        self.summary.reported_documents += u64::from(line.document_state.is_some());
-        self.summary.errors += u64::from(line.error.is_some());
-        self.summary.noted += u64::from(line.note.is_some());
+        self.summary.with_hits += u64::from(!line.view.hits.is_empty());
+        self.summary.with_possible += u64::from(!line.view.possible.is_empty());
+        self.summary.reported_documents += u64::from(line.view.document_state.is_some());
+        self.summary.errors += u64::from(line.view.error.is_some());
+        self.summary.noted += u64::from(line.view.note.is_some());
         let receipts = self.report.is_some().then_some(receipts);
         let json = cli_base::output::json(&Stored {
             line: &line,

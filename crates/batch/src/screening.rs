@@ -7,6 +7,7 @@ use client::convert::verdict::combined;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::screening::primary::Advice;
 
+use crate::answer::verdict::Advised;
 use crate::answer::{Answer, Hit};
 use crate::sink::Line;
 use crate::travellers::{Traveller, add};
@@ -17,7 +18,8 @@ const PARTIAL_ATTEMPTS: u32 = 3;
 /// A traveller with the answer.
 pub struct Screened {
     pub traveller: Traveller,
-    pub line: Line,
+    /// Has no verdict for a row without an answer, or where it would only repeat a plain `go`.
+    pub line: Advised<Line>,
     /// One for each answered query.
     pub receipts: Vec<String>,
 }
@@ -71,19 +73,17 @@ async fn collect(
     Ok(Screened { line: line_of(&traveller, answers, verdict), traveller, receipts })
 }
 
-fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verdict>) -> Line {
+fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verdict>) -> Advised<Line> {
     let Some(mut answer) = answers.into_iter().reduce(merge) else {
         let (error, advice) = (Some(traveller.gaps.join("; ")), Some(Advice::AskAgain.to_string()));
-        return Line { row: traveller.number, error, advice, ..Line::default() };
+        return Advised { view: Line { row: traveller.number, error, ..Line::default() }, advice, verdict: None };
     };
     answer.unchecked.extend_from_slice(&traveller.gaps);
     // Gaps that only the verdict names, such as partners that a system cannot ask.
     if !answer.partial {
         verdict.iter().flat_map(|it| &it.unchecked).for_each(|gap| add(&mut answer.unchecked, gap.clone()));
     }
-    Line {
-        advice: verdict.as_ref().map(|it| it.advice.clone()),
-        verdict: verdict.filter(|it| it.state != "go" || !it.reasons.is_empty()).map(Into::into),
+    let view = Line {
         row: traveller.number,
         error: answer.is_not_fully_checked().then(|| format!("not fully checked: {}", answer.gaps())),
         note: (!traveller.notes.is_empty()).then(|| traveller.notes.join("; ")),
@@ -96,6 +96,11 @@ fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verd
         partial: answer.partial,
         document_checks: answer.document_checks,
         warnings: answer.warnings,
+    };
+    Advised {
+        view,
+        advice: verdict.as_ref().map(|it| it.advice.clone()),
+        verdict: verdict.filter(|it| it.state != "go" || !it.reasons.is_empty()).map(Into::into),
     }
 }
 

@@ -11,7 +11,6 @@ use cli_base::error::CliError;
 use model::base::limits::MESSAGE_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
-use crate::answer::verdict::Verdict;
 use crate::answer::{DocumentCheck, Hit, Warning};
 
 /// The limit of a line: an answer is one message, and its JSON is less than eight times as long.
@@ -52,12 +51,6 @@ pub struct Line {
     pub document_checks: Vec<DocumentCheck>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
-    /// `refer`, `ask-again` or `go`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub advice: Option<String>,
-    /// Absent for a row without an answer, and where it would only repeat a plain `go`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub verdict: Option<Verdict>,
 }
 
 /// The fields of a line that resuming needs.

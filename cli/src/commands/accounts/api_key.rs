@@ -40,9 +40,6 @@ pub enum Command {
         /// YYYY-MM-DD or a time, within two years [default: in one year].
         #[arg(long, value_name = "T")]
         expires: Option<String>,
-        /// Make the yente-compatible API give each result the ID of its source list as `id`.
-        #[arg(long)]
-        source_ids: bool,
     },
     /// Revoke a key immediately.
     Revoke {
@@ -85,10 +82,15 @@ impl Listed {
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    run_with(globals, command, false).await
+}
+
+/// As [`run`], with the value of `issue --source-ids`.
+pub(crate) async fn run_with(globals: &Globals, command: Command, source_ids: bool) -> Result<(), CliError> {
     let client = globals.client_for(Function::AgreementApprove)?;
     let request_id = client.new_request_id().to_string();
     match command {
-        Command::Issue { agency, system, purpose, expires, source_ids } => {
+        Command::Issue { agency, system, purpose, expires } => {
             let mut api_key = generate(&SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?);
             api_key.extend(source_ids.then_some(KEY_SUFFIX));
             let sha256 = to_hex(&digest_of(&api_key));

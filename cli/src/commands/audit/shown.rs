@@ -1,6 +1,7 @@
 //! `audit shown`: reconstructs from an audit event what an officer was shown, and checks it against the event's digest.
 
 use batch::answer::Answer;
+use batch::answer::verdict::Advised;
 use cli_base::error::CliError;
 use cli_base::output::note;
 use client::{Client, v1};
@@ -15,7 +16,7 @@ use super::search::{Events, Question};
 use crate::context::Globals;
 use crate::view::event::Event;
 use crate::view::policy::Policies;
-use crate::view::primary::Inspection;
+use crate::view::primary::AdvisedInspection;
 use crate::view::record::Record;
 
 /// Flags of `audit shown`.
@@ -69,8 +70,8 @@ const CLOCKS_DIFFER_MS: u64 = 5_000;
 #[derive(Debug, Serialize)]
 struct Shown {
     event: Event,
-    answer: Option<Answer>,
-    inspection: Option<Inspection>,
+    answer: Option<Advised<Answer>>,
+    inspection: Option<AdvisedInspection>,
     record: Option<Record>,
     policies: Option<Policies>,
     compared: String,
@@ -83,8 +84,8 @@ impl From<v1::ShownResponse> for Shown {
         let inspection = v1::InspectResponse::decode(&inspection[..]).ok().filter(|_| !inspection.is_empty());
         Self {
             event: event.unwrap_or_default().into(),
-            answer: screen.map(Answer::from),
-            inspection: inspection.map(|inspection| Inspection::new(inspection, &[])),
+            answer: screen.map(Advised::from),
+            inspection: inspection.map(|inspection| AdvisedInspection::new(inspection, &[])),
             record: record.map(Record::from),
             policies: policies.map(Policies::from),
             compared,
@@ -101,7 +102,7 @@ impl Shown {
             "different" => format!("THIS IS NOT WHAT WAS SHOWN, but a reconstruction: {reason}."),
             _ => format!("Not compared with what was shown: {reason}."),
         };
-        let shown = self.answer.as_ref().map(Answer::to_text).or(self.record.as_ref().map(Record::to_text));
+        let shown = self.answer.as_ref().map(Advised::to_text).or(self.record.as_ref().map(Record::to_text));
         let shown = shown.or(self.inspection.as_ref().map(|inspection| inspection.to_text()));
         let shown = shown.map(|shown| format!("\n\n{}", shown.trim_end())).unwrap_or_default();
         format!("{}{shown}\n\n{compared}", self.event.to_text())

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use batch::answer::Answer;
-use batch::answer::verdict::Verdict;
+use batch::answer::verdict::{Advised, Verdict};
 use cli_base::error::CliError;
 use cli_base::output::{Colour, Form, Output};
 use client::federation::{WAIT_MS_MAX, left_out, status};
@@ -13,7 +13,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::view::partners::Federated;
-use crate::view::primary::Inspection;
+use crate::view::primary::{AdvisedInspection, Inspection};
 
 /// Longer than any partner's deadline.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -130,17 +130,17 @@ fn token_of(as_of: Option<&v1::AsOf>) -> String {
 /// Prints the answer of `screen`, which a client that follows partners has asked for.
 pub async fn screened(output: Output, client: &Client, response: v1::ScreenResponse) -> Result<(), CliError> {
     let (partners, token) = (left_out(response.as_of.as_ref()), token_of(response.as_of.as_ref()));
-    let local = Answer::from(response);
-    let Some((names, obstacle)) = partners else { return output.show(&local, Answer::to_text) };
+    let local = Advised::<Answer>::from(response);
+    let Some((names, obstacle)) = partners else { return output.show(&local, Advised::to_text) };
     // A script that knows nothing of partners takes an answer without `hits` and `unchecked` as clear.
     let with = |result: &Federated| {
         let mut answer = local.clone();
-        answer.unchecked.retain(|line| !line.starts_with("partner"));
-        answer.unchecked.extend(result.gaps());
-        answer.unchecked.extend((result.outcome == "hit").then(|| "partners: there is a hit to review".into()));
+        answer.view.unchecked.retain(|line| !line.starts_with("partner"));
+        answer.view.unchecked.extend(result.gaps());
+        answer.view.unchecked.extend((result.outcome == "hit").then(|| "partners: there is a hit to review".into()));
         answer
     };
-    let own = Answer { verdict: None, ..with(&Federated::default()) };
+    let own = with(&Federated::default()).view;
     let text = format!("LOCAL RECORDS ONLY. Partners follow: {}.\n{}", names.join(", "), own.to_text());
     let mut follower = Follower::new(output, Federated::awaiting(names));
     output.show(&Combined { local: &with(&follower.result), federated: &follower.result }, |_| text)?;
@@ -157,7 +157,7 @@ pub async fn screened(output: Output, client: &Client, response: v1::ScreenRespo
     follower.conclude(&Combined { local: &last, federated: &follower.result }, head)
 }
 
-/// Prints the answer at a lane, which a client that follows partners has asked for. Returns it with the final verdict.
+/// Prints the answer at a lane, which a client that follows partners has asked for. Returns it with the final advice.
 pub async fn inspected(
     output: Output,
     client: &Client,
@@ -168,17 +168,17 @@ pub async fn inspected(
     // Partners are not asked about flights and vessels.
     let partners = left_out(response.as_of.as_ref()).filter(|_| !travellers.is_empty() || !plate.is_empty());
     let token = token_of(response.as_of.as_ref());
-    let mut shown = Inspection::new(response, travellers);
+    let mut shown = AdvisedInspection::new(response, travellers);
     let Some((names, obstacle)) = partners else {
-        output.show_headed(&shown, shown.head().1, Inspection::to_text)?;
-        return Ok(shown);
+        output.show_headed(&shown, shown.head().1, AdvisedInspection::to_text)?;
+        return Ok(shown.view);
     };
-    if shown.verdict.is_none() && !shown.refer {
-        (shown.advice, shown.reason) = ("ask-again".into(), OLD_NODE.into());
+    if shown.verdict.is_none() && !shown.view.refer {
+        (shown.view.advice, shown.view.reason) = ("ask-again".into(), OLD_NODE.into());
     }
     let (mut follower, mut first) = (Follower::new(output, Federated::awaiting(names)), shown.clone());
     if first.verdict.as_ref().is_some_and(|verdict| verdict.state == "wait") {
-        first.advice = "wait".into();
+        first.view.advice = "wait".into();
     }
     output
         .show_headed(&Combined { local: &first, federated: &follower.result }, first.head().1, |_| first.to_text())?;
@@ -188,8 +188,8 @@ pub async fn inspected(
     }
     shown.verdict.iter_mut().for_each(Verdict::stop_waiting);
     let (head, colour) = shown.head();
-    let details = shown.verdict.as_ref().map_or_else(|| shown.reason.clone(), Verdict::details);
+    let details = shown.verdict.as_ref().map_or_else(|| shown.view.reason.clone(), Verdict::details);
     let head = format!("{head}\n{}", details.trim_end());
     follower.conclude(&Combined { local: &shown, federated: &follower.result }, (head, colour))?;
-    Ok(shown)
+    Ok(shown.view)
 }

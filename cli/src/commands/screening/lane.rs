@@ -28,9 +28,6 @@ pub struct Args {
     /// Mode of travel.
     #[arg(long, value_parser = ["land", "air", "sea"], default_value = "land")]
     pub mode: String,
-    /// Ask for a missing class or reason even if the input is not a terminal, instead of recording with a warning.
-    #[arg(long)]
-    pub strict: bool,
 }
 
 const WHO: &str = "\
@@ -53,7 +50,13 @@ const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
 const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
 
 /// Serves encounters until the input ends. An error in one is printed, and the lane stays open.
-pub async fn run(globals: &Globals, Args { lane, direction, mode, strict }: Args) -> Result<(), CliError> {
+pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    run_with(globals, args, false).await
+}
+
+/// As [`run`], with the value of `--strict`.
+pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Result<(), CliError> {
+    let Args { lane, direction, mode } = args;
     let strict = strict || std::io::stdin().is_terminal();
     check_code("lane", &lane)?;
     let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);

@@ -125,9 +125,6 @@ pub struct Dispose {
     /// A short comment, or the reason for deciding against the advice; as for --disposition.
     #[arg(long, value_name = "TEXT")]
     pub comment: Vec<String>,
-    /// Fail if a class or a reason is missing, instead of recording the decision with a warning.
-    #[arg(long)]
-    pub strict: bool,
     #[command(flatten)]
     pub once: Once,
 }
@@ -224,9 +221,14 @@ fn canonical(text: &str, parsed: Option<impl ToString>) -> String {
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    run_with(globals, command, false).await
+}
+
+/// As [`run`], with the value of `dispose --strict`.
+pub(crate) async fn run_with(globals: &Globals, command: Command, strict: bool) -> Result<(), CliError> {
     match command {
         Command::Inspect(args) => inspect(globals, *args).await,
-        Command::Dispose(args) => dispose(globals, *args).await,
+        Command::Dispose(args) => dispose(globals, *args, strict).await,
         Command::Referrals => {
             let answer = globals.client_for(Function::SecondaryInspect)?.referrals(v1::ReferralsRequest {}).await?;
             globals.output.show(&Referrals::from(answer), Referrals::to_text)
@@ -253,8 +255,8 @@ async fn inspect(globals: &Globals, args: Inspect) -> Result<(), CliError> {
     crate::commands::partners::answers::inspected(globals.output, &client, &travellers, &plate, answer).await.map(drop)
 }
 
-async fn dispose(globals: &Globals, args: Dispose) -> Result<(), CliError> {
-    let Dispose { encounter, stands, disposition, class, admit_until, referral, comment, strict, once } = args;
+async fn dispose(globals: &Globals, args: Dispose, strict: bool) -> Result<(), CliError> {
+    let Dispose { encounter, stands, disposition, class, admit_until, referral, comment, once } = args;
     let travellers = stands.travellers()?;
     let count = travellers.len();
     let (dispositions, classes) =

@@ -1,6 +1,5 @@
 //! `completion`: the completion script of a shell.
 
-use clap::CommandFactory;
 use clap_complete::Shell;
 use cli_base::error::CliError;
 
@@ -18,6 +17,6 @@ pub struct Args {
 /// Prints the script.
 pub fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut crate::args::Cli::command(), "portcullis", &mut script);
+    clap_complete::generate(args.shell, &mut crate::command_line::for_completion(), "portcullis", &mut script);
     globals.output.bytes(&script)
 }

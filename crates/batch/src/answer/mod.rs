@@ -11,8 +11,9 @@ use client::{metadata, v1};
 use serde::Serialize;
 
 pub use self::parts::{AuditRef, Overridden, Warning};
-use self::verdict::Verdict;
+use self::verdict::{Advised, Verdict};
 
+/// What a query found. The advice and the verdict are not part of it: read them from the response.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Answer {
     pub hits: Vec<Hit>,
@@ -39,11 +40,6 @@ pub struct Answer {
     pub document_checks: Vec<DocumentCheck>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
-    /// `refer`, `ask-again` or `go`. This and the verdict are absent if the node is too old to give them.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub advice: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub verdict: Option<Verdict>,
 }
 
 /// The check of one field of a machine readable zone.
@@ -167,12 +163,10 @@ impl From<v1::ScreenResponse> for Answer {
             more_possible,
             unchecked,
             document_state,
-            advice,
-            verdict,
+            advice: _,
+            verdict: _,
         } = message;
         Self {
-            advice: optional(advice),
-            verdict: verdict.map(Verdict::from),
             hits: hits.into_iter().map(Hit::from).collect(),
             more_hits,
             possible: possible.into_iter().map(Hit::from).collect(),
@@ -186,6 +180,21 @@ impl From<v1::ScreenResponse> for Answer {
             document_checks: document_checks.into_iter().map(DocumentCheck::from).collect(),
             warnings: warnings.into_iter().map(Warning::from).collect(),
         }
+    }
+}
+
+impl From<v1::ScreenResponse> for Advised<Answer> {
+    fn from(mut message: v1::ScreenResponse) -> Self {
+        let advice = optional(std::mem::take(&mut message.advice));
+        let verdict = message.verdict.take().map(Verdict::from);
+        Self { view: message.into(), advice, verdict }
+    }
+}
+
+impl Advised<Answer> {
+    /// The answer for an officer, with the verdict.
+    pub fn to_text(&self) -> String {
+        self.view.text_with(self.verdict.as_ref())
     }
 }
 
@@ -229,6 +238,10 @@ impl Answer {
 
     /// The answer for an officer: the action first, then the person, then the reasons.
     pub fn to_text(&self) -> String {
+        self.text_with(None)
+    }
+
+    fn text_with(&self, verdict: Option<&Verdict>) -> String {
         let mut text = String::new();
         if let Some(state) = &self.document_state {
             let _ = writeln!(text, "DOCUMENT REPORTED {} by its issuer", state.to_uppercase());
@@ -248,7 +261,7 @@ impl Answer {
             hit.write(&mut text);
             text.push('\n');
         }
-        let verdict = match (self.hits.len(), self.gaps().as_str()) {
+        let summary = match (self.hits.len(), self.gaps().as_str()) {
             (0, "") if !self.possible.is_empty() => "No hit.".to_string(),
             (0, "") => "No lookout found.".to_string(),
             (0, gaps) => format!("NOT FULLY CHECKED: {gaps}. This is not a clear answer; ask again."),
@@ -256,7 +269,7 @@ impl Answer {
             (n, "") => format!("{n} lookouts found."),
             (n, gaps) => format!("{n} found, NOT FULLY CHECKED: {gaps}."),
         };
-        text.push_str(&verdict);
+        text.push_str(&summary);
         let overridden = self.hits.iter().filter(|hit| hit.overridden.is_some()).count();
         if overridden > 0 {
             let _ = write!(text, " Of these overridden: {overridden}.");
@@ -271,7 +284,7 @@ impl Answer {
                 "LIST SHORTENED: more lookouts match. The most severe are shown; raise --limit or narrow the query.\n",
             );
         }
-        text.extend(self.verdict.iter().map(|it| format!("Advice: {}\n{}", it.head().0, it.details())));
+        text.extend(verdict.map(|it| format!("Advice: {}\n{}", it.head().0, it.details())));
         text.push_str(&AsOf::warning(&self.as_of));
         for (at, check) in self.document_checks.iter().enumerate() {
             let label = if at == 0 { "Document" } else { "" };
@@ -406,6 +419,16 @@ mod tests {
             json,
             r#"{"hits":[{"id":"0a","source":"ofac-sdn","source_ref":"306","name":"Ivan PETROV","score":0.934,"action":"armed-and-dangerous","reason":"SDGT","explanation":[{"field":"birth_date","asked":"1970","found":"1970-01-02","agreement":1.0,"weight":0.2,"note":"same year"}],"version":2,"sentence":"Same year of birth."}],"possible":[],"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"partial":false,"policy_version":3}"#
         );
+    }
+
+    #[test]
+    fn the_advice_and_the_verdict_follow_the_answer() {
+        let verdict = Some(v1::Verdict { advice: "refer".into(), state: "refer".into(), ..Default::default() });
+        let answer =
+            Advised::<Answer>::from(v1::ScreenResponse { advice: "refer".into(), verdict, ..Default::default() });
+        let json = cli_base::output::json(&answer).expect("encodes");
+        assert!(json.contains(r#""policy_version":0,"advice":"refer","verdict":{"advice":"refer","#), "{json}");
+        assert!(answer.to_text().starts_with("No lookout found.\nAdvice: REFER\n"));
     }
 
     #[test]

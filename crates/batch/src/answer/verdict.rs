@@ -18,6 +18,19 @@ pub struct Verdict {
     pub unchecked: Vec<String>,
 }
 
+/// A released view, followed by the fields that it cannot hold. Print this, never the view alone: a verdict can refer
+/// a traveller who has no hit.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Advised<T> {
+    #[serde(flatten)]
+    pub view: T,
+    /// `refer`, `ask-again` or `go`. This and the verdict are absent if the node is too old to give them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub advice: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verdict: Option<Verdict>,
+}
+
 impl From<v1::Verdict> for Verdict {
     fn from(it: v1::Verdict) -> Self {
         let v1::Verdict { advice, state, reason, referral, reasons, safety, instructions, unchecked } = it;

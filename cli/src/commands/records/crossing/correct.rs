@@ -11,6 +11,32 @@ use crate::context::Globals;
 use crate::view::correction::{FlaggedPage, Versions};
 use crate::view::record::Change;
 
+/// The subcommands that `command_line` adds to `crossing`.
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    /// Correct a crossing; the earlier version is kept.
+    Correct(Box<Correct>),
+    /// Void a crossing that never took place, such as a duplicate; for a supervisor who did not record it.
+    Void(Target),
+    /// List the versions of a crossing, with the reason for each correction.
+    History {
+        /// The crossing's id.
+        id: String,
+    },
+    /// List your port's decisions against the advice and its corrections, newest first.
+    Flagged(Flagged),
+}
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    match command {
+        Command::Correct(args) => correct(globals, *args).await,
+        Command::Void(target) => void(globals, target).await,
+        Command::History { id } => history(globals, id).await,
+        Command::Flagged(args) => flagged(globals, args).await,
+    }
+}
+
 /// What `crossing correct` and `crossing void` both take.
 #[derive(Debug, clap::Args)]
 pub struct Target {

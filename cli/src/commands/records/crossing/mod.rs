@@ -1,6 +1,6 @@
 //! `crossing`: recorded border crossings, newest first.
 
-mod correct;
+pub(crate) mod correct;
 
 use cli_base::error::CliError;
 use client::v1;
@@ -29,17 +29,6 @@ pub enum Command {
         /// The crossing's id.
         id: String,
     },
-    /// Correct a crossing; the earlier version is kept.
-    Correct(Box<correct::Correct>),
-    /// Void a crossing that never took place, such as a duplicate; for a supervisor who did not record it.
-    Void(correct::Target),
-    /// List the versions of a crossing, with the reason for each correction.
-    History {
-        /// The crossing's id.
-        id: String,
-    },
-    /// List your port's decisions against the advice and its corrections, newest first.
-    Flagged(correct::Flagged),
     /// Record where another system holds biometrics that were captured at a crossing.
     AddBiometric {
         /// The crossing's id.
@@ -129,10 +118,6 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
                 globals.client_for(Function::QueryHistory)?.get_crossing(v1::GetCrossingRequest { id }).await?;
             globals.output.show(&Detail::from(answer), Detail::to_text)
         }
-        Command::Correct(args) => correct::correct(globals, *args).await,
-        Command::Void(target) => correct::void(globals, target).await,
-        Command::History { id } => correct::history(globals, id).await,
-        Command::Flagged(args) => correct::flagged(globals, args).await,
         Command::AddBiometric { crossing, modality, system, reference, once } => {
             let client = globals.client_for(Function::CrossingRecord)?;
             let request_id = once.id(&client);

@@ -12,6 +12,29 @@ use crate::context::Globals;
 use crate::view::lookout_edit::{Edit, Edits};
 use crate::view::record::Change;
 
+/// The subcommands that `command_line` adds to `lookout`.
+#[derive(Debug, clap::Subcommand)]
+pub enum Command {
+    /// Show edits of approved lookouts that wait for a second person, before and after.
+    Pending(Pending),
+    /// Approve another user's pending edit, which puts it in force.
+    ApproveEdit(Decide),
+    /// Reject a pending edit; the lookout returns to its approved version.
+    RejectEdit(Decide),
+    /// Withdraw your own pending edit; the lookout returns to its approved version.
+    WithdrawEdit(Decide),
+}
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    match command {
+        Command::Pending(args) => pending(globals, args).await,
+        Command::ApproveEdit(args) => decide(globals, EditDecision::Approve, args).await,
+        Command::RejectEdit(args) => decide(globals, EditDecision::Reject, args).await,
+        Command::WithdrawEdit(args) => decide(globals, EditDecision::Withdraw, args).await,
+    }
+}
+
 /// Flags of `lookout pending`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = PENDING_HELP)]

@@ -1,14 +1,13 @@
 //! `lookout`: the list of its commands; changes and reads have a file each.
 
 pub mod change;
-mod edits;
+pub(crate) mod edits;
 pub mod fields;
 pub mod life;
 pub mod read;
 pub mod review;
 
 use cli_base::error::CliError;
-use model::command::edit_lookout::EditDecision;
 use model::records::life::Step;
 
 use super::subject;
@@ -25,14 +24,6 @@ pub enum Command {
     Get(read::Get),
     /// Change fields of a lookout, if it still has the version that you saw.
     Update(Box<change::Update>),
-    /// Show edits of approved lookouts that wait for a second person, before and after.
-    Pending(edits::Pending),
-    /// Approve another user's pending edit, which puts it in force.
-    ApproveEdit(edits::Decide),
-    /// Reject a pending edit; the lookout returns to its approved version.
-    RejectEdit(edits::Decide),
-    /// Withdraw your own pending edit; the lookout returns to its approved version.
-    WithdrawEdit(edits::Decide),
     /// Remove a lookout; requires two people. Its history stays readable.
     Remove(change::Remove),
     /// Reject a request to remove a lookout.
@@ -68,10 +59,6 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Create(args) => change::create(globals, *args).await,
         Command::Update(args) => change::update(globals, *args).await,
-        Command::Pending(args) => edits::pending(globals, args).await,
-        Command::ApproveEdit(args) => edits::decide(globals, EditDecision::Approve, args).await,
-        Command::RejectEdit(args) => edits::decide(globals, EditDecision::Reject, args).await,
-        Command::WithdrawEdit(args) => edits::decide(globals, EditDecision::Withdraw, args).await,
         Command::Remove(args) => change::remove(globals, args).await,
         Command::RefuseRemoval(args) => life::advance(globals, Step::RefuseRemoval, args).await,
         Command::Submit(args) => life::advance(globals, Step::Submit, args).await,

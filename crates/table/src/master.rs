@@ -5,7 +5,8 @@ use crate::grid::Grid;
 use crate::header::{among, words};
 use crate::{Kind, Record, Schema, cell, sheets, unused};
 
-const ROLES: &str = "master|captain|pilot";
+const ROLES: &str = "master|captain|capt|skipper|pilot|capitaine|capitan|kapitan|comandante";
+const NOT_NAMES: &str = "signature|signed|stamp|rank|nationality|arrival|departure|declaration";
 
 /// A name in the heading, and the row that stands for it.
 pub(crate) struct Master {
@@ -31,10 +32,11 @@ impl Master {
                 put(Kind::GivenName, given);
                 put(Kind::FamilyName, family);
             }
-            let words = words(name).into_iter().filter(|word| !among("capt|captain|mr|mrs|ms", word)).collect();
+            let words = words(name).into_iter().filter(|word| !among("mr|mrs|ms", word)).collect();
             Self { words, row: Record { cells, ..*above } }
         };
-        grid.above.iter().filter_map(|row| Some(master(row, name_after_role(row)?))).collect()
+        let named = |(at, row): (usize, &Record)| Some(master(row, &name_after_role(row, grid.above.get(at + 1))?));
+        grid.above.iter().enumerate().filter_map(named).collect()
     }
 
     /// Whether a row has every word of the name. An initial stands for any word that begins with it.
@@ -49,16 +51,30 @@ fn row_words(row: &Record) -> impl Iterator<Item = String> {
     row.cells.iter().flat_map(|text| words(text))
 }
 
-/// The name after `Master:` or `Name of master`, in the same cell or the next.
-fn name_after_role(row: &Record) -> Option<&str> {
-    let cells = Vec::from_iter(
-        row.cells.iter().flat_map(|text| text.split(':')).map(cell::trim).filter(|text| !text.is_empty()),
-    );
-    let is_role = |label: &str| {
-        let label = words(crate::phrase::unnumbered(label));
-        label.iter().any(|word| among(ROLES, word))
-            && label.iter().all(|word| among(ROLES, word) || among("name|of|the|s|in|command", word))
+/// The name after a word such as `Master` or `Capt.`: in the same cell, in the next one, or in the one below.
+fn name_after_role(row: &Record, below: Option<&Record>) -> Option<String> {
+    let is_label =
+        |token: &&str| words(token).iter().all(|word| among(ROLES, word) || among("name|s|in|command", word));
+    let is_name = |text: &String| {
+        !text.starts_with(char::is_lowercase)
+            && !words(text).iter().any(|word| among(NOT_NAMES, word))
+            && unused::is_name(text)
+            && !sheets::has_label_word(text)
     };
-    let is_name = |text: &str| unused::is_name(text) && !sheets::has_label_word(text);
-    cells.windows(2).find(|pair| is_role(pair[0]) && is_name(pair[1])).map(|pair| pair[1])
+    // Up to the next label, as in `Master: Bo Roe   Flag: PAN`.
+    let name_in = |text: &str| {
+        let tokens = text.split_whitespace().skip_while(is_label).take_while(|token| !token.ends_with(':'));
+        Vec::from_iter(tokens).join(" ")
+    };
+    row.cells.iter().enumerate().find_map(|(at, text)| {
+        let text = text.replace(':', ": ");
+        let role = text.split_whitespace().find(|token| words(token).iter().any(|word| among(ROLES, word)))?;
+        let own = name_in(text[text.find(role)?..].split([';', '|', '\n']).next()?);
+        if !own.is_empty() {
+            return Some(own).filter(is_name);
+        }
+        let beside = row.cells[at + 1..].iter().find(|text| !cell::trim(text).is_empty());
+        let below = below.and_then(|below| below.cells.get(at));
+        beside.into_iter().chain(below).map(|text| name_in(text)).find(is_name)
+    })
 }

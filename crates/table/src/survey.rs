@@ -175,7 +175,7 @@ impl Survey {
             warnings.push(format!("rows skipped as headings or unused lines of a form: {count}, from row {first}"));
         }
         for Record { number, .. } in &self.heading_rows {
-            warnings.push(format!("row {number}: the table lacks the master whom the heading names; screened by name"));
+            warnings.push(format!("row {number}: the master is not in the crew table, and is screened by name alone"));
         }
         for column in &self.columns {
             let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));

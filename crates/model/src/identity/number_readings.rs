@@ -16,6 +16,25 @@ const WORD_CHARS_MIN: usize = 7;
 /// Short words that introduce a number. Other short words are taken for its series.
 const LABELS: [&str; 16] =
     ["NO", "N", "NR", "NUM", "NRO", "PP", "PPT", "PPN", "PSP", "DOC", "ID", "DL", "SN", "SER", "DNI", "CIN"];
+/// Labels that are written without a space before the number, longest first. A bare `PP` is also a series.
+const JOINED_LABELS: [&str; 16] = [
+    "PASSAPORTO",
+    "PASSAPORTE",
+    "PASAPORTE",
+    "PASSEPORT",
+    "REISEPASS",
+    "PASSPORT",
+    "PASAPORT",
+    "PASPOORT",
+    "PASZPORT",
+    "DOCUMENT",
+    "PASPORT",
+    "PASSNR",
+    "PPTNO",
+    "DOCNO",
+    "PPNO",
+    "IDNO",
+];
 /// Words after which only a date follows.
 const DATE_WORDS: [&str; 12] =
     ["VALID", "UNTIL", "ISSUED", "ISSUE", "ISS", "EXP", "EXPIRES", "EXPIRY", "EXPIRED", "DATED", "ВЫДАН", "ОТ"];
@@ -38,8 +57,9 @@ pub fn of_mark(text: &str) -> Option<String> {
 
 /// The further readings of a document number, the likeliest first.
 pub fn of_document(text: &str) -> Vec<String> {
-    if let Some(number) = after_joined_label(text) {
-        return vec![normalise_number(number)];
+    let unlabelled = after_joined_label(text);
+    if !unlabelled.is_empty() {
+        return unlabelled;
     }
     if text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return Vec::new();
@@ -78,15 +98,22 @@ pub fn of_document(text: &str) -> Vec<String> {
     known.split_off(1)
 }
 
-/// The number in `PassportKX9921873` or `护照KX9921873`. Two or three letters of an alphabet are a series.
-fn after_joined_label(text: &str) -> Option<&str> {
-    let (label, rest) = match text.split_at_checked("passport".len()) {
-        Some((label, rest)) if label.eq_ignore_ascii_case("passport") => (label, rest),
-        _ => text.split_at(text.find(|c: char| c.is_ascii() || !c.is_alphabetic())?),
+/// The numbers in `PassportNoKX9921873` or `护照KX9921873`. Two or three letters of an alphabet are a series.
+fn after_joined_label(text: &str) -> Vec<String> {
+    fn strip<'a>(text: &'a str, label: &str) -> Option<&'a str> {
+        text.split_at_checked(label.len()).filter(|(start, _)| start.eq_ignore_ascii_case(label)).map(|(_, rest)| rest)
+    }
+    let in_other_script = || {
+        let (label, rest) = text.split_at(text.find(|c: char| c.is_ascii() || !c.is_alphabetic())?);
+        (label.chars().count() > 3 || label.contains(|c| c >= '\u{2e80}')).then_some(rest)
     };
-    let is_label = label.chars().count() > 3 || label.contains(|c| c >= '\u{2e80}');
-    let is_bare = rest.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    (is_label && is_bare && is_number(rest, WORD_CHARS_MIN)).then_some(rest)
+    let rest = JOINED_LABELS.iter().find_map(|label| strip(text, label)).or_else(in_other_script);
+    let Some(rest) = rest.filter(|rest| rest.bytes().all(|byte| byte.is_ascii_alphanumeric())) else {
+        return Vec::new();
+    };
+    // `NO` may be a label or a series.
+    let bare = ["NUMBER", "NUMERO", "NUM", "NO", "NR"].iter().find_map(|label| strip(rest, label));
+    [rest].into_iter().chain(bare).filter(|it| is_number(it, WORD_CHARS_MIN)).map(normalise_number).collect()
 }
 
 /// The words in upper case, without dates and what follows a word that announces one.
@@ -140,6 +167,11 @@ mod tests {
             ("GBR 533401372", "533401372"),
             ("T24666818 / R77022141", "T24666818 R77022141"),
             ("PassportKX9921873", "KX9921873"),
+            ("PASSPORTNO55512399", "NO55512399 55512399"),
+            ("PassportNoK4548765", "NOK4548765 K4548765"),
+            ("PPNo68810138", "68810138"),
+            ("Pasaporte74297782", "74297782"),
+            ("PP60578672", ""),
             ("护照KX9921873", "KX9921873"),
             ("AB 066-2519", ""),
             ("45 07 1234567", ""),

@@ -166,7 +166,14 @@ fn a_master_whom_only_the_heading_names_is_screened() {
         let text = format!("CREW LIST,,,\n{heading}\nFamily name,Given names,Date of birth,Passport\n{rows}");
         people(open(text.into_bytes(), Purpose::Screening, &options()).unwrap())
     };
-    for heading in ["Master:,Bo Roe,,", "Master: Bo Roe,,,", "Port:,Split,Name of master,Bo Roe"] {
+    for heading in [
+        "Master:,Bo Roe,,",
+        "Port:,Split,Name of master,Bo Roe",
+        "Ship: MV Tern   Master: Capt. Bo Roe   Flag: PAN,,,",
+        "Master - Bo Roe,,,",
+        "Master / Capitaine:Bo Roe,,,",
+        "Skipper,,,\nBo Roe,,,",
+    ] {
         assert_eq!(crew(heading)[..2], ["Bo Roe||", ANN], "{heading}");
     }
     assert_eq!(crew("Master:,Bo van Lind,,").len(), 22);

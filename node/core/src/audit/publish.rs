@@ -389,11 +389,11 @@ impl Publisher {
         let signed = latest.and_then(|(latest, _)| Note::parse(latest.note.as_bytes()).ok());
         let shown = signed.unwrap_or_else(|| self.signed(stand.shard, 0, empty_root()));
         let shown_size = latest.map_or(0, |(_, size)| size);
-        let input = AddCheckpoint { old: 0, proof: Vec::new(), note: shown };
+        let request = AddCheckpoint { old: 0, proof: Vec::new(), note: shown };
         let answers = join_all(
             self.watching
                 .iter()
-                .map(async |watching| watching.place.ask(&*self.network, &watching.witness, &input).await),
+                .map(async |watching| watching.place.ask(&*self.network, &watching.witness, &request).await),
         );
         let (mut away, mut heard) = (Vec::new(), 0);
         for (answer, watching) in answers.await.into_iter().zip(&mut self.watching) {
@@ -445,8 +445,8 @@ impl Publisher {
                     break;
                 }
                 let proof = group.read(|state| state.consistency(shard, seen, size))?;
-                let input = AddCheckpoint { old: seen, proof, note: plain.clone() };
-                match watching.place.ask(network, &watching.witness, &input).await {
+                let request = AddCheckpoint { old: seen, proof, note: plain.clone() };
+                match watching.place.ask(network, &watching.witness, &request).await {
                     Ok(Answer::LastIs(last)) => seen = last,
                     Ok(Answer::Cosigned(signatures)) => return Ok((size, Ok(signatures))),
                     Err(error) => return Ok((seen, Err(error))),

@@ -1,7 +1,7 @@
 //! Island mode: when a port that is cut off may answer, how its two spools keep the evidence, how the audit group takes
 //! it back, and what is judged then (decision 15).
 //!
-//! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. `node/src/audit/island/` acts by
+//! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. `node/core` acts by
 //! it, and `chaos/models/island.rs` checks it in all orders.
 //!
 //! An event of an island is an entry of its node's chain and stands in two spools before its answer leaves. A place in

@@ -77,6 +77,6 @@ async fn two_new_devices_wait_for_the_audit_group_and_one_of_another_node_is_lef
 #[test]
 fn the_fixture_of_a_spools_head_is_read() {
     let lines =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../formats/stored.txt")).expect("is there");
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../formats/stored.txt")).expect("is there");
     codec::fixtures::<Head>(&lines).expect("reads");
 }

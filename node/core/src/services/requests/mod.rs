@@ -92,8 +92,8 @@ impl Call {
 
     /// Whether this is a primary query at a lane.
     fn is_primary(self, caller: &Caller) -> bool {
-        let input = matches!(self.kind, EventKind::Query | EventKind::Inspect);
-        input && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
+        let is_query = matches!(self.kind, EventKind::Query | EventKind::Inspect);
+        is_query && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
     }
 
     /// Whether island mode serves this call: lane work and its sessions. While the directory is reachable it handles

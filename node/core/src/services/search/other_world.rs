@@ -13,6 +13,7 @@ use model::records::record::StoredRecord;
 use model::screening::overrides::StoredOverride;
 use model::screening::policy::Policies;
 use proto::v1 as message;
+use proto::wording::Reword;
 use raft::storage;
 use search::Tables;
 use tokio::time::Instant;
@@ -122,7 +123,9 @@ impl OtherWorld {
             partial,
             policy_version: version,
         };
-        Ok(screened.answer(hits, more))
+        let mut answer = screened.answer(hits, more);
+        answer.reword();
+        Ok(answer)
     }
 
     /// A record version as an authorised caller reads it.

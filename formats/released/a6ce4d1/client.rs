@@ -93,8 +93,8 @@ pub async fn run(endpoints: Vec<String>, pki: &Path) -> Result<(), Box<dyn Error
     assert_eq!(answer.hits[0].id, id);
     assert!(stops_the_traveller(Action::from_code(&answer.hits[0].action).ok_or("an unknown action")?));
 
-    let error = client.screen(v1::ScreenRequest { birth_date: "1970-13".into(), ..query }).await.unwrap_err();
-    assert_eq!((error.code.as_str(), error.field.as_deref()), ("invalid", Some("birth_date")));
+    let error = client.screen(v1::ScreenRequest { threshold: Some(7.0), ..query }).await.unwrap_err();
+    assert_eq!((error.code.as_str(), error.field.as_deref()), ("invalid", Some("threshold")));
     assert!(!can_retry(&error));
 
     let traveller =

@@ -134,7 +134,7 @@ fn what_would_hide_the_one_looked_for_or_never_end_is_refused_with_its_reason() 
     };
     for (flags, says) in [
         (vec!["--document", "X1", "--document", "c01-x00t47"], "documents[1]: is a document of the lookout itself"),
-        (vec!["--dob", "1970-01-02"], "birth_date: may be the date of birth of the one looked for"),
+        (vec!["--dob", "1970-01-02"], "birth_date: may be the listed person's date of birth"),
         (vec!["--dob", "1970-02-01"], "birth_date: may be"),
         (vec!["--dob", "1985"], "birth_date: must be a full date"),
         (vec!["--dob", "1985-01-01"], "birth_date: 1 January"),

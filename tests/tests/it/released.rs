@@ -57,7 +57,7 @@ pub(crate) fn started() -> Playground {
     playground
 }
 
-/// Whether an answer has everything that the release answered. Later releases may add fields.
+/// Whether an answer has everything that the release answered. Later releases may add fields, and reword reasons.
 fn has_all(now: &Value, then: &Value) -> bool {
     match (now, then) {
         (Value::Object(now), Value::Object(then)) => {
@@ -66,6 +66,7 @@ fn has_all(now: &Value, then: &Value) -> bool {
         (Value::Array(now), Value::Array(then)) => {
             now.len() == then.len() && now.iter().zip(then).all(|(now, then)| has_all(now, then))
         }
+        (Value::String(now), Value::String(then)) => now == then || *now == model::base::wording::plain_answer(then),
         _ => now == then,
     }
 }

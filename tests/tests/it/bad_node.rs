@@ -179,7 +179,7 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
     Start { key_file: other_key.clone(), ..own() }.fails(
         &playground,
         4,
-        &["the key file differs from the cluster's", "nothing was changed"],
+        &["the key file is not the one", "nothing was changed"],
     );
     std::fs::write(&key, "not a key").unwrap();
     Start { key_file: other_key.clone(), ..own() }.fails(&playground, 2, &["other.key", "64 hexadecimal digits"]);

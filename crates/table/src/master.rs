@@ -17,8 +17,7 @@ pub(crate) struct Master {
 impl Master {
     /// The masters in a heading. Other lists leave them to the crew list.
     pub(crate) fn in_heading(grid: &Grid, columns: &[Column], schema: &Schema) -> Vec<Self> {
-        let mentions = |list: &str| grid.above.iter().any(|row| row_words(row).any(|word| among(list, &word)));
-        if !mentions("crew") || mentions("passenger|passengers") {
+        if !grid.above.iter().flat_map(row_words).any(|word| word == "crew") {
             return Vec::new();
         }
         let column = |kind| columns.iter().position(|it| it.field(schema).is_some_and(|field| field.kind == kind));

@@ -171,6 +171,7 @@ fn a_master_whom_only_the_heading_names_is_screened() {
         "Port:,Split,Name of master,Bo Roe",
         "Ship: MV Tern   Master: Capt. Bo Roe   Flag: PAN,,,",
         "Master - Bo Roe,,,",
+        "Master:,Bo Roe,Passengers:,0",
         "Master / Capitaine:Bo Roe,,,",
         "Skipper,,,\nBo Roe,,,",
     ] {

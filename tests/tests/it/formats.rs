@@ -102,11 +102,12 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
 #[test]
 fn every_command_has_a_fixture() {
     let envelopes = fixtures::<Envelope>(&read("formats/stored.txt")).unwrap();
-    let source = read("crates/model/src/command/mod.rs");
-    let variants = source.split("pub enum Command {").nth(1).unwrap().split("\n    }").next().unwrap();
-    let declared = variants.lines().filter_map(|line| line.trim().split_once(" => ")?.0.parse().ok());
+    let sources = ["mod", "later"].map(|name| read(&format!("crates/model/src/command/{name}.rs")));
+    let lines = sources.iter().flat_map(|source| source.lines());
+    let mut declared: Vec<u16> = lines.filter_map(|line| line.trim().split_once(" => ")?.0.parse().ok()).collect();
+    declared.sort_unstable();
     let read: BTreeSet<u16> = envelopes.iter().map(|envelope| envelope.command.number()).collect();
-    assert_eq!(read, declared.collect());
+    assert_eq!(Vec::from_iter(read), declared, "each number is declared once, and has a fixture");
 }
 
 #[test]

@@ -4,31 +4,55 @@
 //! variant carries its number for good; a retired number is never given again.
 
 /// Declares an enum whose variants each hold one value and are stored as `(number, value)`.
+///
+/// A last variant `_ => Name(Other)` holds another numbered enum, which is stored as if its variants were listed here.
 #[macro_export]
 #[doc(hidden)]
 macro_rules! numbered {
-    ($(#[$meta:meta])* pub enum $name:ident { $($(#[$vmeta:meta])* $number:literal => $variant:ident($inner:ty)),+ $(,)? }) => {
+    ($(#[$meta:meta])* pub enum $name:ident {
+        $($(#[$vmeta:meta])* $number:literal => $variant:ident($inner:ty)),+ $(,)?
+        $(; $(#[$rmeta:meta])* _ => $rest:ident($other:ty))?
+    }) => {
         $(#[$meta])*
-        pub enum $name { $($(#[$vmeta])* $variant($inner)),+ }
+        pub enum $name { $($(#[$vmeta])* $variant($inner),)+ $($(#[$rmeta])* $rest($other),)? }
 
         impl $name {
             /// The number under which this variant is stored.
             pub fn number(&self) -> u16 {
-                match self { $(Self::$variant(_) => $number),+ }
+                match self { $(Self::$variant(_) => $number,)+ $(Self::$rest(other) => other.number(),)? }
             }
 
             /// The variant's name, for logs and metrics.
             pub fn name(&self) -> &'static str {
-                match self { $(Self::$variant(_) => stringify!($variant)),+ }
+                match self { $(Self::$variant(_) => stringify!($variant),)+ $(Self::$rest(other) => other.name(),)? }
+            }
+
+            /// Reads the value that follows a number. None if no variant has that number.
+            pub(crate) fn read_variant<'de, A: serde::de::SeqAccess<'de>>(
+                number: u16,
+                seq: &mut A,
+            ) -> std::result::Result<Option<Self>, A::Error> {
+                let missing = || <A::Error as serde::de::Error>::invalid_length(1, &"a number and a value");
+                match number {
+                    $($number => return Ok(Some(Self::$variant(seq.next_element()?.ok_or_else(missing)?))),)+
+                    _ => {}
+                }
+                $(if let Some(other) = <$other>::read_variant(number, seq)? {
+                    return Ok(Some(Self::$rest(other)));
+                })?
+                Ok(None)
             }
         }
 
         impl serde::Serialize for $name {
             fn serialize<S: serde::Serializer>(&self, serializer: S) -> std::result::Result<S::Ok, S::Error> {
                 use serde::ser::SerializeTuple;
+                $(if let Self::$rest(other) = self {
+                    return <$other as serde::Serialize>::serialize(other, serializer);
+                })?
                 let mut tuple = serializer.serialize_tuple(2)?;
                 tuple.serialize_element(&self.number())?;
-                match self { $(Self::$variant(inner) => tuple.serialize_element(inner)?),+ }
+                match self { $(Self::$variant(inner) => tuple.serialize_element(inner)?,)+ $(Self::$rest(_) => {})? }
                 tuple.end()
             }
         }
@@ -44,15 +68,9 @@ macro_rules! numbered {
                     fn visit_seq<A: serde::de::SeqAccess<'de>>(self, mut seq: A) -> std::result::Result<$name, A::Error> {
                         use serde::de::Error;
                         let number: u16 = seq.next_element()?.ok_or_else(|| A::Error::invalid_length(0, &self))?;
-                        match number {
-                            $($number => {
-                                let inner = seq.next_element()?.ok_or_else(|| A::Error::invalid_length(1, &self))?;
-                                Ok($name::$variant(inner))
-                            })+
-                            other => {
-                                Err(A::Error::custom(format!("an unknown number of {}: {other}", stringify!($name))))
-                            }
-                        }
+                        $name::read_variant(number, &mut seq)?.ok_or_else(|| {
+                            A::Error::custom(format!("an unknown number of {}: {number}", stringify!($name)))
+                        })
                     }
                 }
                 deserializer.deserialize_tuple(2, Visitor)

@@ -45,8 +45,10 @@ impl Level {
     pub const SHARDS: Self = Self(11);
     /// Incarnations of data directories, approved lookout edits, parties in secondary and corrected crossings.
     pub const VERDICT: Self = Self(12);
+    /// Automatic repair, recovery of single groups, and purges by group.
+    pub const REPAIR: Self = Self(13);
     /// This program's.
-    pub const NEWEST: Self = Self::VERDICT;
+    pub const NEWEST: Self = Self::REPAIR;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

@@ -9,6 +9,7 @@ use crate::base::ids::{RecordId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::edit_lookout::{is_protected, needs_second_person, pending};
 use crate::command::envelope::Envelope;
+use crate::command::later::Later;
 use crate::command::remember::{changed, once, put, replace, stamp};
 use crate::command::update::{current, own};
 use crate::command::{Command, notices};
@@ -58,7 +59,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         let Some(after) = before.advanced(step, stamp) else {
             return Ok(Err(no_such_step(&before, step, edit.is_some())));
         };
-        if matches!(envelope.command, Command::EmergencyOffPrimary(_)) {
+        if matches!(envelope.command, Command::Later(Later::EmergencyOffPrimary(_))) {
             // Also for an imported entry, and for the caller's own lookout: the creator's supervisors read it too.
             let (changed, creator) = (changed(&after, step.change()), [&before.header.created.by]);
             let mut writes = notices::of_change_to(view, (context, envelope), &before, &changed, creator)?;

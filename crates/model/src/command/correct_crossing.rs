@@ -115,6 +115,7 @@ mod tests {
     use super::*;
     use crate::base::ids::RecordId;
     use crate::command::Command;
+    use crate::command::later::Later;
     use crate::command::record_crossings::RecordCrossings;
     use crate::command::testing::{World, code, draft, event};
     use crate::records::record::Dataset;
@@ -143,7 +144,8 @@ mod tests {
         let (id, crossed) = (recorded(&mut world), world.time);
         world.time = world.time.after(60_000);
         let i94 = Draft { kind: RecordKind::I94, ..draft(RecordId::of_note(id, Default::default()), "stay") };
-        let first = world.envelope(Command::CorrectCrossing(correction(id, 1, vec![(i94.clone(), None)])));
+        let first =
+            world.envelope(Command::Later(Later::CorrectCrossing(correction(id, 1, vec![(i94.clone(), None)]))));
         let (outcome, corrected) = (world.apply(&first), world.time);
         assert_eq!(world.apply(&first), outcome);
         let [ann, ben] = ["ann", "ben"].map(|content| world.timed(draft(id, content).tokens[0]));
@@ -152,7 +154,7 @@ mod tests {
         assert_eq!((stored.header.created.at, stored.header.updated.at), (crossed, corrected));
         for (version, of_i94) in [(1, 1), (2, 7)] {
             let stale = correction(id, version, vec![(i94.clone(), Some(of_i94))]);
-            let stale = world.envelope(Command::CorrectCrossing(stale));
+            let stale = world.envelope(Command::Later(Later::CorrectCrossing(stale)));
             assert_eq!(code(&world.apply(&stale)), Some(RefusalCode::StaleVersion));
         }
         assert_eq!((world.history(id), world.history(i94.id)), (vec![1, 2], vec![1]));
@@ -162,11 +164,13 @@ mod tests {
     fn a_void_crossing_is_found_no_more_and_keeps_its_versions() {
         let mut world = World::default();
         let id = recorded(&mut world);
-        let void =
-            world.envelope(Command::CorrectCrossing(CorrectCrossing { void: true, ..correction(id, 1, Vec::new()) }));
+        let void = world.envelope(Command::Later(Later::CorrectCrossing(CorrectCrossing {
+            void: true,
+            ..correction(id, 1, Vec::new())
+        })));
         assert_eq!(code(&world.apply(&void)), None);
         assert!(["ann", "ben"].iter().all(|content| world.timed(draft(id, content).tokens[0]).is_empty()));
-        let again = world.envelope(Command::CorrectCrossing(correction(id, 2, Vec::new())));
+        let again = world.envelope(Command::Later(Later::CorrectCrossing(correction(id, 2, Vec::new()))));
         assert_eq!((code(&world.apply(&again)), world.history(id)), (Some(RefusalCode::NoRecordAvailable), vec![1, 2]));
     }
 }

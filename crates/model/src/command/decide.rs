@@ -116,13 +116,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::SetAccounting(command) => disclosure::scope::decide(view, context, envelope, command),
         Command::RequestRemoval(command) => removal::decide(view, context, envelope, command),
         Command::SweepDeadlines(command) => sweep::decide(view, context, envelope, command),
-        Command::AdvanceLookout(command) | Command::EmergencyOffPrimary(command) => {
-            advance::decide(view, context, envelope, command)
-        }
-        Command::ProposeEdit(command) | Command::RequestOffPrimary(command) => {
-            super::edit_lookout::propose(view, context, envelope, command)
-        }
-        Command::DecideEdit(command) => super::edit_lookout::decide(view, context, envelope, command),
+        Command::AdvanceLookout(command) => advance::decide(view, context, envelope, command),
         Command::DraftLookout(command) => create::draft(view, context, envelope, command),
         Command::ChangeHold(command) => hold::decide(view, context, envelope, command),
         Command::TellOwners(command) => notices::tell(view, command),
@@ -133,7 +127,6 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::ReceiveRecords(command) => receive::decide(view, context, envelope, command),
         Command::LoadRecords(command) => load::decide(view, context, envelope, command),
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
-        Command::CorrectCrossing(command) => super::correct_crossing::decide(view, context, envelope, command),
         Command::TallyCrossings(command) => super::tally::decide(view, context, command),
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
         Command::WriteManifest(command) => super::write_manifest::decide(view, context, envelope, command),
@@ -173,6 +166,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::DeleteJob(command) => job::delete(view, context, envelope, command),
         Command::WriteRecords(command) => write_records::decide(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),
+        Command::Later(command) => super::later::decide(view, context, envelope, command),
     }
 }
 

@@ -14,6 +14,7 @@ use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::entries::is_fenced;
 use crate::command::envelope::Envelope;
+use crate::command::later::Later;
 use crate::command::remember::{changed, once, put, stamp};
 use crate::command::update::{current, own};
 use crate::command::{Changed, Command, notices};
@@ -234,7 +235,12 @@ fn finish(
 
 /// Updates the pending edits of the lookouts that any other command changes, so that none can forget it.
 pub(super) fn follow(view: &dyn View, command: &Command, mut effects: Effects) -> Read<Effects> {
-    if matches!(command, Command::ProposeEdit(_) | Command::RequestOffPrimary(_) | Command::DecideEdit(_)) {
+    if matches!(
+        command,
+        Command::Later(Later::ProposeEdit(_))
+            | Command::Later(Later::RequestOffPrimary(_))
+            | Command::Later(Later::DecideEdit(_))
+    ) {
         return Ok(effects);
     }
     let mut rows = Vec::new();

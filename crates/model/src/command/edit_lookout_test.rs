@@ -7,6 +7,7 @@ use proptest::sample::select;
 use super::*;
 use crate::base::limits::{APPROVED_MS, PROVISIONAL_MS};
 use crate::command::Outcome;
+use crate::command::later::Later;
 use crate::command::reseal::{Reseal, Resealed};
 use crate::command::retention::fence;
 use crate::command::testing::*;
@@ -46,7 +47,13 @@ fn decision_on(world: &mut World, id: RecordId, decision: EditDecision) -> Envel
     let proposed = pending(world, id).expect("reads").map(|it| it.proposal.sealed.ciphertext);
     let draft = proposed.map(|content| draft(id, &String::from_utf8(content).expect("text")));
     let expected_version = record(world, id).header.version;
-    world.envelope(Command::DecideEdit(Box::new(DecideEdit { id, expected_version, decision, draft, event: event() })))
+    world.envelope(Command::Later(Later::DecideEdit(Box::new(DecideEdit {
+        id,
+        expected_version,
+        decision,
+        draft,
+        event: event(),
+    }))))
 }
 
 fn decides(world: &mut World, who: &str, id: RecordId, decision: EditDecision) -> Option<RefusalCode> {
@@ -57,9 +64,9 @@ fn decides(world: &mut World, who: &str, id: RecordId, decision: EditDecision) -
 fn off_request(world: &mut World, id: RecordId) -> Envelope {
     let content = in_force(world, id).1;
     let mut envelope = world.propose_edit(id, None, &content);
-    let Command::ProposeEdit(mut command) = envelope.command else { unreachable!() };
+    let Command::Later(Later::ProposeEdit(mut command)) = envelope.command else { unreachable!() };
     (command.proposal.off_primary, command.request) = (true, crate::command::advance::request_of(Step::TakeOff));
-    envelope.command = Command::RequestOffPrimary(command);
+    envelope.command = Command::Later(Later::RequestOffPrimary(command));
     envelope
 }
 

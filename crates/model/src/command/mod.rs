@@ -1,4 +1,5 @@
-//! The commands: everything that can change a group's state, one file each; this list is the whole write surface.
+//! The commands: everything that can change a group's state, one file each. This list and that in `later.rs` are
+//! the whole write surface.
 
 pub mod acknowledge;
 pub mod advance;
@@ -25,6 +26,8 @@ pub mod import;
 pub mod interface;
 pub mod island;
 pub mod job;
+#[doc(hidden)]
+pub mod later;
 pub mod load;
 mod log_changes;
 pub mod make_key;
@@ -138,18 +141,11 @@ crate::numbered! {
         102 => AdvanceLookout(advance::AdvanceLookout),
         /// As `CreateRecord`, of a lookout that is kept from primary until it is submitted.
         103 => DraftLookout(create::CreateRecord),
-        305 => ProposeEdit(Box<edit_lookout::ProposeEdit>),
-        /// As `ProposeEdit`, for a request to take an approved lookout off primary.
-        306 => RequestOffPrimary(Box<edit_lookout::ProposeEdit>),
-        307 => DecideEdit(Box<edit_lookout::DecideEdit>),
-        /// As `AdvanceLookout`, by a supervisor who takes an approved lookout off primary alone.
-        308 => EmergencyOffPrimary(advance::AdvanceLookout),
         104 => ChangeHold(hold::ChangeHold),
         105 => TellOwners(notices::TellOwners),
         106 => ReadNotices(notices::ReadNotices),
         110 => PutTable(put_table::PutTable),
         115 => RecordCrossings(record_crossings::RecordCrossings),
-        325 => CorrectCrossing(correct_crossing::CorrectCrossing),
         116 => LoadRecords(load::LoadRecords),
         215 => TallyCrossings(tally::TallyCrossings),
         223 => WriteManifest(write_manifest::WriteManifest),
@@ -205,6 +201,9 @@ crate::numbered! {
         221 => ChangeAccountHold(retention::hold::ChangeAccountHold),
         222 => StartManifestPurge(retention::order::StartManifestPurge),
         183 => PurgeRecords(retention::purge::PurgeRecords),
-        184 => RaiseFence(crate::records::retention::Fence),
+        184 => RaiseFence(crate::records::retention::Fence);
+        /// Every command that was added after the last release.
+        #[doc(hidden)]
+        _ => Later(later::Later)
     }
 }

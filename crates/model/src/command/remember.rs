@@ -12,6 +12,7 @@ use crate::cluster::scale::Held;
 use crate::cluster::slot_move::Answer;
 use crate::command::decide::{Context, outdated};
 use crate::command::envelope::Envelope;
+use crate::command::later::Later;
 use crate::command::signed::{self, SignatureFault};
 use crate::command::spread_events::home_log;
 use crate::command::{Changed, Command, Outcome, Remembered, notices};
@@ -127,8 +128,8 @@ pub fn once_with_optional_event(
 /// lookout, which a retry may find changed, so those share the number of `UpdateRecord` or `AdvanceLookout`.
 fn remembered_as(command: &Command) -> u16 {
     match command {
-        Command::ProposeEdit(_) => 2,
-        Command::RequestOffPrimary(_) | Command::EmergencyOffPrimary(_) => 102,
+        Command::Later(Later::ProposeEdit(_)) => 2,
+        Command::Later(Later::RequestOffPrimary(_)) | Command::Later(Later::EmergencyOffPrimary(_)) => 102,
         other => other.number(),
     }
 }

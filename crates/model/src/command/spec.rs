@@ -6,6 +6,7 @@ use crate::access::function::Function;
 use crate::audit::event::EventDraft;
 use crate::cluster::level::Level;
 use crate::command::Command;
+use crate::command::later::Later;
 use crate::command::move_slots::{MoveSlots, Step};
 use crate::command::notices::TellOwners;
 use crate::command::people::founding::Found;
@@ -63,9 +64,9 @@ macro_rules! signature {
 }
 
 macro_rules! specify {
-    ($it:ident; $($name:ident: $level:expr, $retry:expr, $disk:expr, $sealed:expr, $signed:ident $(($act:expr))?;)+) => {
+    ($type:ident $(+ $rest:ident)?, $it:ident; $($name:ident: $level:expr, $retry:expr, $disk:expr, $sealed:expr, $signed:ident $(($act:expr))?;)+) => {
         #[allow(unused_variables, clippy::useless_conversion, reason = "rows differ in what they use")]
-        impl Command {
+        impl $type {
             /// The command's specification.
             pub fn spec(&self) -> Spec<'_> {
                 match self { $(
@@ -76,18 +77,21 @@ macro_rules! specify {
                         under_root_key: Vec::from_iter($sealed),
                         signature: signature!(act $signed $(($act))?),
                     },
-                )+ }
+                )+ $(Self::$rest(command) => command.spec(),)? }
             }
 
             /// The audit event that records the caller's signature.
             pub(crate) fn signed_event(&mut self) -> Option<&mut EventDraft> {
-                match self { $(Self::$name($it) => signature!(event $signed $it),)+ }
+                match self {
+                    $(Self::$name($it) => signature!(event $signed $it),)+
+                    $(Self::$rest(command) => command.signed_event(),)?
+                }
             }
         }
     };
 }
 
-specify! { it;
+specify! { Command + Later, it;
     // Command: feature level, retry, disk, under the root key, signature.
     CreateRecord: Level(it.draft.kind.spec().since), Remembered, Small, [], unsigned;
     UpdateRecord: Level(it.draft.kind.spec().since), Remembered, Small, [], unsigned;
@@ -152,16 +156,11 @@ specify! { it;
     SweepDeadlines: Level::FIRST, Reapplied, Small, [], unsigned;
     AdvanceLookout: Level::FIRST, Remembered, Small, [], unsigned;
     DraftLookout: Level::FIRST, Remembered, Small, [], unsigned;
-    ProposeEdit: Level::VERDICT, Remembered, Small, [], unsigned;
-    RequestOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
-    DecideEdit: Level::VERDICT, Remembered, Small, [], unsigned;
-    EmergencyOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
     ChangeHold: Level::FIRST, Remembered, Small, [], unsigned;
     TellOwners: of_notices(it), Reapplied, Small, [], unsigned;
     ReadNotices: Level::FIRST, Reapplied, Small, [], unsigned;
     PutTable: Level::FIRST, Remembered, Small, [], unsigned;
     RecordCrossings: Level::FIRST, Remembered, Small, [], unsigned;
-    CorrectCrossing: Level::VERDICT, Remembered, Small, [], unsigned;
     PutInterface: Level::INTERFACES, Remembered, Small, [], signed(Act::put_interface(&it.declaration, it.expected_version));
     DisableInterface: Level::INTERFACES, Remembered, Small, [], unsigned;
     ReceiveRecords: Level::INTERFACES, Reapplied, Bulk, [], unsigned;
@@ -219,6 +218,14 @@ specify! { it;
     PurgeRecords: Level::CASES, Reapplied, Small, [], unsigned;
     RaiseFence: Level::CASES, Reapplied, Small, [], unsigned;
     WriteRecords: Level::CASES, Remembered, Small, [], unsigned;
+}
+
+specify! { Later, it;
+    ProposeEdit: Level::VERDICT, Remembered, Small, [], unsigned;
+    RequestOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
+    DecideEdit: Level::VERDICT, Remembered, Small, [], unsigned;
+    EmergencyOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
+    CorrectCrossing: Level::VERDICT, Remembered, Small, [], unsigned;
 }
 
 impl Level {

@@ -22,6 +22,7 @@ use crate::command::edit_lookout::ProposeEdit;
 use crate::command::end_override::EndOverride;
 use crate::command::envelope::Envelope;
 use crate::command::import::{ImportBatch, ImportBegin, ImportSweep};
+use crate::command::later::Later;
 use crate::command::record_override::RecordOverride;
 use crate::command::removal::RequestRemoval;
 use crate::command::remove::RemoveRecord;
@@ -218,7 +219,7 @@ impl World {
     pub fn propose_edit(&mut self, id: RecordId, at_once: Option<&str>, proposed: &str) -> Envelope {
         let header = self.state().record(Dataset::Tecs, id).expect("reads").expect("there").header;
         let Draft { content, sealed, .. } = draft(id, proposed);
-        self.envelope(Command::ProposeEdit(Box::new(ProposeEdit {
+        self.envelope(Command::Later(Later::ProposeEdit(Box::new(ProposeEdit {
             id,
             expected_version: header.version,
             request: content,
@@ -226,14 +227,14 @@ impl World {
             proposal: SealedProposal::new(content, false, sealed),
             waits: at_once != Some(proposed),
             event: event(),
-        })))
+        }))))
     }
 
     /// A supervisor takes a lookout off primary alone.
     pub fn emergency(&mut self, id: RecordId) -> Envelope {
         let envelope = self.advance(id, Step::TakeOff);
         let Command::AdvanceLookout(command) = envelope.command else { unreachable!() };
-        Envelope { command: Command::EmergencyOffPrimary(command), ..envelope }
+        Envelope { command: Command::Later(Later::EmergencyOffPrimary(command)), ..envelope }
     }
 
     pub fn remove(&mut self, id: RecordId, expected: Option<u64>) -> Envelope {

@@ -13,6 +13,7 @@ use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
 use model::cluster::level::Level;
 use model::command::Command;
 use model::command::edit_lookout::{DecideEdit, EditDecision};
+use model::command::later::Later;
 use model::records::life::PendingEdit;
 use model::records::life::weakening::split;
 use model::records::record::{RecordKind, StoredRecord};
@@ -189,7 +190,8 @@ impl LookoutService {
             draft = Some(self.records.redraft(&seen.header, &self.records.open_proposal(&edit)?.lookout)?);
         }
         let event = self.writer.change_event(admitted, EventKind::Advance, own)?;
-        let command = Command::DecideEdit(Box::new(DecideEdit { id, expected_version, decision, draft, event }));
+        let command =
+            Command::Later(Later::DecideEdit(Box::new(DecideEdit { id, expected_version, decision, draft, event })));
         change_answer(self.writer.propose_about(id, admitted, own, command).await?, Vec::new())
     }
 }

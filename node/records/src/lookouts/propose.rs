@@ -9,6 +9,7 @@ use model::base::limits::{PAGE_MAX, REASON_CHARS_MAX};
 use model::cluster::level::Level;
 use model::command::advance::{AdvanceLookout, request_of};
 use model::command::edit_lookout::ProposeEdit;
+use model::command::later::Later;
 use model::command::update::UpdateRecord;
 use model::command::{Command, Outcome};
 use model::records::life::weakening::{combine, split};
@@ -111,7 +112,7 @@ impl LookoutService {
             }
         }
         let at_once = if planted(KnownBug::WeakeningAppliedAtOnce) { lookout } else { &parts.at_once };
-        Ok(Command::ProposeEdit(Box::new(ProposeEdit {
+        Ok(Command::Later(Later::ProposeEdit(Box::new(ProposeEdit {
             id: header.id,
             expected_version,
             request: draft.content,
@@ -119,7 +120,7 @@ impl LookoutService {
             proposal: records.seal_proposal(header.id, &proposal)?,
             waits: !parts.weakened.is_empty(),
             event,
-        })))
+        }))))
     }
 
     /// Tells the editor what did not take effect. `before` is the content that was edited.
@@ -154,7 +155,7 @@ impl LookoutService {
         });
         let is_emergency = is_supervisor && !reason.is_empty();
         let mut proposal = match protection {
-            Protection::Holds(_) if is_emergency => return Ok(Command::EmergencyOffPrimary(advance)),
+            Protection::Holds(_) if is_emergency => return Ok(Command::Later(Later::EmergencyOffPrimary(advance))),
             Protection::Holds(proposal) if header.owner == admitted.caller.agency => proposal,
             Protection::None => return Ok(Command::AdvanceLookout(advance)),
             Protection::Refuses if is_emergency => return Ok(Command::AdvanceLookout(advance)),
@@ -168,7 +169,7 @@ impl LookoutService {
         }
         proposal.off_primary = Some(reason.to_string());
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        Ok(Command::RequestOffPrimary(Box::new(ProposeEdit {
+        Ok(Command::Later(Later::RequestOffPrimary(Box::new(ProposeEdit {
             id: header.id,
             expected_version: header.version,
             request: request_of(Step::TakeOff),
@@ -176,7 +177,7 @@ impl LookoutService {
             proposal: self.records.seal_proposal(header.id, &proposal)?,
             waits: true,
             event: advance.event,
-        })))
+        }))))
     }
 
     /// Tells the caller what a life-cycle step left undone. `seen` is the lookout before the step.

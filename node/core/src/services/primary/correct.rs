@@ -9,6 +9,7 @@ use model::base::ids::{RecordId, RequestId};
 use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::cluster::island::decides_referral;
 use model::command::correct_crossing::CorrectCrossing;
+use model::command::later::Later;
 use model::command::{Command, Outcome};
 use model::records::case::i94::AdmitUntil;
 use model::records::case::secondary::LANE;
@@ -99,14 +100,14 @@ impl Dispositions {
         marked.terms.push(ReviewMark::new(before.port.clone(), (id, header.version + 1), advice).term());
         self.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
         let draft = self.records.crossing_body_draft((crossed, id), &after.crossing, header.owner.clone(), after)?;
-        let command = Command::CorrectCrossing(CorrectCrossing {
+        let command = Command::Later(Later::CorrectCrossing(CorrectCrossing {
             crossing: Draft { source: header.source.clone(), ..draft },
             expected_version: header.version,
             void: *void,
             cases,
             content: self.case_writer.request_digest(&request),
             event: self.writer.change_event(&marked, CORRECT.kind, correction.request)?,
-        });
+        }));
         let outcome = self.writer.propose_about(id, admitted, correction.request, command).await?;
         if matches!(outcome, Outcome::Changed(_)) && newest <= header.version + 1 {
             // The same request finishes it.

@@ -10,14 +10,14 @@ use std::time::Duration;
 use channel::{Files, Secured, Settings, root_key};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
-use clap::{CommandFactory, FromArgMatches};
+use clap::{Args, CommandFactory, FromArgMatches};
 use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
 use portcullis_node::gauges::{SystemGauges, storage_memory_mib};
 use portcullis_node::journal::Journal;
 use portcullis_node::metrics::Metrics;
 use portcullis_node::traces::Traces;
-use portcullis_node::{Node, NodeError, backup, reset};
+use portcullis_node::{Node, NodeError, Options, backup, reset};
 use rustix::mm::{MlockAllFlags, mlockall};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
@@ -92,18 +92,40 @@ fn listen(traces: Option<&Traces>) -> Journal {
     journal
 }
 
+// The flags that `Arguments` cannot hold, since its fields are a released interface. Not a doc comment, which clap would
+// print as the description of the program.
+#[derive(Args)]
+struct Flags {
+    /// Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX
+    #[arg(long, env = "PORTCULLIS_ARCHIVE", hide_env_values = true, value_name = "PLACE")]
+    archive: Option<String>,
+    /// Rebuild a node's replicas on other nodes once it has been unreachable for this long; use the same on all nodes
+    #[arg(long, env = "PORTCULLIS_REPAIR_AFTER_SECONDS", hide_env_values = true, value_name = "SECONDS")]
+    #[arg(default_value_t = Options::default().repair_after.as_secs())]
+    #[arg(value_parser = clap::value_parser!(u64).range(3..=604_800))]
+    repair_after_seconds: u64,
+    /// Split a group of records that is larger than this, in MiB; use the same on all nodes
+    #[arg(long, env = "PORTCULLIS_SPLIT_ABOVE_MIB", hide_env_values = true, value_name = "MIB")]
+    #[arg(default_value_t = Options::default().split_above >> 20)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=16_777_216))]
+    split_above_mib: u64,
+}
+
+impl Flags {
+    /// The options that the flags give, or why a flag is refused.
+    fn options(&self) -> Result<Options, String> {
+        let mut options = Options::default();
+        let archive = self.archive.as_deref().map(backup::open).transpose();
+        options.archive = archive.map_err(|error| format!("--archive is refused: {error}"))?;
+        options.repair_after = Duration::from_secs(self.repair_after_seconds);
+        options.split_above = self.split_above_mib << 20;
+        Ok(options)
+    }
+}
+
 /// The command line, with the defaults that depend on the machine.
-fn parse_arguments() -> Result<(Arguments, Option<String>), clap::Error> {
-    let help =
-        "Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX";
-    // Not a field of `Arguments`, whose fields are a released interface.
-    let archive = clap::Arg::new("archive")
-        .long("archive")
-        .env("PORTCULLIS_ARCHIVE")
-        .hide_env_values(true)
-        .value_name("PLACE")
-        .help(help);
-    let matches = Arguments::command().arg(archive).try_get_matches()?;
+fn parse_arguments() -> Result<(Arguments, Flags), clap::Error> {
+    let matches = Flags::augment_args(Arguments::command()).try_get_matches()?;
     let mut arguments = Arguments::from_arg_matches(&matches)?;
     if matches.value_source("storage_memory") == Some(ValueSource::DefaultValue) {
         let nodes = std::env::var(NODES_ON_MACHINE).map_or(Ok(NonZeroU64::MIN), |nodes| nodes.parse());
@@ -111,7 +133,7 @@ fn parse_arguments() -> Result<(Arguments, Option<String>), clap::Error> {
             |_| clap::Error::raw(ErrorKind::InvalidValue, format!("{NODES_ON_MACHINE} must be a number from 1\n"));
         arguments.storage_memory = storage_memory_mib(nodes.map_err(invalid)?);
     }
-    Ok((arguments, matches.get_one::<String>("archive").cloned()))
+    Ok((arguments, Flags::from_arg_matches(&matches)?))
 }
 
 fn say(text: &str) -> ExitCode {
@@ -131,7 +153,7 @@ fn main() -> ExitCode {
     if let Some(code) = portcullis_node::inspect::asked(&words).or_else(|| backup::command::asked(&words)) {
         return ExitCode::from(code);
     }
-    let (arguments, archive) = parse_arguments().unwrap_or_else(|error| error.exit());
+    let (arguments, flags) = parse_arguments().unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
@@ -171,14 +193,14 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let archive = match archive.as_deref().map(backup::open).transpose() {
-        Ok(archive) => archive,
+    let options = match flags.options() {
+        Ok(options) => options,
         Err(error) => {
-            tracing::error!(%error, "--archive is refused");
+            tracing::error!(error, "invalid configuration");
             return ExitCode::from(2);
         }
     };
-    match runtime.block_on(run(arguments, config, journal, vault, archive)) {
+    match runtime.block_on(run(arguments, config, journal, vault, options)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!(%error, "the node stopped");
@@ -192,7 +214,7 @@ async fn run(
     mut config: Config,
     journal: Journal,
     vault: Option<Arc<dyn backup::Vault>>,
-    archive: Option<Arc<dyn backup::Vault>>,
+    mut options: Options,
 ) -> Result<(), NodeError> {
     let secure =
         |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) });
@@ -209,12 +231,11 @@ async fn run(
     };
     let providers = arguments.oidc_providers.as_deref().map(channel::oidc::Providers::read).transpose();
     let providers = providers.map_err(|error| NodeError::Access(format!("--oidc-providers: {error}")))?;
+    options.id_tokens = providers.map(|it| Arc::new(it) as _);
     reset::if_taken_out(&arguments.data_dir, &config, &env).await?;
     let storage = env.storage.clone();
     let mark = |error: &NodeError| reset::mark_if_damaged(&*storage, error);
-    let node = Node::start_with_archive(config, env, providers.map(|it| Arc::new(it) as _), archive)
-        .await
-        .inspect_err(mark)?;
+    let node = Node::start_with(config, env, options).await.inspect_err(mark)?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,
         error = node.failed() => {

@@ -18,6 +18,7 @@ use tokio_util::task::TaskTracker;
 use super::host::PeerHost;
 use super::join::{ground, identify};
 use super::listener::{STORED_EVERY, listen, serve};
+use super::options::Options;
 use super::services::Services;
 use node_admin::http;
 use node_core::audit::Pipeline;
@@ -74,7 +75,7 @@ impl Node {
     ///
     /// Boxed, so that the node is compiled once, here, and not in each crate that starts one.
     pub fn start(config: Config, env: Env) -> BoxFuture<'static, Result<Self, NodeError>> {
-        Self::start_with_sign_on(config, env, None)
+        Self::start_with(config, env, Options::default())
     }
 
     /// The same, with a verifier for single sign-on.
@@ -83,7 +84,7 @@ impl Node {
         env: Env,
         id_tokens: Option<Arc<dyn TokenVerifier>>,
     ) -> BoxFuture<'static, Result<Self, NodeError>> {
-        Self::start_with_archive(config, env, id_tokens, None)
+        Self::start_with(config, env, Options { id_tokens, ..Options::default() })
     }
 
     /// The same, with the place for closed audit years that all nodes share.
@@ -93,20 +94,19 @@ impl Node {
         id_tokens: Option<Arc<dyn TokenVerifier>>,
         archive: Option<Arc<dyn Vault>>,
     ) -> BoxFuture<'static, Result<Self, NodeError>> {
+        Self::start_with(config, env, Options { id_tokens, archive, ..Options::default() })
+    }
+
+    /// The same, with any of the options.
+    pub fn start_with(config: Config, env: Env, options: Options) -> BoxFuture<'static, Result<Self, NodeError>> {
         let mut seed = [0; 8];
         env.entropy.fill(&mut seed);
         // Election timeouts are drawn from this seed, in production as in the simulation.
         let seed = u64::from_le_bytes(seed);
-        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, id_tokens, archive, seed)))
+        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, options, seed)))
     }
 
-    async fn start_seeded(
-        config: Config,
-        env: Env,
-        id_tokens: Option<Arc<dyn TokenVerifier>>,
-        archive: Option<Arc<dyn Vault>>,
-        seed: u64,
-    ) -> Result<Self, NodeError> {
+    async fn start_seeded(config: Config, env: Env, options: Options, seed: u64) -> Result<Self, NodeError> {
         let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
         let metrics = Metrics::new(config.searches).map_err(unregistered)?;
         metrics.introduce(&config).map_err(unregistered)?;
@@ -146,7 +146,7 @@ impl Node {
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
-        let archive = archive.map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
+        let archive = options.archive.clone().map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
         let replicas = Replicas::default();
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
@@ -304,7 +304,7 @@ impl Node {
             journal: env.journal.clone(),
             passwords: Arc::new(Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone())),
             records,
-            id_tokens,
+            id_tokens: options.id_tokens.clone(),
             store: Arc::new(ShardedStore(groups.clone())),
             entries,
             metrics: Arc::new(metrics.clone()),

@@ -297,6 +297,19 @@ impl Keyring {
         cipher.decrypt(&Nonce::from(sealed.nonce), payload).map_err(|_| SealError::Broken)
     }
 
+    /// Opens an event from before a restore, whose key has another id in this keyring. Each audit key is tried.
+    #[doc(hidden)]
+    pub fn open_renumbered(&self, event: [u8; 16], sealed: &Sealed) -> Option<Vec<u8>> {
+        let scope = Scope::Event(event).bound_to();
+        let bound_to = [&sealed.key.to_be_bytes()[..], &scope].concat();
+        let mut keys = self.data.values().rev().filter(|(bucket, _)| bucket.set == KeySet::Audit);
+        keys.find_map(|(_, key)| {
+            let derived = Secret::new(mac(key, &scope));
+            let payload = Payload { msg: &sealed.ciphertext, aad: &bound_to };
+            Aes256Gcm::new(&Key::<Aes256Gcm>::from(*derived)).decrypt(&Nonce::from(sealed.nonce), payload).ok()
+        })
+    }
+
     /// The token of a number's key: equal keys have equal tokens, keys of two kinds or forms never, and no number is found
     /// from its token.
     pub fn token(&self, key: &NumberKey) -> Token {
@@ -496,6 +509,23 @@ mod tests {
             assert_eq!(ring().take_in(&other), Err(SealError::Broken));
         }
         assert_eq!(Keyring::single(1, [4; 32]).take_in(&key), Err(SealError::Broken), "under another root");
+    }
+
+    #[test]
+    fn an_event_opens_under_a_renumbered_audit_key_and_under_no_other() {
+        let (audit, event) = (bucket(KeySet::Audit, 1), [1; 16]);
+        let before = ring().with([&data_key(&ring(), 16, audit, 1)]).expect("opens");
+        let sealed = before.seal_in(audit, Scope::Event(event), [2; 12], b"terms").expect("seals");
+        let restored = |set, bytes| {
+            let keys = [data_key(&ring(), 16, audit, 2), data_key(&ring(), 17, bucket(set, 1), bytes)];
+            ring().with(&keys).expect("opens")
+        };
+        let adopted = restored(KeySet::Audit, 1);
+        assert_eq!(adopted.open(Scope::Event(event), &sealed), Err(SealError::Broken));
+        assert_eq!(adopted.open_renumbered(event, &sealed), Some(b"terms".to_vec()));
+        assert_eq!(adopted.open_renumbered([3; 16], &sealed), None);
+        assert_eq!(restored(KeySet::Audit, 3).open_renumbered(event, &sealed), None);
+        assert_eq!(restored(KeySet::Tecs, 1).open_renumbered(event, &sealed), None);
     }
 
     #[test]

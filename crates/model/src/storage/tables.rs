@@ -196,6 +196,8 @@ declare! {
     [0x5b] UNJUDGED: u64 => Unjudged, Group, Plain, Pruned;
     /// The leaves of offline decisions whose records are still to be written. From feature level 8.
     [0x98] UNDELIVERED: u64 => (), Group, Plain, Pruned;
+    /// By leaf index, the log time at which a node from before a restore uploaded an answer. From feature level 13.
+    [0x3d] RESTORED_ANSWERS: u64 => u64, Group, Plain, Always;
 
     // Accounts and access.
     [0x60] AGENCIES: AgencyId => Agency, Group, Plain, Always;

@@ -19,7 +19,7 @@ use crate::command::Outcome;
 use crate::command::append::{append_from, refused_elsewhere};
 use crate::command::decide::Context;
 pub use crate::storage::outcome::HandedOver;
-use crate::storage::tables::UNDELIVERED;
+use crate::storage::tables::{RESTORED_ANSWERS, UNDELIVERED};
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// The oldest events that a node's spools hold, in the order of its chain. A node sends no later ones before these are taken,
@@ -124,4 +124,16 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
         writes.push(Write::PutChain(known.chain));
     }
     Ok(Effects { writes, outcome: Outcome::HandedOver(handed) })
+}
+
+/// The same for a node from before a restore. Its answers are marked, because their log positions are of other logs.
+pub(crate) fn after_restore(view: &dyn View, context: Context, command: &HandOver) -> Read<Effects> {
+    let (mut effects, mut marks) = (decide(view, context, command)?, Vec::new());
+    for write in &effects.writes {
+        if let Write::PutUnjudged(index, _) = write {
+            marks.push(RESTORED_ANSWERS.put(index, &context.time.0)?);
+        }
+    }
+    effects.writes.extend(marks);
+    Ok(effects)
 }

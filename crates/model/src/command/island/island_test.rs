@@ -80,6 +80,18 @@ proptest! {
 }
 
 #[test]
+fn after_a_restore_a_chain_continues_behind_its_gap_and_each_new_answer_is_marked_once() {
+    let (mut world, events) = (World::audit(), chain(Place::begin(PORT), "oaaarac"));
+    hand_over(&mut world, &events[..2]);
+    let upload = HandOver { node: PORT, events: events[3..].to_vec() };
+    let upload = system(crate::command::later::Later::HandOverAfterRestore(upload).into());
+    for (new, incidents) in [(4, 1), (0, 0)] {
+        assert_eq!(world.apply(&upload), Outcome::HandedOver(HandedOver { new, incidents }));
+        assert_eq!(Vec::from_iter(world.all(crate::storage::tables::RESTORED_ANSWERS).into_keys()), [2, 4]);
+    }
+}
+
+#[test]
 fn t30_a_spool_that_was_cut_or_written_anew_is_taken_and_marked_as_an_incident() {
     let (mut world, events) = (World::audit(), chain(Place::begin(PORT), "oaaa"));
     assert_eq!(hand_over(&mut world, &[events[0].clone(), events[2].clone(), events[3].clone()]), (3, 1), "a gap");

@@ -1,0 +1,41 @@
+//! The commands that were added after the release 297350ac. [`Command`] is a released enum, so it must not grow.
+
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::{Command, advance, correct_crossing, edit_lookout};
+use crate::storage::view::{Effects, Read, View};
+
+crate::numbered! {
+    /// A command of feature level 12 or later. Its number must not be one of [`Command`]'s.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    #[non_exhaustive]
+    pub enum Later {
+        305 => ProposeEdit(Box<edit_lookout::ProposeEdit>),
+        /// As `ProposeEdit`, for a request to take an approved lookout off primary.
+        306 => RequestOffPrimary(Box<edit_lookout::ProposeEdit>),
+        307 => DecideEdit(Box<edit_lookout::DecideEdit>),
+        /// As `AdvanceLookout`, by a supervisor who takes an approved lookout off primary alone.
+        308 => EmergencyOffPrimary(advance::AdvanceLookout),
+        325 => CorrectCrossing(correct_crossing::CorrectCrossing),
+        /// As `HandOver`, for the spools of a node from before a restore.
+        460 => HandOverAfterRestore(super::island::hand_over::HandOver),
+    }
+}
+
+impl From<Later> for Command {
+    fn from(command: Later) -> Self {
+        Self::Later(command)
+    }
+}
+
+pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Later) -> Read<Effects> {
+    match command {
+        Later::ProposeEdit(command) | Later::RequestOffPrimary(command) => {
+            edit_lookout::propose(view, context, envelope, command)
+        }
+        Later::DecideEdit(command) => edit_lookout::decide(view, context, envelope, command),
+        Later::EmergencyOffPrimary(command) => advance::decide(view, context, envelope, command),
+        Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
+        Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
+    }
+}

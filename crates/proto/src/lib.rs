@@ -79,6 +79,11 @@ pub mod metadata {
     /// [`FOLLOW`] if the caller wants the local result at once, and gets partners' answers with `Federation.Follow`.
     pub const PARTNERS: &str = "portcullis-partners";
     pub const FOLLOW: &str = "follow";
+    /// On a request, with any value: the caller wants the addresses of the core nodes. On a successful answer of a core
+    /// node: those addresses, separated by commas.
+    pub const MEMBERS: &str = "portcullis-members";
+    /// The most addresses in [`MEMBERS`].
+    pub const MEMBERS_MAX: usize = 32;
     /// Milliseconds after which a refused request is worth repeating.
     pub const RETRY_MS: &str = "portcullis-retry-ms";
 }

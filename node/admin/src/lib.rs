@@ -6,8 +6,10 @@
 
 mod backups;
 mod cluster;
+pub mod discovery;
 mod monitoring;
 mod offline;
+mod overview;
 mod placement;
 mod wiring;
 

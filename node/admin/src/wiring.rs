@@ -11,6 +11,7 @@ use crate::backups::BackupService;
 use crate::cluster::ClusterService;
 use crate::monitoring::WatchService;
 use crate::offline::IslandService;
+use crate::overview::{OverviewService, serve_backup_ages};
 use crate::placement::PlacementService;
 
 /// The services that the node serves.
@@ -19,6 +20,7 @@ pub struct Services {
     pub placement: Arc<PlacementService>,
     pub backup_service: Arc<BackupService>,
     pub watch: Arc<WatchService>,
+    pub overview: Arc<OverviewService>,
     pub islands: Arc<IslandService>,
 }
 
@@ -59,6 +61,12 @@ impl Services {
             cluster: cluster.clone(),
             backup_service: backup_service.clone(),
         });
+        serve_backup_ages(&parts.groups, parts.backups.clone());
+        let overview = Arc::new(OverviewService {
+            groups: parts.groups.clone(),
+            metrics: parts.metrics.clone(),
+            requests: core.requests.clone(),
+        });
         let islands = Arc::new(IslandService {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
@@ -84,6 +92,6 @@ impl Services {
         tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_judging(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
-        Self { cluster, placement, backup_service, watch, islands }
+        Self { cluster, placement, backup_service, watch, overview, islands }
     }
 }

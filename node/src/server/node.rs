@@ -341,6 +341,7 @@ impl Node {
         let clock = env.clock.clone();
         tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, unserved.clone()).boxed());
         if let Some(http) = http {
+            tasks.spawn(admin.overview.keep_measuring(stopping.clone()));
             tasks.spawn(http::serve(http, admin.watch, stopping.clone()));
         }
         let version = env!("CARGO_PKG_VERSION");

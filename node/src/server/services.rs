@@ -60,6 +60,7 @@ impl Services {
             matching: core.screening.matching_server(),
             memoranda: accounts.agreements.memoranda_server(),
             notices: records.notice_service.notices_server(),
+            overview: admin.overview.overview_server(),
             overrides: core.overrides.overrides_server(),
             personnel: accounts.governance.personnel_server(),
             placement: admin.placement.placement_server(),
@@ -83,8 +84,15 @@ impl Services {
             users: accounts.users.users_server(),
             watch: admin.watch.watch_server(),
         });
+        let groups = parts.groups.clone();
         let service = tower::service_fn(move |request: axum::extract::Request| {
-            servers.route(request.map(tonic::body::Body::new)).map(Ok)
+            let members = request.headers().contains_key(proto::metadata::MEMBERS).then(|| groups.clone());
+            servers.route(request.map(tonic::body::Body::new)).map(move |mut answer| {
+                if let Some(groups) = members {
+                    node_admin::discovery::name_members(&groups, answer.headers_mut());
+                }
+                Ok(answer)
+            })
         });
         // One route for all: the server copies its routes for every connection.
         Self { core, admin, routes: axum::Router::new().fallback_service(service).into() }

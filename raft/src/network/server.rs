@@ -289,6 +289,7 @@ impl PeerService {
         let answer = match request.name.as_str() {
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
+            crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
         };

@@ -2,6 +2,7 @@
 //! node that answers the user filters and audits.
 
 mod archive;
+mod backup_ages;
 mod call;
 mod probe;
 mod shard;
@@ -22,6 +23,9 @@ use serde::de::DeserializeOwned;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
+pub(crate) use backup_ages::BACKUP_AGES;
+#[doc(hidden)]
+pub use backup_ages::BackupAges;
 pub(crate) use call::{Call, Peer};
 pub(crate) use probe::PROBE;
 pub use probe::Probe;
@@ -99,6 +103,7 @@ pub(crate) struct Shared {
     /// Weak, because the host holds groups.
     pub host: OnceLock<Weak<dyn Host>>,
     pub heartbeat: Duration,
+    backup_ages: OnceLock<backup_ages::Source>,
     started: Instant,
     heavy: Semaphore,
     /// A moving average of the time that light queries take, in microseconds.
@@ -114,6 +119,7 @@ impl Shared {
         Self {
             host,
             heartbeat,
+            backup_ages: OnceLock::new(),
             started: Instant::now(),
             heavy: Semaphore::new(HEAVY_MAX),
             query_micros,

@@ -7,6 +7,8 @@ pub mod island;
 pub mod layout;
 pub mod level;
 pub mod outbox;
+#[doc(hidden)]
+pub mod overview;
 pub mod placement;
 pub mod scale;
 pub mod slot_move;

@@ -114,8 +114,23 @@ impl ClusterService {
     }
 
     pub(crate) async fn status(&self) -> Result<Released<message::StatusResponse>, ApiError> {
+        self.status_of(self.member_addresses()?).await
+    }
+
+    /// The status in a node's report. `doctor` polls every node, so a port leaves out the other ports.
+    pub(crate) async fn status_for_report(&self) -> Result<Released<message::StatusResponse>, ApiError> {
+        let (mut addresses, me) = (self.member_addresses()?, self.groups.router().me());
+        if let Some(layout) = self.groups.layout()?.filter(|layout| layout.ports.contains_key(&me)) {
+            addresses.retain(|node, _| *node == me || !layout.ports.contains_key(node));
+        }
+        self.status_of(addresses).await
+    }
+
+    async fn status_of(
+        &self,
+        addresses: BTreeMap<NodeId, String>,
+    ) -> Result<Released<message::StatusResponse>, ApiError> {
         let router = self.groups.router();
-        let addresses = self.member_addresses()?;
         let probes = addresses.into_iter().map(|(node, address)| async move {
             let said = match node == router.me() {
                 true => Some(router.ailments_of(node)),

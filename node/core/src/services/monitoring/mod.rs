@@ -1,5 +1,7 @@
 //! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
+mod cluster;
+
 use std::time::Duration;
 
 use prometheus::{HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, TextEncoder};
@@ -18,6 +20,7 @@ use crate::runtime::searches::Searches;
 use crate::runtime::vitals::Vitals;
 pub use crate::screening::index_metrics::SearchMetrics;
 use crate::services::manifests::work::ManifestWork;
+pub use cluster::ClusterMetrics;
 
 const REFERENCE_HEAD: &str = "\
 # Metrics
@@ -49,6 +52,7 @@ pub struct Metrics {
     pub retention: RetentionMetrics,
     pub manifests: ManifestWork,
     pub vitals: Vitals,
+    pub cluster: ClusterMetrics,
     pub notices_lost: IntCounter,
     pub looks_back: IntGauge,
     pub sources: IntGaugeVec,
@@ -94,6 +98,7 @@ impl Metrics {
             retention: RetentionMetrics::new(&registry)?,
             manifests: ManifestWork::new(&registry)?,
             vitals: Vitals::new(&registry)?,
+            cluster: ClusterMetrics::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             sources: IntGaugeVec::new(
                 Opts::new(

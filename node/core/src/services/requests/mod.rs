@@ -59,12 +59,13 @@ use crate::services::requests::shown::Fetched;
 pub(super) const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, and the banner. They hold no
 /// personal data, and monitors poll them every second. Refusals are still audited.
-const WITHOUT_EVENT: [&str; 12] = [
+const WITHOUT_EVENT: [&str; 13] = [
     "audit_checkpoint",
     "audit_published",
     "backup_status",
     "cluster_status",
     "island_status",
+    "overview_get",
     "placement_status",
     "placement_shares",
     "slots_status",

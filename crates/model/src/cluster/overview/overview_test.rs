@@ -1,0 +1,150 @@
+//! The verdict on five nodes in three zones, with one fault after another.
+
+use super::*;
+
+const RECORDS: GroupId = GroupId::Records(0);
+const AUDIT: GroupId = GroupId::Audit(0);
+
+fn node(region: &str, zone: &str) -> ObservedNode {
+    let site = Site { region: region.into(), zone: zone.into(), port: None };
+    ObservedNode { address: String::new(), site, state: NodeState::Up, replicas: BTreeSet::new(), backups: None }
+}
+
+/// The directory is on all nodes, the records on 1, 3 and 5, and the audit log on 2, 4 and 5. Node N's backups are N
+/// seconds old.
+fn cluster() -> Observed {
+    let sites = [("east", "a"), ("east", "a"), ("east", "b"), ("east", "b"), ("west", "a")];
+    let nodes = (1..).map(NodeId).zip(sites.map(|(region, zone)| node(region, zone))).collect();
+    let mut observed = Observed { nodes, groups: BTreeMap::new(), is_sharded: true };
+    for (group, voters) in [(GroupId::Directory, &[1, 2, 3, 4, 5][..]), (RECORDS, &[1, 3, 5]), (AUDIT, &[2, 4, 5])] {
+        for voter in voters {
+            let node = member(&mut observed, *voter);
+            node.replicas.insert(group);
+            node.backups.get_or_insert_default().insert(group, Backup::Age(voter * 1_000));
+        }
+        let (planned, voters) = (voters.len(), voters.iter().copied().map(NodeId).collect());
+        observed.groups.insert(group, ObservedGroup { voters, planned, leader: Some(NodeId(5)) });
+    }
+    observed
+}
+
+fn member(observed: &mut Observed, node: u64) -> &mut ObservedNode {
+    observed.nodes.get_mut(&NodeId(node)).expect("a member")
+}
+
+fn stop(observed: &mut Observed, node: u64) {
+    let node = member(observed, node);
+    (node.state, node.backups) = (NodeState::Down, None);
+}
+
+fn after(fault: impl FnOnce(&mut Observed)) -> Overview {
+    let mut observed = cluster();
+    fault(&mut observed);
+    Overview::of(&observed)
+}
+
+fn codes(overview: &Overview) -> Vec<&str> {
+    overview.problems.iter().map(|problem| problem.code).collect()
+}
+
+#[test]
+fn a_healthy_cluster_tolerates_as_many_failures_as_its_smallest_group() {
+    let overview = after(|_| {});
+    assert_eq!((overview.state(), codes(&overview)), (State::Healthy, vec![]));
+    assert_eq!((overview.tolerates(), overview.limiting_groups()), (Some(1), vec![RECORDS, AUDIT]));
+    assert_eq!(overview.groups[&GroupId::Directory].tolerates(), Some(2));
+    assert_eq!(overview.critical_zones, BTreeSet::new());
+    assert_eq!(Vec::from_iter(&overview.critical_regions), ["east"]);
+    assert_eq!(overview.oldest_backup(), Some((AUDIT, 2_000)));
+}
+
+#[test]
+fn a_dead_node_leaves_its_groups_under_replicated_and_other_zones_critical() {
+    let overview = after(|it| stop(it, 1));
+    assert_eq!((overview.state(), codes(&overview)), (State::Degraded, vec!["under-replicated", "node-down"]));
+    assert_eq!((overview.tolerates(), overview.limiting_groups()), (Some(0), vec![RECORDS]));
+    assert_eq!(overview.problems[0].text, "Under-replicated: directory, records-0");
+    assert!(overview.problems[1].next_step.contains("--drain"), "{overview:?}");
+    assert_eq!(Vec::from_iter(&overview.critical_zones), ["east/b", "west/a"]);
+    assert_eq!(overview.oldest_backup(), Some((RECORDS, 3_000)));
+}
+
+#[test]
+fn a_lost_majority_names_the_group_and_the_voters_to_start() {
+    let overview = after(|it| [1, 3].into_iter().for_each(|node| stop(it, node)));
+    assert_eq!(codes(&overview), ["no-quorum", "under-replicated", "node-down"]);
+    assert_eq!((overview.state(), overview.tolerates()), (State::Unavailable, None));
+    assert_eq!(overview.limiting_groups(), [RECORDS]);
+    assert_eq!(overview.problems[0].nodes, [NodeId(1), NodeId(3)]);
+}
+
+#[test]
+fn a_dead_leader_is_no_leader() {
+    let overview = after(|it| stop(it, 5));
+    assert_eq!(
+        (overview.state(), codes(&overview)[0], overview.tolerates()),
+        (State::Unavailable, "no-leader", Some(0))
+    );
+}
+
+#[test]
+fn a_running_node_counts_only_if_it_can_vote() {
+    for (state, code) in [(NodeState::Damaged, "node-damaged"), (NodeState::Unconfirmed, "node-unconfirmed")] {
+        let overview = after(|it| member(it, 2).state = state);
+        assert_eq!((codes(&overview), overview.limiting_groups()), (vec!["under-replicated", code], vec![AUDIT]));
+    }
+    let overview = after(|it| member(it, 2).replicas.retain(|group| *group != AUDIT));
+    assert_eq!((codes(&overview), overview.tolerates()), (vec!["under-replicated"], Some(0)));
+}
+
+#[test]
+fn two_voters_are_too_few_and_under_replicated_if_three_are_planned() {
+    for (planned, code) in [(3, "under-replicated"), (0, "too-few-voters")] {
+        let overview = after(|it| {
+            let group = it.groups.get_mut(&RECORDS).expect("a group");
+            group.voters.remove(&NodeId(1));
+            group.planned = planned;
+        });
+        assert_eq!((codes(&overview), overview.tolerates()), (vec![code], Some(0)));
+    }
+}
+
+#[test]
+fn ports_out_of_reach_are_one_warning_and_cost_no_tolerance() {
+    let overview = after(|it| {
+        let mut port = ObservedNode { state: NodeState::Down, ..node("west", "a") };
+        port.site.port = Some("2404".into());
+        it.nodes.extend((100..428).map(|id| (NodeId(id), port.clone())));
+    });
+    assert_eq!(
+        (overview.state(), codes(&overview), overview.tolerates()),
+        (State::Warning, vec!["port-down"], Some(1))
+    );
+    assert!(overview.problems[0].text.ends_with("107 and 320 more"), "{}", overview.problems[0].text);
+}
+
+#[test]
+fn each_group_has_the_best_backup_of_any_node() {
+    let (old, young) = (Backup::Age(BACKUP_OLD_MS), Backup::Age(BACKUP_OLD_MS - 1));
+    for (backups, best, expected) in [
+        (vec![old, young, Backup::Unknown], young, vec![]),
+        (vec![old], old, vec!["backup-old"]),
+        (vec![old, Backup::Unknown], Backup::Unknown, vec!["backup-unknown"]),
+        (vec![], Backup::Missing, vec!["backup-missing"]),
+    ] {
+        let overview = after(|it| {
+            for (at, node) in [1, 3, 5].into_iter().enumerate() {
+                let kept = member(it, node).backups.get_or_insert_default();
+                kept.remove(&RECORDS);
+                kept.extend(backups.get(at).map(|backup| (RECORDS, *backup)));
+            }
+        });
+        assert_eq!((overview.groups[&RECORDS].backup, codes(&overview)), (best, expected));
+        assert!(overview.problems.iter().all(|problem| problem.groups == [RECORDS]), "{overview:?}");
+    }
+    let overview = after(|it| it.nodes.values_mut().for_each(|node| node.backups = None));
+    assert_eq!(
+        (overview.state(), codes(&overview), overview.oldest_backup()),
+        (State::Warning, vec!["no-backups"], None)
+    );
+}

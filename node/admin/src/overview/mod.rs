@@ -1,0 +1,121 @@
+//! The health of the whole cluster. It needs neither a quorum nor the audit log. `model::cluster::overview` judges.
+
+mod metrics;
+mod observe;
+
+use std::sync::Arc;
+
+use model::audit::event::EventKind;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::overview::{Backup, GroupOverview, Observed, ObservedNode, Overview, Problem};
+use node_core::audit::Released;
+use node_core::gate::Need;
+use node_core::rpcs;
+use node_core::runtime::error::ApiError;
+use node_core::services::monitoring::Metrics;
+use node_core::services::requests::{Call, Requests};
+use proto::v1 as message;
+use raft::error::GroupError;
+use raft::groups::Groups;
+
+use crate::discovery::is_connected;
+use observe::Ports;
+pub(crate) use observe::serve_backup_ages;
+
+/// Serves `portcullis status`.
+#[derive(Clone)]
+pub struct OverviewService {
+    pub(crate) groups: Groups,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) requests: Arc<Requests>,
+}
+
+rpcs! { overview_server::Overview for OverviewService, |service, admitted, call, it| {
+    get: Call { name: "overview_get", kind: EventKind::Administration, need: Need::Status },
+        audit []
+        => service.overview().await;
+} }
+
+impl OverviewService {
+    async fn overview(&self) -> Result<Released<message::OverviewResponse>, ApiError> {
+        let observed = observe::cluster(&self.groups, Ports::Probed).await?;
+        if !observed.groups.contains_key(&GroupId::Directory) {
+            let reason = "this node has not joined the cluster yet; try another node".to_string();
+            return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
+        }
+        Ok(Released::without_record_data(message::OverviewResponse {
+            node: self.groups.router().me().0,
+            connected: is_connected(&self.groups),
+            ..response(&observed)
+        }))
+    }
+}
+
+fn response(observed: &Observed) -> message::OverviewResponse {
+    let overview = Overview::of(observed);
+    let oldest = overview.oldest_backup();
+    let backup = message::OverviewBackup {
+        oldest_group: oldest.map(|(group, _)| group.to_string()).unwrap_or_default(),
+        age_seconds: oldest.map_or(0, |(_, ms)| ms / 1_000),
+        missing: names(&overview.groups_where(|group| group.backup == Backup::Missing)),
+        unknown: names(&overview.groups_where(|group| group.backup == Backup::Unknown)),
+    };
+    message::OverviewResponse {
+        state: overview.state().to_string(),
+        failures_tolerated: tolerated(overview.tolerates()),
+        limiting_groups: names(&overview.limiting_groups()),
+        critical_zones: overview.critical_zones.iter().cloned().collect(),
+        critical_regions: overview.critical_regions.iter().cloned().collect(),
+        backup: Some(backup),
+        problems: overview.problems.iter().map(problem).collect(),
+        groups: overview.groups.iter().map(group).collect(),
+        nodes: observed.nodes.iter().map(node).collect(),
+        ..Default::default()
+    }
+}
+
+/// -1 without a quorum.
+fn tolerated(failures: Option<usize>) -> i32 {
+    failures.map_or(-1, |failures| failures as i32)
+}
+
+fn names(groups: &[GroupId]) -> Vec<String> {
+    groups.iter().map(GroupId::to_string).collect()
+}
+
+fn problem(problem: &Problem) -> message::OverviewProblem {
+    message::OverviewProblem {
+        severity: problem.severity.to_string(),
+        code: problem.code.to_string(),
+        text: problem.text.clone(),
+        next_step: problem.next_step.clone(),
+        groups: names(&problem.groups),
+        nodes: problem.nodes.iter().map(|node| node.0).collect(),
+    }
+}
+
+fn group((id, group): (&GroupId, &GroupOverview)) -> message::OverviewGroup {
+    message::OverviewGroup {
+        group: id.to_string(),
+        voters: group.voters.iter().map(|node| node.0).collect(),
+        working: group.working.iter().map(|node| node.0).collect(),
+        wanted: group.wanted as u32,
+        leader: group.leader.map_or(0, |leader| leader.0),
+        failures_tolerated: tolerated(group.tolerates()),
+        backup_age_seconds: match group.backup {
+            Backup::Age(ms) => (ms / 1_000) as i64,
+            Backup::Unknown | Backup::Missing => -1,
+        },
+    }
+}
+
+fn node((id, node): (&NodeId, &ObservedNode)) -> message::OverviewNode {
+    message::OverviewNode {
+        node: id.0,
+        address: node.address.clone(),
+        state: node.state.to_string(),
+        region: node.site.region.clone(),
+        zone: node.site.zone.clone(),
+        is_port: node.site.port.is_some(),
+    }
+}

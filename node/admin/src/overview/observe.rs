@@ -1,0 +1,124 @@
+//! Probes the members, all at once. It waits for no group, so it works without a quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
+use model::cluster::overview::{Backup, NodeState, Observed, ObservedGroup, ObservedNode};
+use model::cluster::placement::Site;
+use node_core::backup::Backups;
+use node_core::backup::shards::exempt;
+use node_core::runtime::topology::site;
+use proto::peer::DescribeReply;
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+
+/// How long a node may take to answer each of the two calls.
+const PROBE: Duration = Duration::from_secs(1);
+
+/// Whether the port nodes that vote in no group are observed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ports {
+    Probed,
+    LeftOut,
+}
+
+/// Lets peers ask how old this node's backups are.
+pub(crate) fn serve_backup_ages(groups: &Groups, backups: Option<Backups>) {
+    let Ok(directory) = groups.get(GroupId::Directory) else { return };
+    let clock = groups.router().clock().clone();
+    directory.serve_backup_ages(move || {
+        let (complete, now) = (backups.as_ref()?.standing().groups, clock.now());
+        Some(complete.into_iter().map(|(group, until)| (group, now.since(until))).collect())
+    });
+}
+
+pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, GroupError> {
+    let (directory, layout) = (groups.get(GroupId::Directory)?, groups.layout()?);
+    let (known, exempt, level) = directory.read(|state| Ok((state.nodes()?, exempt(state)?, state.level()?)))?;
+    let mut observed = Observed { is_sharded: layout.is_some(), ..Observed::default() };
+    let (mut addresses, mut voters) = (groups.members()?, BTreeSet::new());
+    for group in groups.iter().filter(|group| !exempt.contains(&group.id())) {
+        let status = group.status();
+        // A group that was just added has no members yet.
+        if status.voters.is_empty() {
+            continue;
+        }
+        for (node, address) in status.addresses.into_iter().filter(|(node, _)| status.voters.contains(node)) {
+            addresses.entry(node).or_insert(address);
+            voters.insert(node);
+        }
+        let planned = layout.as_ref().and_then(|layout| layout.holders.get(&group.id())).map_or(0, BTreeSet::len);
+        observed.groups.insert(group.id(), ObservedGroup { voters: status.voters, planned, leader: status.leader });
+    }
+    let mut sites = BTreeMap::from_iter(known.iter().map(|it| (it.node, site(&it.region, "", &it.port))));
+    for port in layout.iter().flat_map(|layout| layout.ports.keys()) {
+        sites.entry(*port).or_default().port.get_or_insert_default();
+    }
+    let mut probes = Vec::new();
+    for (node, address) in addresses {
+        let site = sites.remove(&node).unwrap_or_default();
+        if ports == Ports::Probed || site.port.is_none() || voters.contains(&node) {
+            probes.push(member(groups, directory, level, (node, address), site));
+        }
+    }
+    observed.nodes = join_all(probes).await.into_iter().collect();
+    Ok(observed)
+}
+
+/// `site` is what the directory knows of the node, which does not include its zone.
+async fn member(
+    groups: &Groups,
+    directory: &Group,
+    level: Level,
+    (node, address): (NodeId, String),
+    site: Site,
+) -> (NodeId, ObservedNode) {
+    let router = groups.router();
+    let reply = router.describe(&address, PROBE).await.ok();
+    let Some(reply) = reply.filter(|it| it.node == node.0 && router.is_of_this_cluster(it) && !it.cut_off) else {
+        return (
+            node,
+            ObservedNode { address, site, state: NodeState::Down, replicas: BTreeSet::new(), backups: None },
+        );
+    };
+    let state = match (reply.is_damaged, reply.is_unconfirmed) {
+        (true, _) => NodeState::Damaged,
+        (false, true) => NodeState::Unconfirmed,
+        (false, false) => NodeState::Up,
+    };
+    // A version without mirrors does not list its replicas: it has one of every group.
+    let held = if Level::told(reply.level) < Level::SHARDS { &reply.groups } else { &reply.replicas };
+    let replicas: BTreeSet<GroupId> = held.iter().copied().filter_map(GroupId::from_number).collect();
+    let backups = match replicas.is_empty() {
+        true => None,
+        false => backups(directory, level, (node, address.clone()), node == router.me(), &reply).await,
+    };
+    let site = Site { region: reply.region, zone: reply.zone, port: site.port };
+    (node, ObservedNode { address, site, state, replicas, backups })
+}
+
+/// A node that cannot be asked for ages has still said which groups it backs up.
+async fn backups(
+    directory: &Group,
+    level: Level,
+    peer: (NodeId, String),
+    is_this_node: bool,
+    reply: &DescribeReply,
+) -> Option<BTreeMap<GroupId, Backup>> {
+    let ages = if is_this_node {
+        directory.own_backup_ages().ok()
+    } else if level >= Level::REPAIR {
+        tokio::time::timeout(PROBE, directory.backup_ages_of(peer, PROBE)).await.ok().and_then(Result::ok)
+    } else {
+        None
+    };
+    if let Some(ages) = ages {
+        return Some(ages?.into_iter().map(|(group, ms)| (group, Backup::Age(ms))).collect());
+    }
+    let listed = reply.backed_up.iter().filter_map(|end| GroupId::from_number(end.group));
+    Some(BTreeMap::from_iter(listed.map(|group| (group, Backup::Unknown)))).filter(|groups| !groups.is_empty())
+}

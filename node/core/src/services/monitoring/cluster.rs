@@ -1,0 +1,55 @@
+//! The gauges that describe the whole cluster, as one core node sees it.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use model::base::ids::GroupId;
+use prometheus::{IntGaugeVec, Opts};
+use raft::metrics::Registry;
+
+/// A group's failures tolerated, missing replicas and backup time. None: no series.
+pub type Row = [Option<i64>; 3];
+
+#[derive(Clone)]
+pub struct ClusterMetrics {
+    gauges: [IntGaugeVec; 3],
+    /// The groups that have series.
+    published: Arc<Mutex<Vec<GroupId>>>,
+}
+
+impl ClusterMetrics {
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str| {
+            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
+            registry.register(Box::new(gauge.clone())).map(|()| gauge)
+        };
+        let gauges = [
+            gauge(
+                "portcullis_cluster_failures_tolerated",
+                "Further voters that the group can lose; -1 without a quorum.",
+            )?,
+            gauge("portcullis_cluster_replicas_missing", "Voters that the group should have and that do not work.")?,
+            gauge(
+                "portcullis_cluster_backup_timestamp_seconds",
+                "Time up to which the group is backed up on any running node; 0 if on none.",
+            )?,
+        ];
+        Ok(Self { gauges, published: Arc::default() })
+    }
+
+    /// Replaces all series. Those that stay are never absent from a scrape, which would restart their alerts' timers.
+    pub fn set(&self, rows: BTreeMap<GroupId, Row>) {
+        let mut published = self.published.lock().unwrap_or_else(PoisonError::into_inner);
+        for group in published.iter().chain(rows.keys()) {
+            let (label, row) = (group.to_string(), rows.get(group).copied().unwrap_or_default());
+            for (gauge, value) in self.gauges.iter().zip(row) {
+                match value {
+                    Some(value) => gauge.with_label_values(&[label.as_str()]).set(value),
+                    // It fails only if there is no such series.
+                    None => drop(gauge.remove_label_values(&[label.as_str()])),
+                }
+            }
+        }
+        *published = rows.into_keys().collect();
+    }
+}

@@ -109,6 +109,11 @@ struct Flags {
     #[arg(default_value_t = Options::default().split_above >> 20)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=16_777_216))]
     split_above_mib: u64,
+    /// Keep at most this much of each group's changes on disk for ports that were away, in MiB; --island-hours limits their age
+    #[arg(long, env = "PORTCULLIS_JOURNAL_MIB", hide_env_values = true, value_name = "MIB")]
+    #[arg(default_value_t = Options::default().journal_bytes >> 20)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
+    journal_mib: u64,
 }
 
 impl Flags {
@@ -119,6 +124,7 @@ impl Flags {
         options.archive = archive.map_err(|error| format!("--archive is refused: {error}"))?;
         options.repair_after = Duration::from_secs(self.repair_after_seconds);
         options.split_above = self.split_above_mib << 20;
+        options.journal_bytes = self.journal_mib << 20;
         Ok(options)
     }
 }

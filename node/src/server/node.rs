@@ -155,6 +155,7 @@ impl Node {
             work: env.work,
         });
         groups.serve_peers(&host);
+        groups.keep_journals(config.island.copy_age_max, options.journal_bytes);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
         let tables = env.tables.clone();

@@ -20,10 +20,18 @@ pub struct Options {
     pub repair_after: Duration,
     /// The size in bytes above which a group of records is split.
     pub split_above: u64,
+    /// The most bytes of recent changes that a core node keeps on disk per group, for mirrors that were away.
+    pub journal_bytes: u64,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { id_tokens: None, archive: None, repair_after: Duration::from_secs(600), split_above: 16 << 30 }
+        Self {
+            id_tokens: None,
+            archive: None,
+            repair_after: Duration::from_secs(600),
+            split_above: 16 << 30,
+            journal_bytes: 256 << 20,
+        }
     }
 }

@@ -3,6 +3,7 @@
 mod attest;
 mod discard;
 mod heartbeats;
+mod journals;
 mod remove;
 mod seed;
 mod throttle;
@@ -125,6 +126,7 @@ struct Inner {
     /// A place for every group that there may be: one is added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
+    journals: journals::Journals,
     /// The highest number of a records group here. Every request walks these groups, and most places are empty.
     last_records: AtomicU16,
     routing: Mutex<Option<Arc<Routing>>>,
@@ -190,6 +192,7 @@ impl Groups {
             founders: OnceLock::new(),
             groups: places.map(|id| (id, Place::default())).collect(),
             throttle: Default::default(),
+            journals: Default::default(),
             last_records: AtomicU16::new(0),
             routing: Mutex::default(),
             layout: Mutex::default(),
@@ -336,6 +339,7 @@ impl Groups {
         spawn(Box::pin(mirror::follow(self.clone(), group.clone())));
         spawn(Box::pin(mirror::keep_marking(self.clone(), group.clone())));
         spawn(Box::pin(self.clone().keep_discarding(group.clone())));
+        spawn(Box::pin(self.clone().keep_journal(group.clone())));
         if group.id() == GroupId::Directory {
             spawn(Box::pin(mirror::keep_vouching(self.clone(), group.clone())));
         }
@@ -449,7 +453,9 @@ impl Groups {
             }
             stopped
         });
-        futures_util::future::join_all(stopped).await.into_iter().collect()
+        let stopped = futures_util::future::join_all(stopped).await;
+        self.close_journals().await;
+        stopped.into_iter().collect()
     }
 }
 

@@ -29,6 +29,7 @@ impl Groups {
             Some(group) => {
                 group.stop_raft().await;
                 group.machine().erase().await?;
+                self.erase_journal(id).await?;
             }
             None => self.0.engine.remove_group(id)?,
         }

@@ -163,6 +163,10 @@ impl Machine {
         Ok(())
     }
 
+    pub(crate) fn replica_journal(&self) -> &Journal {
+        &self.0.journal
+    }
+
     pub(crate) fn posts(&self) -> &Posts {
         &self.0.posts
     }
@@ -505,6 +509,7 @@ impl RaftStateMachine<Config> for Machine {
                     EntryPayload::Blank => {
                         // Every new leader begins with one.
                         self.0.posts.reset();
+                        self.0.journal.saw(next.applied);
                         None
                     }
                     EntryPayload::Membership(membership) => {

@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use serde::{Deserialize, Serialize};
+
 use crate::types::StoredLogId;
 
 /// Leaders that are remembered.
@@ -11,8 +13,27 @@ const LEADERS_MAX: usize = 256;
 #[derive(Default)]
 pub(super) struct History(VecDeque<(u64, StoredLogId)>);
 
-fn leader(id: &StoredLogId) -> (u64, u64) {
+/// The last entry that was seen of each leader, oldest first. The journal on disk keeps it across restarts.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Leaders(Vec<StoredLogId>);
+
+pub(super) fn leader(id: &StoredLogId) -> (u64, u64) {
     (id.term, id.node)
+}
+
+impl Leaders {
+    /// Adds what was seen of the same log.
+    pub fn add(&mut self, more: Self) {
+        self.0.extend(more.0);
+        self.0.sort_by_key(|id| (leader(id), std::cmp::Reverse(id.index)));
+        self.0.dedup_by_key(|id| leader(id));
+        self.0.drain(..self.0.len().saturating_sub(LEADERS_MAX));
+    }
+
+    /// Whether an entry is in this log. A leader has one log, so all its entries up to the last seen are.
+    pub fn covers(&self, id: StoredLogId) -> bool {
+        self.0.iter().any(|last| leader(last) == leader(&id) && last.index >= id.index)
+    }
 }
 
 impl History {
@@ -26,6 +47,10 @@ impl History {
         if self.0.len() > LEADERS_MAX {
             self.0.pop_front();
         }
+    }
+
+    pub fn leaders(&self) -> Leaders {
+        Leaders(self.0.iter().map(|(_, last)| *last).collect())
     }
 
     /// Whether an entry can be in this log. None if it lies where no entry was seen.

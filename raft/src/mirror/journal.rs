@@ -6,17 +6,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use model::storage::tables::WATCH_HEAD;
 use model::storage::watch::Changes;
 
-use super::history::History;
+use super::history::{History, Leaders};
 use crate::machine::State;
 use crate::storage::{Op, Result};
 use crate::types::{Position, StoredLogId};
 
-/// A mirror that is further behind than this is copied again.
+/// A mirror that is further behind than this needs the journal on disk.
 const BYTES_MAX: usize = 16 << 20;
 /// A larger step does not fit a message, and also causes a new copy.
 const STEP_BYTES_MAX: usize = 2 << 20;
 /// A reply holds this much, unless one step is larger.
-const REPLY_BYTES: usize = 256 * 1024;
+pub(super) const REPLY_BYTES: usize = 256 * 1024;
 /// The approximate memory of a step and of a row, besides keys and values.
 const STEP_OVERHEAD: usize = 1_024;
 const ROW_OVERHEAD: usize = 64;
@@ -38,6 +38,10 @@ struct Step {
     position: Arc<Position>,
     changes: Changes,
     bytes: usize,
+}
+
+pub(super) fn row_bytes(key: &[u8], value: &Option<Vec<u8>>) -> usize {
+    key.len() + value.as_ref().map_or(0, Vec::len) + ROW_OVERHEAD
 }
 
 impl Steps {
@@ -77,6 +81,20 @@ impl Journal {
         self.lock().history.agrees_with(id)
     }
 
+    /// Notes a leader's last entry, at which a mirror may stand although no batch of this copy ends there.
+    pub fn saw(&self, id: Option<StoredLogId>) {
+        self.lock().history.extend(id);
+    }
+
+    pub(super) fn leaders(&self) -> Leaders {
+        self.lock().history.leaders()
+    }
+
+    /// Whether it has every change after an index.
+    pub(super) fn reaches(&self, index: u64) -> bool {
+        index >= self.lock().floor
+    }
+
     /// The row to store with any changes. It lets a restarted copy feed a mirror that missed none.
     pub fn head_row(position: &Position) -> Op {
         Op::Put(WATCH_HEAD.tag.to_vec(), position.index().to_be_bytes().to_vec())
@@ -90,8 +108,7 @@ impl Journal {
         if changes.is_empty() {
             return;
         }
-        let rows = changes.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len) + ROW_OVERHEAD);
-        let bytes = STEP_OVERHEAD + rows.sum::<usize>();
+        let bytes = STEP_OVERHEAD + changes.iter().map(|(key, value)| row_bytes(key, value)).sum::<usize>();
         (all.head, all.floor) = (Some(position.index()), all.floor.min(position.index()));
         all.bytes += bytes;
         all.steps.push_back(Arc::new(Step { position, changes, bytes }));

@@ -4,6 +4,9 @@
 //! The leader does not know of it.
 
 mod copy;
+mod disk;
+#[cfg(test)]
+mod disk_test;
 mod follow;
 mod history;
 mod journal;
@@ -11,6 +14,7 @@ mod marks;
 mod pull;
 
 pub(crate) use copy::Mirror;
+pub(crate) use disk::DiskJournal;
 pub(crate) use follow::{Upstream, follow};
 pub(crate) use journal::Journal;
 pub(crate) use marks::{Marking, keep_marking, keep_vouching};

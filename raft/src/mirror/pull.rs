@@ -11,10 +11,12 @@ use openraft::storage::RaftLogReader;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
+use super::disk::{DiskJournal, Serving};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::remote::{Peer, decode, encode};
+use crate::storage;
 use crate::types::{Position, StoredLogId};
 
 /// The name of the call.
@@ -82,10 +84,13 @@ impl Group {
     pub(crate) async fn answer_checked_pull(&self, groups: &Groups, request: &[u8]) -> Result<Vec<u8>, GroupError> {
         let (pull, last): (Pull, StoredLogId) = decode(self.id(), request)?;
         let (confirmed, copy) = (self.confirm(&pull).await?, self.machine().copy_number());
-        let is_page = pull.page_from.is_some();
-        let update = self.update(pull, confirmed).await?;
+        let (is_page, disk) = (pull.page_from.is_some(), groups.disk_journal(self));
+        let update = self.update(pull, confirmed, disk.clone()).await?;
         // After the update was read, so that this covers all of it.
         let mut agrees = self.machine().with_journal(|journal| journal.agrees_with(last));
+        if agrees.is_none() {
+            agrees = self.read_disk(disk.as_deref(), |disk, copy| Ok(disk.has_entry(copy, last)?.then_some(true)));
+        }
         if agrees.is_none() && !self.is_mirror() {
             let entries = groups.log_of(self.id()).try_get_log_entries(last.index..=last.index).await;
             // A read that races a purge may fail, which costs at most a new copy.
@@ -107,7 +112,29 @@ impl Group {
     /// None if the journal no longer reaches back to the mirror.
     pub(super) async fn feed(&self, pull: Pull) -> Result<Option<Update>, GroupError> {
         let confirmed = self.confirm(&pull).await?;
-        self.update(pull, confirmed).await
+        self.update(pull, confirmed, None).await
+    }
+
+    /// Reads the journal in memory of the copy that serves.
+    pub(crate) fn with_serving<T>(&self, read: impl FnOnce(Serving<'_>) -> T) -> T {
+        match self.machine().serving_mirror() {
+            Some(mirror) => read(Serving { journal: &mirror.journal, has_all_documents: mirror.has_all_documents }),
+            None => read(Serving { journal: self.machine().replica_journal(), has_all_documents: true }),
+        }
+    }
+
+    /// Reads the journal on disk. One that fails is emptied, and so has a gap.
+    fn read_disk<T>(
+        &self,
+        disk: Option<&DiskJournal>,
+        read: impl FnOnce(&DiskJournal, Serving<'_>) -> storage::Result<Option<T>>,
+    ) -> Option<T> {
+        let disk = disk?;
+        self.with_serving(|copy| read(disk, copy)).unwrap_or_else(|error| {
+            let is_emptied = disk.clear().is_ok();
+            tracing::warn!(group = %self.id(), %error, is_emptied, "the journal is unreadable");
+            None
+        })
     }
 
     /// The index up to which the leader confirms this copy, if the pull calls for that and the leader answers.
@@ -126,15 +153,30 @@ impl Group {
         Ok(confirmed)
     }
 
-    async fn update(&self, pull: Pull, confirmed: Option<u64>) -> Result<Option<Update>, GroupError> {
-        let (is_heavy, group) = (pull.page_from.is_some(), self.clone());
-        self.work(is_heavy, move || group.read_update(&pull, confirmed)).await
+    async fn update(
+        &self,
+        pull: Pull,
+        confirmed: Option<u64>,
+        disk: Option<Arc<DiskJournal>>,
+    ) -> Result<Option<Update>, GroupError> {
+        let is_in_memory = self.machine().with_journal(|journal| journal.reaches(pull.after.unwrap_or(u64::MAX)));
+        let (is_heavy, group) = (pull.page_from.is_some() || (disk.is_some() && !is_in_memory), self.clone());
+        self.work(is_heavy, move || group.read_update(&pull, confirmed, disk.as_deref())).await
     }
 
-    fn read_update(&self, pull: &Pull, confirmed: Option<u64>) -> Result<Option<Update>, GroupError> {
+    fn read_update(
+        &self,
+        pull: &Pull,
+        confirmed: Option<u64>,
+        disk: Option<&DiskJournal>,
+    ) -> Result<Option<Update>, GroupError> {
         let (machine, host) = (self.machine(), self.host()?);
         let (copy, has_documents) = (machine.copy_number(), self.has_all_documents());
-        let since = machine.with_journal(|journal| journal.since(pull.after.unwrap_or(u64::MAX)));
+        let after = pull.after.unwrap_or(u64::MAX);
+        let since = machine.with_journal(|journal| journal.since(after)).or_else(|| {
+            let (changes, position) = self.read_disk(disk, |disk, copy| disk.since(copy, after))?;
+            Some((changes, Arc::new(position), true))
+        });
         let Some((mut changes, position, has_more)) = since else { return Ok(None) };
         let mut page = None;
         // A page is read after the changes, and is at least as new. Later changes then bring both to one index.

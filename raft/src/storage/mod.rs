@@ -146,7 +146,7 @@ pub trait Engine: Send + Sync + 'static {
     fn log(&self) -> Result<Arc<dyn Store>>;
     /// The state of one group.
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>>;
-    /// One of a group's two stores for mirrors. Like the log, it is durable after `sync`.
+    /// One of a group's stores for mirrors: sides 0 and 1 hold copies, and 2 the journal. Like the log, it is durable after `sync`.
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         let (place, reason) = (self.place(), format!("this engine cannot store side {side} of {group}"));
         Err(StorageError::Broken { what: "opening a mirror", place, reason, remedy: "use full replication" })

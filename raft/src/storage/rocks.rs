@@ -237,8 +237,8 @@ impl Engine for RocksEngine {
     }
 
     fn remove_group(&self, group: GroupId) -> Result<()> {
-        let folders = [format!("groups/{group}"), format!("mirrors/{group}.0"), format!("mirrors/{group}.1")];
-        folders.iter().try_for_each(|folder| remove_dir(&self.root.join(folder)))
+        remove_dir(&self.root.join(format!("groups/{group}")))?;
+        (0..=2).try_for_each(|side| remove_dir(&self.root.join(format!("mirrors/{group}.{side}"))))
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::table::Range;
 use super::tables::*;
-use super::{Batch, Op, Reader, Result, State, StorageError, Value, Visit, after_prefix};
+use super::{Batch, Encryption, Op, Reader, Result, Slotted, State, StorageError, Value, Visit, after_prefix};
 use crate::base::ids::GroupId;
 use crate::records::record::{Dataset, RecordKind, StoredRecord};
 
@@ -141,6 +141,27 @@ pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
         }
     }
     Ok(batch)
+}
+
+/// Whether an earlier value of a watched row holds a ciphertext that the state no longer has, or one under a key that is
+/// being destroyed.
+#[doc(hidden)]
+pub fn is_erased(state: &State<'_>, key: &[u8], value: &[u8]) -> Result<bool> {
+    let Some(Encryption::Rotated(bodies)) = of(key).map(|table| table.encryption) else { return Ok(false) };
+    let (mut left, fence) = (bodies(key, value)?, FENCE.get(state, &())?.unwrap_or_default());
+    if left.iter().any(|it| fence.keys.contains(&it.sealed.key)) {
+        return Ok(true);
+    }
+    let mut places = vec![key.to_vec()];
+    if key.starts_with(RECORDS.tag) {
+        let header = StoredRecord::from_row(key, value)?.header;
+        places.push(VERSIONS.key(&(header.dataset, Slotted(header.id), header.version)));
+    }
+    for place in places {
+        let kept = state.get(&place)?.map(|row| bodies(&place, &row)).transpose()?.unwrap_or_default();
+        left.retain(|it| !kept.contains(it));
+    }
+    Ok(!left.is_empty())
 }
 
 /// A mirror that fails on the rows that it may lack, so that no read mistakes them for absent.

@@ -1,0 +1,169 @@
+//! Fills, trims and scrubs the journals on disk. A task copies from the journal in memory, so no write waits for them.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
+
+use futures_util::future::try_join;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::storage::tables::FENCE;
+use model::storage::watch;
+use tokio::task::yield_now;
+use tokio::time::{sleep, sleep_until};
+
+use super::Groups;
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::mirror::DiskJournal;
+use crate::storage::{self, StorageError};
+
+/// Which of a group's stores for mirrors holds its journal.
+const SIDE: u8 = 2;
+/// The pause between two rounds of syncing, trimming and scrubbing, and after a failure.
+const LOOK: Duration = Duration::from_secs(1);
+const RETRY: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct Journals {
+    /// The age and the size in bytes of one journal. Without them none is kept.
+    limits: OnceLock<(Duration, u64)>,
+    /// None: the store failed to open.
+    open: Mutex<BTreeMap<GroupId, Option<Arc<DiskJournal>>>>,
+}
+
+impl Groups {
+    /// Keeps each group's changes to its watch set on disk, up to an age and a size in bytes.
+    #[doc(hidden)]
+    pub fn keep_journals(&self, age: Duration, bytes: u64) {
+        self.0.journals.limits.get_or_init(|| (age, bytes));
+    }
+
+    fn open_journals(&self) -> MutexGuard<'_, BTreeMap<GroupId, Option<Arc<DiskJournal>>>> {
+        self.0.journals.open.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A group's journal, if this node keeps one. Nobody pulls from a port, and an audit group's watch set is a few rows.
+    pub(crate) fn disk_journal(&self, group: &Group) -> Option<Arc<DiskJournal>> {
+        let id = group.id();
+        if let Some(known) = self.open_journals().get(&id) {
+            return known.clone();
+        }
+        let is_core = !self.layout().ok()??.ports.contains_key(&self.router().me());
+        let is_wanted = !matches!(id, GroupId::Audit(_)) && !self.is_removed(id);
+        // An older program would not scrub it.
+        let is_allowed = self.0.journals.limits.get().is_some() && group.machine().level() >= Level::REPAIR;
+        if !(is_core && is_wanted && is_allowed) {
+            return None;
+        }
+        let open = || match self.0.engine.mirror(id, SIDE) {
+            Ok(store) => Some(Arc::new(DiskJournal::new(id, store))),
+            Err(error) => {
+                tracing::error!(group = %id, %error, "the journal does not open; delete mirrors/{id}.{SIDE}");
+                None
+            }
+        };
+        self.open_journals().entry(id).or_insert_with(open).clone()
+    }
+
+    /// Runs until it is dropped. A failure costs mirrors at most a new copy, so it does not stop the node.
+    pub(super) async fn keep_journal(self, group: Group) {
+        let (id, shared) = (group.id(), group.shared());
+        loop {
+            let Some(disk) = self.disk_journal(&group) else {
+                let has_failed = self.open_journals().get(&id).is_some_and(Option::is_none);
+                sleep_until(shared.next_beat(if has_failed { RETRY } else { shared.heartbeat * 2 })).await;
+                self.open_journals().retain(|other, disk| *other != id || disk.is_some());
+                continue;
+            };
+            let Err(error) = try_join(keep_appending(&group, &disk), self.keep_tending(&group, &disk)).await;
+            tracing::warn!(group = %id, %error, "the journal was not updated");
+            if matches!(error, GroupError::Storage(StorageError::Damaged { .. }))
+                && let Err(error) = disk.clear()
+            {
+                tracing::warn!(group = %id, %error, "the damaged journal was not emptied");
+            }
+            sleep(RETRY).await;
+        }
+    }
+
+    async fn keep_tending(&self, group: &Group, disk: &Arc<DiskJournal>) -> Result<Infallible, GroupError> {
+        let (age, bytes_max) = self.0.journals.limits.get().copied().unwrap_or_default();
+        loop {
+            sleep_until(group.shared().next_beat(LOOK)).await;
+            let oldest = self.router().clock().now().before(age.as_millis() as u64);
+            trim(disk, |_, time, bytes| time < oldest || bytes > bytes_max).await?;
+            self.scrub_journal(group, disk).await?;
+            disk.sync().await?;
+        }
+    }
+
+    /// After a purge or the destruction of a key, drops the steps up to the last that has an erased ciphertext. Most
+    /// purges erase only what is older than the journal, which then stays whole.
+    async fn scrub_journal(&self, group: &Group, disk: &Arc<DiskJournal>) -> Result<(), GroupError> {
+        let mut fences = Vec::new();
+        for group in [group, self.get(GroupId::Directory)?] {
+            fences.extend(group.read(|state| state.0.get(FENCE.tag))?.unwrap_or_default());
+        }
+        append(group, disk).await?;
+        let Some(head) = group.with_serving(|copy| disk.unscrubbed(copy, &fences))? else { return Ok(()) };
+        let (mut after, mut last_erased) = (0, None);
+        while after < head {
+            let (reader, journal) = (group.clone(), disk.clone());
+            // The inner error is the journal's, and must not count as damage to the state.
+            let find = move || {
+                reader.read_watch(|state| {
+                    Ok(journal.find_erased((after, head), |key, row| watch::is_erased(state.0, key, row)))
+                })
+            };
+            let (examined, erased) = group.work(true, find).await??;
+            (after, last_erased) = (examined.unwrap_or(head), erased.or(last_erased));
+        }
+        trim(disk, |index, _, _| Some(index) <= last_erased).await?;
+        // Steps that were trimmed earlier may still be in the files.
+        disk.compact().await?;
+        tracing::info!(event = "retention", group = %group.id(), ?last_erased, "the journal was scrubbed");
+        Ok(disk.note_scrubbed(fences)?)
+    }
+
+    /// Stores the last changes of the stopped groups. Their states are flushed, so no replay would bring them back.
+    pub(super) async fn close_journals(&self) {
+        for group in self.iter() {
+            let Some(disk) = self.open_journals().get(&group.id()).cloned().flatten() else { continue };
+            let appended = append(group, &disk).await;
+            if let Err(error) = appended.and(disk.sync().await) {
+                tracing::warn!(group = %group.id(), %error, "the journal lacks the last changes");
+            }
+        }
+    }
+
+    /// Empties the journal of a removed group.
+    pub(super) async fn erase_journal(&self, id: GroupId) -> storage::Result<()> {
+        let Some(disk) = self.open_journals().get(&id).cloned().flatten() else { return Ok(()) };
+        disk.clear()?;
+        disk.compact().await
+    }
+}
+
+async fn keep_appending(group: &Group, disk: &DiskJournal) -> Result<Infallible, GroupError> {
+    loop {
+        append(group, disk).await?;
+        sleep_until(group.shared().next_beat(group.shared().heartbeat)).await;
+    }
+}
+
+async fn append(group: &Group, disk: &DiskJournal) -> storage::Result<()> {
+    while group.with_serving(|copy| disk.append(copy))? {
+        yield_now().await;
+    }
+    Ok(())
+}
+
+async fn trim(disk: &DiskJournal, is_due: impl Fn(u64, UnixMillis, u64) -> bool) -> storage::Result<()> {
+    while disk.trim(&is_due)? {
+        yield_now().await;
+    }
+    Ok(())
+}

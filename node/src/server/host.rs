@@ -1,9 +1,11 @@
 //! Serves the queries and mirrors of other nodes.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::audit::archive::{Segment, SegmentRows};
 use model::base::ids::GroupId;
+use model::keys::data_key::DataKey;
 use model::records::record::StoredRecord;
 use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
@@ -51,6 +53,10 @@ impl Host for PeerHost {
     fn awaits_key(&self, record: &StoredRecord) -> bool {
         let (ring, key) = (self.records.keys().ring(), record.sealed.key);
         !ring.knows(key) && ring.data_key_ids().iter().all(|known| *known < key)
+    }
+
+    fn adopt_keys(&self, keys: Vec<DataKey>, within: Duration) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async move { self.records.keys().adopt(&keys, within).await.map_err(|error| error.to_string()) })
     }
 
     fn segment(&self, group: GroupId, segment: &Segment) -> Result<Arc<SegmentRows>, StorageError> {

@@ -230,6 +230,8 @@ impl Node {
             let (own, waiting) = Island::open(ground, &env.spools).await;
             keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
             tasks.spawn(own.clone().keep_handing_over(stopping.clone()).boxed());
+            let join = if let Start::Join(address) = &config.start { Some(address.clone()) } else { None };
+            tasks.spawn(own.clone().keep_seeking(join, stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
             island = Some(own);

@@ -275,12 +275,30 @@ impl PeerService {
         })
     }
 
+    /// The only call that a node of another epoch may make. Its cluster, key and certificate are checked as for any.
+    async fn on_upload(
+        &self,
+        remote: Option<&Remote>,
+        request: peer::ShardRequest,
+    ) -> Result<peer::ShardReply, Status> {
+        let (epoch, mut route) = (self.groups.router().epoch(), request.route.unwrap_or_default());
+        if std::mem::replace(&mut route.epoch, epoch.told().to_vec().into()) == epoch.told() {
+            return Err(Status::failed_precondition("the peer is not from before a restore"));
+        }
+        let (_, from) = self.addressed(remote, Some(&route))?;
+        let body = self.groups.take_upload(from, &request.body).await?;
+        Ok(peer::ShardReply { body: body.into(), fault: None, clock_ms: 0 })
+    }
+
     /// Any replica returns rows here, so each checks that the caller is a member of the cluster.
     pub(super) async fn on_shard(
         &self,
         remote: Option<&Remote>,
         request: peer::ShardRequest,
     ) -> Result<peer::ShardReply, Status> {
+        if request.name == crate::restore::upload::UPLOAD {
+            return Box::pin(self.on_upload(remote, request)).await;
+        }
         let (group, from) = self.admit(remote, request.route.as_ref())?;
         if !self.is_in_cluster(from) {
             let reason = if self.was_removed(from) { REMOVED } else { "is not a member of the cluster" };

@@ -16,6 +16,7 @@ use model::audit::archive::{Segment, SegmentRows};
 use model::base::codec;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::slots::SlotSet;
+use model::keys::data_key::DataKey;
 use model::records::record::StoredRecord;
 use proto::transport::BoxFuture;
 use serde::Serialize;
@@ -85,6 +86,11 @@ pub trait Host: Send + Sync {
     /// Whether a record's key was made after this node's copy of the directory.
     fn awaits_key(&self, _record: &StoredRecord) -> bool {
         false
+    }
+    /// Stores the audit keys that a node from before a restore sends with its spools, or says why not.
+    #[doc(hidden)]
+    fn adopt_keys(&self, _keys: Vec<DataKey>, _within: Duration) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(async { Err("this host has no keys".to_string()) })
     }
     /// Loads a segment of an audit log's archive. It may block.
     fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {

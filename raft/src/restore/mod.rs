@@ -3,6 +3,8 @@
 
 mod ledger;
 mod mend;
+#[doc(hidden)]
+pub mod upload;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -33,6 +35,12 @@ use crate::types::{Entry, Members, Proposal, StoredLogId, StoredVote, decode_ent
 const EPOCH_ENTRIES: u64 = 1 << 32;
 /// Bytes of messages that are kept although their senders have forgotten them, the newest. Those of one moment are all that a backup needs.
 const FORGOTTEN_BYTES_MAX: usize = 64 << 20;
+
+/// The index at which the epoch of a log entry began.
+#[doc(hidden)]
+pub fn epoch_start(index: u64) -> u64 {
+    index - index % EPOCH_ENTRIES
+}
 
 /// Why nothing is restored.
 #[derive(Debug, thiserror::Error)]

@@ -127,7 +127,8 @@ impl IslandService {
         node: &Caller,
         leaf: u64,
     ) -> Result<Option<(Pending, Option<EventDraft>)>, ApiError> {
-        let pending = self.pending.pending_at(log, leaf)?;
+        // The directory is current, so a key that is unknown now stays so, and must not hold up the backlog.
+        let pending = self.pending.pending_at(log, leaf).map_err(|error| ApiError::Internal(error.to_string()))?;
         let first = RecordId::of_request(RequestId(pending.header.id));
         let is_down = self.groups.layout()?.is_some() && !is_up(self.shards.routing()?.holder(first.slot())?.group());
         if is_down || (self.waits_for_a_group(&pending)? && self.store.get(CROSSINGS, first).await?.is_some()) {

@@ -3,6 +3,7 @@
 use futures_util::future::try_join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
 use model::audit::found_by::FoundBy;
+use model::audit::groups::FIRST;
 use model::base::error::Invalid;
 use model::base::ids::{PortId, RecordId, Token, to_hex};
 use model::base::time::UnixMillis;
@@ -14,6 +15,7 @@ use node_core::services::audit_log::reads::Order;
 use node_core::services::audit_log::shown::AuditedAnswer;
 use node_core::services::requests::page_size;
 use node_core::services::shards::logs::{Logs, MergedLeaf};
+use node_core::services::shards::reach::is_up;
 use proto::v1 as message;
 
 use crate::offline::judge::REVOKED;
@@ -48,9 +50,13 @@ impl IslandService {
         let cursors: Result<Vec<u64>, _> = request.page_token.split_terminator('.').map(str::parse).collect();
         let mut cursors = cursors.map_err(|_| Invalid::new("page_token", "is not a token from this list".into()))?;
         self.shards.current(admitted).await?;
-        let groups = Vec::from_iter(self.pending.lane_logs()?.into_iter().cloned());
+        let groups = Vec::from_iter(self.pending.lane_logs().into_iter().cloned());
+        let is_sharded = self.groups.layout()?.is_some();
         for log in &groups {
-            log.linearize(admitted.left()?).await?;
+            // Without a layout only the first log gets new answers to check, so a lost region need not fail the list.
+            if is_sharded || log.id() == FIRST || is_up(log) {
+                log.linearize(admitted.left()?).await?;
+            }
         }
         cursors.resize(groups.len(), u64::MAX);
         let logs = Logs { groups, behind: Vec::new(), lost: Vec::new() };

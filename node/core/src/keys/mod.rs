@@ -1,6 +1,7 @@
 //! Data encryption keys: loaded from this node's directory replica, unwrapped with the root key, created when missing,
 //! and rotated on an administrator's order, as is the root key. `reseal.rs` re-encrypts data under rotated keys.
 
+mod adopt;
 pub mod expiry;
 pub mod passwords;
 mod reseal;
@@ -152,16 +153,21 @@ impl Keys {
         }
     }
 
-    /// Decrypts a body. An unknown key is first looked up in the directory replica.
+    /// Decrypts a body. An unknown key is first looked up in the directory replica. An event from before a restore may
+    /// be under a key that has another id here.
     pub fn open(&self, scope: Scope, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
-        match self.ring().open(scope, sealed) {
-            Err(SealError::UnknownKey(id)) => {
+        let open = |ring: Arc<Keyring>| match (ring.open(scope, sealed), scope) {
+            (Err(error), Scope::Event(id)) => ring.open_renumbered(id, sealed).ok_or(error),
+            (opened, _) => opened,
+        };
+        match (open(self.ring()), scope) {
+            (Err(SealError::UnknownKey(_)), _) | (Err(SealError::Broken), Scope::Event(_)) => {
                 if let Err(error) = self.take_over() {
-                    tracing::error!(%error, key = id, "cannot read the data encryption keys");
+                    tracing::error!(%error, key = sealed.key, "cannot read the data encryption keys");
                 }
-                self.ring().open(scope, sealed)
+                open(self.ring())
             }
-            opened => opened,
+            (opened, _) => opened,
         }
     }
 
@@ -214,6 +220,16 @@ impl Keys {
 
     /// Creates a bucket's key in place of `replaces`, unless another node already has, and loads it.
     async fn make(&self, bucket: Bucket, replaces: Option<u32>, within: Duration) -> Result<(), ApiError> {
+        self.make_from(bucket, (replaces, None), within).await
+    }
+
+    /// The same with given key material, if there is any.
+    async fn make_from(
+        &self,
+        bucket: Bucket,
+        (replaces, given): (Option<u32>, Option<&[u8; 32]>),
+        within: Duration,
+    ) -> Result<(), ApiError> {
         if self.ring().newest(bucket) != replaces {
             return Ok(());
         }
@@ -242,7 +258,7 @@ impl Keys {
             attempts = if tried.replace(id) == Some(id) { attempts + 1 } else { 0 };
             let mut key = Zeroizing::new([0; 32]);
             self.0.entropy.fill(&mut *key);
-            let wrapped = ring.wrap(id, bucket, self.nonce(), &key);
+            let wrapped = ring.wrap(id, bucket, self.nonce(), given.unwrap_or(&*key));
             let wrapped = wrapped.map_err(|error| ApiError::Internal(error.to_string()))?;
             let command = Command::MakeKey(MakeKey { id, bucket, replaces, wrapped });
             directory.propose(&of_the_cluster(command), left()).await?;

@@ -316,6 +316,8 @@ pub fn open_event(
     let damaged = |reason: String| ApiError::Internal(format!("audit leaf {}: {reason}", leaf.index));
     let plain = match payload.map(|sealed| keys.open(Scope::Event(leaf.header.id), sealed)) {
         None | Some(Err(SealError::UnknownKey(_))) if destroyed => return Ok(None),
+        // After a restore, the id of an island's destroyed key may be that of another.
+        Some(Err(SealError::Broken)) if destroyed && leaf.spooled.is_some() => return Ok(None),
         None => return Err(damaged("its payload is missing".into())),
         Some(plain) => plain.map_err(|error| unopened(&format!("audit leaf {}", leaf.index), &error))?,
     };

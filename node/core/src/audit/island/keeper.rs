@@ -9,8 +9,8 @@ use model::audit::groups::FIRST;
 use model::base::ids::{GroupId, RequestId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::AUDIT_BATCH_MAX;
-use model::cluster::island::Closed;
-use model::command::island::hand_over::HandOver;
+use model::cluster::island::{Closed, SpooledEvent};
+use model::command::island::hand_over::{HandOver, HandedOver};
 use model::command::{Command, Outcome};
 use proto::metadata::CONNECTED;
 use raft::outbox::of_the_cluster;
@@ -57,7 +57,7 @@ impl Island {
     }
 
     /// Records that an open island has closed. That time holds from then on, whatever the clock says.
-    async fn close(&self, code: &str) {
+    pub(super) async fn close(&self, code: &str) {
         let mut is_open = self.0.is_open.lock().await;
         if std::mem::take(&mut *is_open) {
             tracing::warn!(event = "island", why = code, "the island is closed");
@@ -104,22 +104,33 @@ impl Island {
     /// Returns whether there was anything to upload.
     async fn hand_over(&self) -> Result<bool, ApiError> {
         let Some((events, last)) = self.0.spools.oldest().await? else { return Ok(false) };
-        let Ground { groups, metrics, .. } = &self.0.ground;
-        let envelope = of_the_cluster(Command::HandOver(HandOver { node: groups.router().me(), events }));
         if planted(KnownBug::SpoolForgottenUntaken) {
             self.0.spools.forget(last).await;
         }
-        let handed = match groups.get(FIRST)?.propose(&envelope, DEADLINE).await? {
-            Outcome::HandedOver(handed) => handed,
-            Outcome::Refused(refusal) => return Err(refusal.into()),
-            other => return Err(ApiError::Internal(format!("a spool upload was answered with {}", other.name()))),
-        };
+        let handed = self.upload(events).await?;
         if handed.incidents > 0 {
-            metrics.incidents.inc_by(handed.incidents);
+            self.0.ground.metrics.incidents.inc_by(handed.incidents);
             tracing::error!(upto = last.sequence, "the uploaded spools have a gap or a fork: events may be lost");
         }
         self.0.spools.forget(last).await;
         Ok(true)
+    }
+
+    /// Sends events to the audit group, or to that of the restored cluster.
+    async fn upload(&self, events: Vec<SpooledEvent>) -> Result<HandedOver, ApiError> {
+        let groups = &self.0.ground.groups;
+        if let Some(successor) = self.successor() {
+            return Ok(groups.upload_to(&successor, events).await.inspect_err(|error| {
+                tracing::warn!(address = successor.address, %error, "the restored cluster did not take an upload");
+                self.set_successor(None);
+            })?);
+        }
+        let envelope = of_the_cluster(Command::HandOver(HandOver { node: groups.router().me(), events }));
+        match groups.get(FIRST)?.propose(&envelope, DEADLINE).await? {
+            Outcome::HandedOver(handed) => Ok(handed),
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            other => Err(ApiError::Internal(format!("a spool upload was answered with {}", other.name()))),
+        }
     }
 
     /// Until the node stops, closes the island when it expires and keeps a connected node ready for island mode.

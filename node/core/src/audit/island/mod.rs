@@ -2,12 +2,13 @@
 //! whose supervisor authorised it in advance, and stores the audit events in two spools (decision 52).
 //!
 //! There is no switch: each request checks the node's state. `spools.rs` manages the devices, `keeper.rs` fills and
-//! uploads them, and `drill.rs` disconnects the node on purpose. Island sessions are in `gate/alone.rs`;
-//! `services/islands/judge.rs` screens island answers again.
+//! uploads them, `restored.rs` finds a restored cluster to upload them to, and `drill.rs` disconnects the node on
+//! purpose. Island sessions are in `gate/alone.rs`; `node/admin/src/offline/judge.rs` screens island answers again.
 
 mod decisions;
 mod drill;
 mod keeper;
+mod restored;
 mod spools;
 
 use std::sync::Arc;
@@ -132,6 +133,7 @@ struct Inner {
     /// Whether the island's last own event was "opened". Held while writing such an event.
     is_open: tokio::sync::Mutex<bool>,
     spooled: Notify,
+    successor: std::sync::Mutex<Option<raft::restore::upload::Successor>>,
     started: Instant,
 }
 
@@ -144,8 +146,8 @@ impl Island {
         let spools = Spools::new((router.cluster(), router.me()), devices);
         spools.load(None).await;
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        let (is_open, spooled) = Default::default();
-        let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, started: Instant::now() }));
+        let ((is_open, spooled, successor), started) = (Default::default(), Instant::now());
+        let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, successor, started }));
         island.show();
         (island, waiting)
     }

@@ -184,7 +184,7 @@ impl OfflineDecisions {
             }
         }
         let (mut calls, mut is_cut) = (Vec::new(), false);
-        for log in self.lane_logs()? {
+        for log in self.lane_logs() {
             let query = PendingDecisions { token, limit, bytes: bytes_max(log) };
             calls.push(reach.within(query_log(log, admitted.on_island, query)));
         }
@@ -219,12 +219,10 @@ impl OfflineDecisions {
         Ok(Pending { header, decided, epoch, decision: codec::decode(&bytes).map_err(damaged)? })
     }
 
-    /// The logs that can hold pending decisions and late hits. Islands upload to the first; deferred events go to any.
-    pub fn lane_logs(&self) -> Result<Vec<&Group>, ApiError> {
-        Ok(match self.groups.layout()? {
-            Some(_) => self.groups.audit().collect(),
-            None => vec![self.groups.get(FIRST)?],
-        })
+    /// The logs that can hold pending decisions and late hits. Islands upload to the first. Deferred events go to any,
+    /// and stay there if a restore drops the layout.
+    pub fn lane_logs(&self) -> Vec<&Group> {
+        self.groups.audit().collect()
     }
 }
 

@@ -46,7 +46,7 @@ impl Client {
             let failure = loop {
                 let Some(row) = waiting.front().map(|waiting| waiting.row) else { return Ok(()) };
                 let left = until.saturating_duration_since(Instant::now());
-                match next(&mut answers, row, patience.min(left), address).await {
+                match next(&mut answers, row, patience.min(left), &address).await {
                     Ok(answer) => told(answer.inspect(|answer| self.keep_receipt(answer))),
                     Err(failure) => break failure,
                 }
@@ -72,8 +72,8 @@ impl Client {
         let mut stub = ScreeningClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
         match tokio::time::timeout(attempt, stub.batch(request)).await {
             Ok(Ok(answers)) => Ok((at, answers.into_inner())),
-            Ok(Err(status)) => Err(Failure::of(&status, address)),
-            Err(_) => Err(Failure::timed_out(address, attempt)),
+            Ok(Err(status)) => Err(Failure::of(&status, &address)),
+            Err(_) => Err(Failure::timed_out(&address, attempt)),
         }
     }
 }

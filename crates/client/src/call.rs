@@ -12,7 +12,7 @@ use proto::{Answer, metadata, v1};
 use tokio::time::Instant;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::metadata::MetadataValue;
+use tonic::metadata::{Ascii, MetadataValue};
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
@@ -56,17 +56,18 @@ impl Worth {
 /// Decodes an answer and keeps it under a number.
 type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Worth), DecodeError> + Send);
 
-/// One attempt at one endpoint.
+/// One attempt at one endpoint. Also returns the members' addresses, if the node named them.
 pub(crate) async fn send(
     channel: Channel,
     path: &'static str,
     request: Request<Bytes>,
     decode: Decode<'_>,
-) -> Result<(usize, Worth), Status> {
+) -> Result<(usize, Worth, Option<MetadataValue<Ascii>>), Status> {
     let mut grpc = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
     grpc.ready().await.map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
     let answer = grpc.unary(request, PathAndQuery::from_static(path), RawCodec).await?;
-    decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))
+    let (number, worth) = decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))?;
+    Ok((number, worth, answer.metadata().get(metadata::MEMBERS).cloned()))
 }
 
 /// How a call is carried out.
@@ -314,30 +315,41 @@ impl Client {
             if island.is_some() {
                 request.metadata_mut().insert(metadata::MODE, MetadataValue::from_static(metadata::CONNECTED));
             }
+            let wants_members = endpoints.wants_members();
+            if wants_members {
+                request.metadata_mut().insert(metadata::MEMBERS, MetadataValue::from_static("1"));
+            }
             let session = request.metadata().get(metadata::SESSION).cloned();
             let (margin, begun) = (timeout / 10, Instant::now());
             let failure = match tokio::time::timeout(timeout + margin, send(channel, path, request, decode)).await {
-                Ok(Ok((answer, worth))) => {
+                Ok(Ok((answer, worth, members))) => {
                     turn.found_room();
-                    if worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island()) {
+                    let is_final = worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island());
+                    if is_final {
                         endpoints.worked(at);
+                    }
+                    if wants_members {
+                        endpoints.learn(members.as_ref().and_then(|members| members.to_str().ok()));
+                    }
+                    if is_final {
                         return Ok(answer);
                     }
                     if worth == Worth::Island {
                         until = until.min(Instant::now() + ISLAND_PATIENCE);
                         (part, island) = (Some(answer), Some(at));
                         // Not always the next one first: it may be the one that never answers.
-                        at += usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
+                        let skipped = usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
+                        at = endpoints.step(at, skipped);
                     } else if part.is_none() {
                         until = until.min(Instant::now() + plan.attempt);
                         part = Some(answer);
                     }
                     elsewhere += 1;
-                    at = (at + 1) % endpoints.len();
+                    at = endpoints.step(at, 1);
                     continue;
                 }
-                Ok(Err(status)) => Failure::of(&status, address),
-                Err(_) => Failure::timed_out(address, timeout),
+                Ok(Err(status)) => Failure::of(&status, &address),
+                Err(_) => Failure::timed_out(&address, timeout),
             };
             self.note_silence(at, &failure, begun);
             let random = self.shared.entropy.sixteen()[0];
@@ -370,10 +382,10 @@ impl Client {
                 self.step_up(session, failure.error, until).await.map_err(|error| course.finish(error, false))?;
                 continue;
             }
-            tracing::debug!(endpoint = address, code = failure.error.code, retry = failure.retry, "attempt failed");
+            tracing::debug!(endpoint = &*address, code = failure.error.code, retry = failure.retry, "attempt failed");
             if part.is_some() {
                 elsewhere += 1;
-                at = (at + 1) % endpoints.len();
+                at = endpoints.step(at, 1);
                 continue;
             }
             course.maybe_done |= failure.maybe_done;

@@ -1,4 +1,5 @@
-//! The endpoints of a cluster, and which one is used now.
+//! The endpoints of a cluster, and which one is used now. They are numbered: first the configured ones, called seeds, then
+//! the learned ones.
 
 use std::collections::BTreeMap;
 use std::pin::pin;
@@ -13,6 +14,8 @@ use tokio::time::Instant;
 use tonic::transport::Channel;
 
 use crate::config::{Config, ConfigError};
+use crate::discovery::{Discovery, Probed, probe_all};
+use crate::learned::Learned;
 
 /// How long a client that found no connected node does not look for one.
 const STAY_WITH_ISLAND: Duration = Duration::from_secs(5);
@@ -26,9 +29,32 @@ const HELD_MAX: usize = 32;
 const SILENT_FOR: Duration = Duration::from_secs(60);
 /// The shortest time between two probes of the endpoints.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
+/// How often a client that has fallen back on a learned node checks whether a seed serves again.
+const RETURN_EVERY: Duration = Duration::from_secs(30);
+
+/// How a connection is made. Learned nodes are reached and checked in the same way as seeds.
+#[derive(Clone)]
+struct Connector {
+    network: Arc<dyn Network>,
+    timeout: Duration,
+}
+
+impl Connector {
+    fn open(&self, address: &str) -> Result<Channel, ConfigError> {
+        let bad = || ConfigError::Endpoint(address.to_string());
+        let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port);
+        port.and_then(|port| port.parse::<u16>().ok()).ok_or_else(bad)?;
+        channel(self.network.clone(), address, None, self.timeout).map_err(|_| bad())
+    }
+}
 
 pub(crate) struct Endpoints {
-    channels: Vec<(String, Channel)>,
+    seeds: Vec<(Arc<str>, Channel)>,
+    /// None if discovery is off.
+    learned: Option<Learned>,
+    connector: Connector,
+    /// A random number that spreads clients over the nodes.
+    start: usize,
     /// The endpoint that worked last. Every call begins there, and all move on together when it fails.
     current: AtomicUsize,
     /// Endpoints that were too busy for calls of a kind: a refusal costs them work, too.
@@ -94,56 +120,149 @@ impl Kind {
 
 impl Endpoints {
     pub(crate) fn new(config: &Config, network: Arc<dyn Network>, start: usize) -> Result<Self, ConfigError> {
-        let channels = config
-            .endpoints
-            .iter()
-            .map(|address| {
-                let bad = || ConfigError::Endpoint(address.clone());
-                let port = address.rsplit_once(':').filter(|(host, _)| !host.is_empty()).map(|(_, port)| port);
-                port.and_then(|port| port.parse::<u16>().ok()).ok_or_else(bad)?;
-                let channel = channel(network.clone(), address, None, config.connect).map_err(|_| bad())?;
-                Ok((address.clone(), channel))
-            })
-            .collect::<Result<Vec<_>, ConfigError>>()?;
-        let current = AtomicUsize::new(start % channels.len());
-        Ok(Self {
-            channels,
-            current,
-            busy: Mutex::default(),
-            silent: Mutex::default(),
-            probed: Mutex::default(),
-            refusals: AtomicU64::new(0),
-            stays: Mutex::default(),
-            ended: Default::default(),
-        })
+        let (connector, mut seeds) = (Connector { network, timeout: config.connect }, Vec::new());
+        for address in &config.endpoints {
+            seeds.push((address.as_str().into(), connector.open(address)?));
+        }
+        Ok(Self::of(seeds, connector, start, Discovery::default_for(config)))
     }
 
-    /// Each endpoint by itself, over the same connections.
-    pub(crate) fn alone(&self) -> impl Iterator<Item = Self> {
-        self.channels.iter().map(|channel| Self {
-            channels: vec![channel.clone()],
-            current: AtomicUsize::new(0),
+    fn of(seeds: Vec<(Arc<str>, Channel)>, connector: Connector, start: usize, discovery: Discovery) -> Self {
+        let addresses = seeds.iter().map(|(address, _)| address.to_string());
+        let learned = match discovery {
+            Discovery::Off => None,
+            Discovery::On => Some(Learned::new(addresses.collect(), None)),
+            Discovery::SavedIn(file) => Some(Learned::new(addresses.collect(), Some(file))),
+        };
+        if let Some(learned) = &learned
+            && let Some(saved) = learned.load()
+        {
+            learned.replace(saved.iter().map(String::as_str), start, |address| connector.open(address).ok());
+        }
+        Self {
+            current: AtomicUsize::new(start % seeds.len()),
+            seeds,
+            learned,
+            connector,
+            start,
             busy: Mutex::default(),
             silent: Mutex::default(),
             probed: Mutex::default(),
             refusals: AtomicU64::new(0),
             stays: Mutex::default(),
             ended: Default::default(),
-        })
+        }
+    }
+
+    /// The same seeds, over the same connections.
+    pub(crate) fn with_discovery(&self, discovery: Discovery) -> Self {
+        Self::of(self.seeds.clone(), self.connector.clone(), self.start, discovery)
+    }
+
+    /// One endpoint, and never another.
+    pub(crate) fn alone(&self, endpoint: (Arc<str>, Channel)) -> Self {
+        Self::of(vec![endpoint], self.connector.clone(), 0, Discovery::Off)
+    }
+
+    pub(crate) fn open(&self, address: &str) -> Result<Channel, ConfigError> {
+        self.connector.open(address)
+    }
+
+    pub(crate) fn connect_timeout(&self) -> Duration {
+        self.connector.timeout
+    }
+
+    pub(crate) fn discovers(&self) -> bool {
+        self.learned.is_some()
+    }
+
+    pub(crate) fn seeds(&self) -> &[(Arc<str>, Channel)] {
+        &self.seeds
+    }
+
+    /// All learned endpoints, reachable or not.
+    pub(crate) fn learned(&self) -> Vec<(Arc<str>, Channel)> {
+        self.learned.as_ref().map(Learned::all).unwrap_or_default()
+    }
+
+    /// The learned endpoints that calls may go to.
+    fn fallbacks(&self) -> Vec<usize> {
+        self.learned.iter().flat_map(Learned::reachable).map(|at| self.seeds.len() + at).collect()
+    }
+
+    /// The endpoints that calls may go to.
+    pub(crate) fn usable(&self) -> Vec<usize> {
+        (0..self.seeds.len()).chain(self.fallbacks()).collect()
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.channels.len()
+        self.seeds.len() + self.fallbacks().len()
+    }
+
+    /// The endpoint some steps on, in the search for a better answer. From a learned one the seeds are skipped, since
+    /// they have failed.
+    pub(crate) fn step(&self, at: usize, steps: usize) -> usize {
+        let mut ring = self.fallbacks();
+        if at < self.seeds.len() || ring.len() < 2 {
+            ring = self.usable();
+        }
+        ring[(ring.iter().position(|it| *it == at).unwrap_or(0) + steps) % ring.len()]
     }
 
     pub(crate) fn current(&self) -> usize {
         self.current.load(Ordering::Relaxed)
     }
 
-    /// Address and channel of an endpoint.
-    pub(crate) fn get(&self, at: usize) -> (&str, Channel) {
-        let (address, channel) = &self.channels[at % self.channels.len()];
-        (address, channel.clone())
+    /// Address and channel of an endpoint. A seed stands in for a learned one that has just been forgotten.
+    pub(crate) fn get(&self, at: usize) -> (Arc<str>, Channel) {
+        let learned = at.checked_sub(self.seeds.len()).and_then(|at| self.learned.as_ref()?.get(at));
+        learned.unwrap_or_else(|| self.seeds[at % self.seeds.len()].clone())
+    }
+
+    /// Whether the next call should ask for the members' addresses.
+    pub(crate) fn wants_members(&self) -> bool {
+        self.learned.as_ref().is_some_and(Learned::is_due)
+    }
+
+    /// Takes the answer to that request. Ports, nodes that are cut off and older versions name nobody.
+    pub(crate) fn learn(&self, members: Option<&str>) {
+        let Some(learned) = &self.learned else { return };
+        learned.note_asked();
+        let Some(members) = members else { return };
+        let (current, first) = (self.current(), self.seeds.len());
+        let (address, _) = self.get(current);
+        if !learned.replace(members.split(','), self.start, |address| self.open(address).ok()) {
+            return;
+        }
+        // The learned endpoints have new numbers.
+        self.silent.lock().unwrap_or_else(PoisonError::into_inner).retain(|at, _| *at < first);
+        self.busy().retain(|(at, _), _| *at < first);
+        if current >= first {
+            self.current.store(learned.position(&address).map_or(0, |at| first + at), Ordering::Relaxed);
+        }
+        learned.save();
+    }
+
+    /// Starts a probe in the background, unless there was one within this time.
+    fn probe_every(self: &Arc<Self>, interval: Duration) {
+        if self.learned.as_ref().is_some_and(|learned| learned.claim_probe(interval)) {
+            tokio::spawn(probe_all(self.clone()));
+        }
+    }
+
+    /// Takes one result of that probe. A seed that serves is preferred to any learned endpoint.
+    pub(crate) fn note_probe(&self, address: &str, found: Probed) {
+        let seed = self.seeds.iter().position(|(seed, _)| **seed == *address);
+        match (seed, &self.learned) {
+            (Some(at), _) if found == Probed::Silent => self.set_silent(at, true),
+            (Some(at), _) if found == Probed::Serving && self.current() >= self.seeds.len() => {
+                self.current.store(at, Ordering::Relaxed);
+            }
+            (None, Some(learned)) => {
+                learned.set_reachable(address, matches!(found, Probed::Serving | Probed::Answering));
+            }
+            _ => {}
+        }
     }
 
     /// Notes whether an endpoint kept a call waiting and gave no answer.
@@ -174,10 +293,13 @@ impl Endpoints {
         is_due
     }
 
-    /// The other endpoints in list order after this one, except that silent ones come last, the most recent at the end.
-    fn others(&self, at: usize) -> Vec<usize> {
+    /// The other seeds in list order after this endpoint, then the learned ones likewise. Silent ones come last, the most
+    /// recent at the end.
+    pub(crate) fn others(&self, at: usize) -> Vec<usize> {
+        let mut others = self.usable();
+        others.retain(|other| *other != at);
+        others.sort_by_key(|other| (*other >= self.seeds.len(), *other < at));
         let silent = self.silent.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut others: Vec<usize> = (1..self.len()).map(|step| (at + step) % self.len()).collect();
         let now = Instant::now();
         others.sort_by_key(|at| silent.get(at).filter(|since| now < **since + SILENT_FOR));
         others
@@ -185,20 +307,28 @@ impl Endpoints {
 
     /// The endpoint after one that failed, skipping those already tried. When many calls fail at once, the first moves all and
     /// none moves twice.
-    pub(crate) fn after_failure_of(&self, failed: usize, tried: &[usize]) -> usize {
+    pub(crate) fn after_failure_of(self: &Arc<Self>, failed: usize, tried: &[usize]) -> usize {
+        self.probe_every(PROBE_EVERY);
         let next = self.others(failed).into_iter().find(|at| !tried.contains(at)).unwrap_or(failed);
         let _ = self.current.compare_exchange(failed, next, Ordering::Relaxed, Ordering::Relaxed);
         next
     }
 
     /// An endpoint worked: later calls begin there.
-    pub(crate) fn worked(&self, at: usize) {
+    pub(crate) fn worked(self: &Arc<Self>, at: usize) {
         self.set_silent(at, false);
-        self.current.store(at, Ordering::Relaxed);
+        let is_seed = at < self.seeds.len();
+        // Only a failure moves the client off its seeds, not a late answer from before it returned to them.
+        if is_seed || self.current() >= self.seeds.len() {
+            self.current.store(at, Ordering::Relaxed);
+        }
+        if !is_seed {
+            self.probe_every(RETURN_EVERY);
+        }
     }
 
     /// Goes on with an island, since no connected node was found.
-    pub(crate) fn stay_with_island(&self, at: usize) {
+    pub(crate) fn stay_with_island(self: &Arc<Self>, at: usize) {
         self.worked(at);
         *self.stays.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }

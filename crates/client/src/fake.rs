@@ -9,6 +9,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use model::base::time::{Clock, Entropy, UnixMillis};
+use proto::rpc::{Bytes, RawCodec};
 use proto::transport::{Accepted, BoxFuture, Listener, Network, Remote, Stream};
 use proto::v1;
 use proto::v1::import_request::Step;
@@ -45,6 +46,9 @@ pub struct Node {
     pub calls: Vec<String>,
     /// For each import stream, whether it had the resume header.
     pub resumes: Vec<bool>,
+    /// The addresses that it names to a query that asks for them.
+    pub members: String,
+    pub status: v1::StatusResponse,
 }
 
 impl Node {
@@ -119,6 +123,7 @@ impl Network for Fake {
                 .add_service(Screening(service("screening")))
                 .add_service(Lookouts(service("lookouts")))
                 .add_service(Cluster(service("cluster")))
+                .add_service(Health(service("health")))
                 .add_service(Imports(service("imports")))
                 .add_service(Sessions(service("sessions")));
             tokio::spawn(async move { server.serve_with_incoming(incoming).await });
@@ -186,8 +191,13 @@ served!(Lookouts, "portcullis.v1.Lookouts", this, request => {
     Grpc::new(ProstCodec::default()).unary(this, request).await
 });
 served!(Cluster, "portcullis.v1.Cluster", this, request => {
-    Grpc::new(ProstCodec::default()).unary(this, request).await
+    if request.uri().path().ends_with("/Status") {
+        Grpc::new(ProstCodec::<v1::StatusResponse, v1::StatusRequest>::default()).unary(this, request).await
+    } else {
+        Grpc::new(ProstCodec::<v1::MembershipResponse, v1::RemoveNodeRequest>::default()).unary(this, request).await
+    }
 });
+served!(Health, "grpc.health.v1.Health", this, request => Grpc::new(RawCodec).unary(this, request).await);
 served!(Imports, "portcullis.v1.Imports", this, request => {
     Grpc::new(ProstCodec::default()).streaming(this, request).await
 });
@@ -201,6 +211,29 @@ served!(Sessions, "portcullis.v1.Sessions", this, request => {
         Grpc::new(codec).unary(this, request).await
     }
 });
+
+/// A health check is not a call: it leaves the script as it is.
+impl UnaryService<Bytes> for Health {
+    type Response = Bytes;
+    type Future = Ready<Result<Response<Bytes>, Status>>;
+    fn call(&mut self, _: Request<Bytes>) -> Self::Future {
+        ready(match self.0.fake.nodes.lock().expect("lock")[&self.0.node].script.front() {
+            Some(Behaviour::Work) => Ok(Response::new(Bytes::from_static(&[8, 1]))),
+            None | Some(Behaviour::Down) => Err(Status::internal(self.0.name)),
+            Some(_) => Ok(Response::new(Bytes::from_static(&[8, 2]))),
+        })
+    }
+}
+
+impl UnaryService<v1::StatusRequest> for Cluster {
+    type Response = v1::StatusResponse;
+    type Future = BoxFuture<'static, Result<Response<v1::StatusResponse>, Status>>;
+    fn call(&mut self, _: Request<v1::StatusRequest>) -> Self::Future {
+        let served = self.0.clone();
+        let status = served.fake.nodes.lock().expect("lock")[&served.node].status.clone();
+        Box::pin(async move { served.meet("status".to_string(), status).await })
+    }
+}
 
 impl UnaryService<v1::LogOnRequest> for Sessions {
     type Response = v1::LogOnResponse;
@@ -231,7 +264,12 @@ impl UnaryService<v1::ScreenRequest> for Screening {
             assert!(request.metadata().get("grpc-timeout").is_some());
             let partial = served.fake.is_next_part(&served.node);
             let audit = Some(v1::AuditRef { receipt: "cd".into(), released_by: "quorum".into(), group: String::new() });
-            served.meet(user, v1::ScreenResponse { partial, audit, ..Default::default() }).await
+            let mut answer = served.meet(user, v1::ScreenResponse { partial, audit, ..Default::default() }).await?;
+            let members = served.fake.nodes.lock().expect("lock")[&served.node].members.clone();
+            if request.metadata().contains_key(proto::metadata::MEMBERS) && !members.is_empty() {
+                answer.metadata_mut().insert(proto::metadata::MEMBERS, members.parse().expect("ascii"));
+            }
+            Ok(answer)
         })
     }
 }

@@ -106,7 +106,7 @@ impl Client {
     pub fn channels(&self) -> Vec<Channel> {
         let endpoints = &self.shared.endpoints;
         let first = endpoints.current();
-        (0..endpoints.len()).map(|step| endpoints.get((first + step) % endpoints.len()).1).collect()
+        std::iter::once(first).chain(endpoints.others(first)).map(|at| endpoints.get(at).1).collect()
     }
 }
 

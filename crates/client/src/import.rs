@@ -336,8 +336,8 @@ impl<E: Entry> ImportSession<E> {
                     return Ok(progress);
                 }
                 Ok(Ok(None)) => broken_off(),
-                Ok(Err(status)) => Failure::of(&status, address),
-                Err(_) => Failure::timed_out(address, timeout),
+                Ok(Err(status)) => Failure::of(&status, &address),
+                Err(_) => Failure::timed_out(&address, timeout),
             };
             self.broke();
             let pause = backoff.pause(self.client.shared.entropy.sixteen()[0]);
@@ -389,8 +389,8 @@ impl<E: Entry> ImportSession<E> {
         match tokio::time::timeout(attempt, begun).await {
             Ok(Ok(Some(answers))) => Ok(Stream { at, requests, answers }),
             Ok(Ok(None)) => Err(broken_off()),
-            Ok(Err(status)) => Err(Failure::of(&status, address)),
-            Err(_) => Err(Failure::timed_out(address, attempt)),
+            Ok(Err(status)) => Err(Failure::of(&status, &address)),
+            Err(_) => Err(Failure::timed_out(&address, attempt)),
         }
     }
 }

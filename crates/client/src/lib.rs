@@ -11,6 +11,9 @@ mod cases;
 mod cluster;
 mod completeness;
 mod config;
+mod discovery;
+#[cfg(test)]
+mod discovery_test;
 mod documents;
 mod endpoints;
 mod error;
@@ -28,12 +31,15 @@ mod import;
 mod inquiries;
 mod interfaces;
 mod islands;
+mod learned;
 mod links;
 mod lookouts;
 mod manifests;
 mod matching;
+mod members;
 mod notices;
 mod overrides;
+mod overview;
 mod people;
 mod preview;
 mod primary;
@@ -57,13 +63,16 @@ use std::time::Duration;
 
 use model::base::ids::RequestId;
 use model::base::time::{Clock, Entropy};
+use tonic::transport::Channel;
 
 pub use completeness::Completeness;
 pub use config::{Config, ConfigError};
+pub use discovery::Discovery;
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use forward::Credentials;
 pub use governance::{INTERFACE_CATALOGUE, STANDARD_AGENCIES};
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
+pub use members::Members;
 pub use preview::{Preview, Previewable};
 pub use primary::as_advised;
 pub use proto::transport::{Network, Tcp};
@@ -97,7 +106,7 @@ struct Shared {
 
 impl Client {
     /// A client of the endpoints in the configuration. Connections are made when they are first used, so that a cluster
-    /// of which one node is up is as good as any.
+    /// of which one node is up is as good as any. With several endpoints it learns the other nodes; see [`Discovery`].
     pub fn connect(
         config: Config,
         network: Arc<dyn Network>,
@@ -124,17 +133,15 @@ impl Client {
         Ok(Self { shared, gives_way: false, follows_partners: false, receipts: None })
     }
 
-    /// A client of each endpoint alone, over the same connections and with its own deadline: what one replica says is then
+    /// A client of each configured endpoint alone, over the same connections and with its own deadline: what one replica says is then
     /// told from what another says. The address is the only endpoint of its configuration.
     pub fn per_endpoint(&self, deadline: Duration) -> Vec<Self> {
-        let Shared { config, identity, endpoints, clock, entropy, keeper } = &*self.shared;
-        let alone = endpoints.alone().map(Arc::new).map(|endpoints| {
-            let config = Config { endpoints: vec![endpoints.get(0).0.to_string()], deadline, ..config.clone() };
-            let (identity, clock, entropy, keeper) = (identity.clone(), clock.clone(), entropy.clone(), keeper.clone());
-            let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
-            Self { shared, ..self.clone() }
-        });
-        alone.collect()
+        self.shared.endpoints.seeds().iter().map(|endpoint| self.alone(endpoint.clone(), deadline)).collect()
+    }
+
+    fn alone(&self, endpoint: (Arc<str>, Channel), deadline: Duration) -> Self {
+        let config = Config { endpoints: vec![endpoint.0.to_string()], deadline, ..self.shared.config.clone() };
+        self.over(self.shared.endpoints.alone(endpoint), config)
     }
 
     /// The same client, whose questions can wait: nodes answer them after everybody else's.

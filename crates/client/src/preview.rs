@@ -86,8 +86,8 @@ impl Client {
             }
             Ok(Ok((None, _))) => Err(broken_off()),
             Ok(Err(status)) if status.code() == Code::Unimplemented => Ok(None),
-            Ok(Err(status)) => Err(Failure::of(&status, address)),
-            Err(_) => Err(Failure::timed_out(address, attempt)),
+            Ok(Err(status)) => Err(Failure::of(&status, &address)),
+            Err(_) => Err(Failure::timed_out(&address, attempt)),
         }
     }
 }
@@ -139,8 +139,8 @@ impl<E: Previewable> Preview<E> {
                 return Ok(answer);
             }
             Ok(Ok(None)) => broken_off(),
-            Ok(Err(status)) => Failure::of(&status, address),
-            Err(_) => Failure::timed_out(address, within),
+            Ok(Err(status)) => Failure::of(&status, &address),
+            Err(_) => Failure::timed_out(&address, within),
         };
         endpoints.after_failure_of(self.endpoint, &[]);
         Err(failure.error)

@@ -1,5 +1,6 @@
 //! The order in which one call tries endpoints: each once a round, and those that were silent lately last.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::base::known_bugs::{KnownBug, planted};
@@ -13,7 +14,7 @@ use crate::call::{Worth, send};
 use crate::endpoints::Endpoints;
 
 /// The standard health check: it needs no permit and writes no audit event.
-const HEALTH: &str = "/grpc.health.v1.Health/Check";
+pub(crate) const HEALTH: &str = "/grpc.health.v1.Health/Check";
 
 /// The endpoints that have failed a call in its current round.
 #[derive(Default)]
@@ -23,7 +24,7 @@ pub(crate) struct Round {
 
 impl Round {
     /// Notes a failure. Returns the endpoint to try next, and whether that starts a new round.
-    pub(crate) fn after_failure(&mut self, endpoints: &Endpoints, failed: usize) -> (usize, bool) {
+    pub(crate) fn after_failure(&mut self, endpoints: &Arc<Endpoints>, failed: usize) -> (usize, bool) {
         self.failed.push(failed);
         let is_over = self.failed.len() >= endpoints.len();
         if is_over {
@@ -52,7 +53,7 @@ impl Round {
 /// Marks the endpoints that neither answer nor refuse within a time.
 async fn probe(endpoints: &Endpoints, within: Duration) {
     let mut probes = JoinSet::new();
-    for at in 0..endpoints.len() {
+    for at in endpoints.usable() {
         let (_, channel) = endpoints.get(at);
         probes.spawn(async move {
             let mut ignore = |_: &[u8]| Ok((0, Worth::Whole));

@@ -1,0 +1,150 @@
+//! A client of each current member, for commands that examine every node.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use prost::Message;
+use proto::rpc::{self, Bytes};
+use proto::v1;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+use tonic::transport::Channel;
+
+use crate::call::{Worth, send};
+use crate::error::Failure;
+use crate::{Client, ClientError};
+
+/// Rounds of requests: the seeds, the nodes that they name, and the nodes that those name.
+const ROUNDS_MAX: usize = 3;
+/// An endpoint that takes longer is not used to find the members.
+const ASK_MAX: Duration = Duration::from_secs(3);
+
+/// Which members to add to the configured endpoints.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Members<'a> {
+    /// Ports included.
+    All,
+    /// Those with a replica of any group.
+    WithReplicas,
+    /// Those with a replica of this group.
+    Of(&'a str),
+}
+
+/// An endpoint, and its status if it gave one.
+struct Asked {
+    address: Arc<str>,
+    channel: Channel,
+    status: Result<v1::StatusResponse, Failure>,
+}
+
+impl Client {
+    /// As [`Self::per_endpoint`], for the cluster as it is now: without the endpoints that are no longer members, and
+    /// followed by the wanted members that the configuration lacks. It needs the function `cluster-status`. Without
+    /// discovery, or if no node answers, these are the configured endpoints.
+    pub async fn per_member(&self, wanted: Members<'_>, deadline: Duration) -> Result<Vec<Self>, ClientError> {
+        let endpoints = &self.shared.endpoints;
+        if !endpoints.discovers() {
+            return Ok(self.per_endpoint(deadline));
+        }
+        let asked = self.find_members(deadline.min(ASK_MAX)).await?;
+        let Some(view) = best_view(&asked) else { return Ok(self.per_endpoint(deadline)) };
+        let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
+        for Asked { address, channel, status } in asked.iter().take(endpoints.seeds().len()) {
+            // A seed may be another name for a member's address.
+            let member = view.nodes.iter().find(|member| match status {
+                Ok(status) => member.node == status.node,
+                Err(_) => *member.address == **address,
+            });
+            // The caller reports an endpoint of another cluster.
+            let is_foreign = status.as_ref().is_ok_and(|status| !is_same_cluster(status, view));
+            if is_foreign || member.is_some() {
+                chosen.push((address.clone(), channel.clone()));
+                covered.extend(member.filter(|_| !is_foreign).map(|member| member.node));
+            }
+        }
+        for member in view.nodes.iter().filter(|it| !covered.contains(&it.node) && wanted.includes(view, it.node)) {
+            if !chosen.iter().any(|(address, _)| **address == *member.address) {
+                chosen.push((member.address.as_str().into(), endpoints.open(&member.address).map_err(unusable)?));
+            }
+        }
+        Ok(chosen.into_iter().map(|endpoint| self.alone(endpoint, deadline)).collect())
+    }
+
+    /// Asks the seeds, and further nodes until a ready one has answered. The seeds come first in the result.
+    async fn find_members(&self, within: Duration) -> Result<Vec<Asked>, ClientError> {
+        let endpoints = &self.shared.endpoints;
+        let (mut asked, mut next) = (Vec::new(), endpoints.seeds().to_vec());
+        for _ in 0..ROUNDS_MAX {
+            asked.extend(self.ask_each(next, within).await);
+            let view = best_view(&asked);
+            let refusal = asked.iter().find_map(|it| it.status.as_ref().err().filter(|it| it.said && !it.retry));
+            match (view, refusal) {
+                (Some(view), _) if view.ready => break,
+                // Each further refusal would count against the account.
+                (None, Some(refusal)) => return Err(refusal.error.clone()),
+                _ => {}
+            }
+            let mut addresses = BTreeSet::from_iter(endpoints.learned().iter().map(|(address, _)| address.to_string()));
+            if let Some(view) = view {
+                let holders = view.nodes.iter().filter(|it| Members::WithReplicas.includes(view, it.node));
+                addresses.extend(holders.map(|it| it.address.clone()));
+            }
+            addresses.retain(|address| !asked.iter().any(|it| *it.address == **address));
+            next = addresses.iter().filter_map(|it| Some((it.as_str().into(), endpoints.open(it).ok()?))).collect();
+        }
+        Ok(asked)
+    }
+
+    /// One attempt at each endpoint, all at once. The result has their order.
+    async fn ask_each(&self, endpoints: Vec<(Arc<str>, Channel)>, within: Duration) -> Vec<Asked> {
+        let mut asking = JoinSet::new();
+        for (at, (address, channel)) in endpoints.into_iter().enumerate() {
+            let request = self.request(Bytes::new(), within);
+            asking.spawn(async move {
+                let mut answer = v1::StatusResponse::default();
+                let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Worth::Whole));
+                let sent =
+                    timeout(within, send(channel.clone(), rpc::cluster::STATUS.path, request, &mut decode)).await;
+                let status = match sent {
+                    Ok(Ok(_)) => Ok(answer),
+                    Ok(Err(status)) => Err(Failure::of(&status, &address)),
+                    Err(_) => Err(Failure::timed_out(&address, within)),
+                };
+                (at, Asked { address, channel, status })
+            });
+        }
+        let mut asked = asking.join_all().await;
+        asked.sort_by_key(|(at, _)| *at);
+        asked.into_iter().map(|(_, asked)| asked).collect()
+    }
+}
+
+impl Members<'_> {
+    fn includes(self, view: &v1::StatusResponse, node: u64) -> bool {
+        let mut held = view.groups.iter().filter(|it| it.voters.contains(&node) || it.learners.contains(&node));
+        match self {
+            Self::All => true,
+            Self::WithReplicas => held.next().is_some(),
+            Self::Of(group) => held.any(|it| it.group == group),
+        }
+    }
+}
+
+/// The answer with the newest directory, among those of the same cluster as the first one.
+fn best_view(asked: &[Asked]) -> Option<&v1::StatusResponse> {
+    let mut views = asked.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
+    let first = *views.peek()?;
+    let applied =
+        |view: &v1::StatusResponse| view.groups.iter().find(|it| it.group == "directory").map(|it| it.applied);
+    views.filter(|view| is_same_cluster(view, first)).max_by_key(|view| (applied(view), view.ready))
+}
+
+fn is_same_cluster(one: &v1::StatusResponse, other: &v1::StatusResponse) -> bool {
+    (&one.cluster_id, &one.epoch) == (&other.cluster_id, &other.epoch)
+}
+
+fn unusable(error: crate::ConfigError) -> ClientError {
+    ClientError::unavailable(format!("a member's address cannot be used: {error}"))
+}

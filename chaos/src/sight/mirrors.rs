@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::codec;
 use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::records::record::{RecordKind, StoredRecord};
 use model::storage::tables::RECORDS;
 use model::storage::watch;
 use raft::Position;
+use raft::machine::State;
 use raft::storage::{Batch, Op, Result, Store, keys};
 
 use super::{Sight, hash_of, is_local};
@@ -30,12 +32,12 @@ impl WatchSets {
 }
 
 /// 0 for a row that is not compared.
-fn row_digest(group: GroupId, key: &[u8], value: &[u8]) -> u64 {
+fn row_digest((group, level): (GroupId, Level), key: &[u8], value: &[u8]) -> u64 {
     let is_watched = match key.starts_with(RECORDS.tag) {
         true => codec::decode::<StoredRecord>(value).is_ok_and(|record| record.header.kind == RecordKind::Lookout),
         false => watch::project(group, &vec![Op::Put(key.to_vec(), value.to_vec())]).is_ok_and(|it| !it.is_empty()),
     };
-    if is_watched && !is_local(key) { hash_of([key, value]) } else { 0 }
+    if is_watched && !is_local(key) && !watch::is_left_out(level, key) { hash_of([key, value]) } else { 0 }
 }
 
 impl Sight {
@@ -92,22 +94,27 @@ impl Sight {
                 Op::Put(key, value) if key == keys::APPLIED => {
                     index = codec::decode::<Position>(value).ok().map(|position| position.index());
                 }
+                // Another level may mirror other rows.
+                Op::Put(key, _) if key == keys::LEVEL => known = None,
                 Op::Put(key, _) | Op::Delete(key) => {
                     changed.insert(key.clone());
                 }
                 Op::DeleteRange(from, _) => known = known.filter(|_| is_local(from)),
             }
         }
+        let watched = || (copy.1, State(store).level().unwrap_or_default());
         let of_changed = || {
-            let rows = changed.iter().filter_map(|key| Some(row_digest(copy.1, key, &store.get(key).ok()??)));
+            let watched = watched();
+            let rows = changed.iter().filter_map(|key| Some(row_digest(watched, key, &store.get(key).ok()??)));
             rows.fold(0, u64::wrapping_add)
         };
         let unchanged = known.map(|digest| digest.wrapping_sub(of_changed()));
         store.write(batch)?;
         let mut digest = unchanged.map_or(0, |digest| digest.wrapping_add(of_changed()));
         if unchanged.is_none() {
+            let watched = watched();
             drop(store.scan(&[0], &[0xff], &mut |key, value| {
-                digest = digest.wrapping_add(row_digest(copy.1, key, value));
+                digest = digest.wrapping_add(row_digest(watched, key, value));
                 true
             }));
         }

@@ -30,6 +30,7 @@ const QUERIES: &[&[Handler]] = &[
     node_core::records::batches::QUERIES,
     node_core::records::changes::QUERIES,
     node_core::records::entries::QUERIES,
+    node_core::records::marks::QUERIES,
     node_core::records::notices::QUERIES,
     node_core::records::sharded::QUERIES,
 ];

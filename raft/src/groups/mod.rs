@@ -340,6 +340,7 @@ impl Groups {
         spawn(Box::pin(mirror::keep_marking(self.clone(), group.clone())));
         spawn(Box::pin(self.clone().keep_discarding(group.clone())));
         spawn(Box::pin(self.clone().keep_journal(group.clone())));
+        spawn(Box::pin(mirror::compact_after_raise(group.clone())));
         if group.id() == GroupId::Directory {
             spawn(Box::pin(mirror::keep_vouching(self.clone(), group.clone())));
         }

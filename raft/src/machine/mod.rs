@@ -298,10 +298,15 @@ impl Machine {
         let posted = Posts::among(&batch);
         let raises_level = batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == keys::LEVEL));
         let enables_mirrors = || batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == MIRRORED.tag));
-        let watched = match self.watch_head().is_some() || enables_mirrors() {
+        let mut watched = match self.watch_head().is_some() || enables_mirrors() {
             true => model::storage::watch::project(self.0.group, &batch).map_err(io::Error::other)?,
             false => Default::default(),
         };
+        if !watched.is_empty() {
+            // The level before this batch. If the batch raises it, mirrors delete the rows themselves.
+            let level = State(&self.0.hot).level().map_err(io::Error::other)?;
+            watched.retain(|key, _| !model::storage::watch::is_left_out(level, key));
+        }
         self.0.hot.note(&batch);
         batch.extend((!watched.is_empty()).then(|| Journal::head_row(position)));
         let stored = codec::encode(position).map_err(io::Error::other)?;

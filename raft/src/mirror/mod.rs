@@ -12,6 +12,7 @@ mod history;
 mod journal;
 mod marks;
 mod pull;
+mod shed;
 
 pub(crate) use copy::Mirror;
 pub(crate) use disk::DiskJournal;
@@ -19,3 +20,4 @@ pub(crate) use follow::{Upstream, follow};
 pub(crate) use journal::Journal;
 pub(crate) use marks::{Marking, keep_marking, keep_vouching};
 pub(crate) use pull::{CHECKED_PULL, PULL};
+pub(crate) use shed::compact_after_raise;

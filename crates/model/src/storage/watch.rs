@@ -6,6 +6,7 @@ use super::table::Range;
 use super::tables::*;
 use super::{Batch, Encryption, Op, Reader, Result, Slotted, State, StorageError, Value, Visit, after_prefix};
 use crate::base::ids::GroupId;
+use crate::cluster::level::Level;
 use crate::records::record::{Dataset, RecordKind, StoredRecord};
 
 /// New values by key. None deletes the row.
@@ -17,7 +18,7 @@ const PAGE_BYTES: usize = 256 * 1024;
 
 /// Rows that each copy maintains itself.
 const OWN: &[&[u8]] = &[APPLIED.tag, FEED_TRIMMED.tag, WATCH_HEAD.tag];
-/// The tables of a records group that are mirrored whole. None may grow with history.
+/// The tables of a records group that are mirrored whole. None may grow with history, except `OF_IMPORTS`.
 const OF_RECORDS: &[&[u8]] = &[
     LEVEL.tag,
     MIRRORED.tag,
@@ -32,7 +33,9 @@ const OF_RECORDS: &[&[u8]] = &[
     LOOKOUT_CHANGES.tag,
     FEED.tag,
 ];
-/// The same of an audit group.
+/// Those of them that grow with every imported document, and are mirrored only below feature level 13.
+const OF_IMPORTS: &[&[u8]] = &[SOURCE_MARKS.tag, JOURNAL.tag];
+/// The tables of an audit group that are mirrored whole.
 const OF_AUDIT: &[&[u8]] = &[LEVEL.tag, MIRRORED.tag, FENCE.tag, CHAINS.tag];
 
 fn whole_tables(group: GroupId) -> &'static [&'static [u8]] {
@@ -45,6 +48,12 @@ fn whole_tables(group: GroupId) -> &'static [&'static [u8]] {
 
 fn is_in(tags: &[&[u8]], key: &[u8]) -> bool {
     tags.iter().any(|tag| key.starts_with(tag))
+}
+
+/// Whether a row that [`project`] gives is left out of the mirrors of a group at a level.
+#[doc(hidden)]
+pub fn is_left_out(level: Level, key: &[u8]) -> bool {
+    level >= Level::REPAIR && is_in(OF_IMPORTS, key)
 }
 
 /// The prefixes under which lookouts and documents lie among other records.
@@ -90,6 +99,8 @@ pub fn project(group: GroupId, batch: &Batch) -> Result<Changes> {
 pub fn page(group: GroupId, state: &State<'_>, from: &[u8]) -> Result<(Changes, Option<Vec<u8>>)> {
     let whole = whole_tables(group).iter().filter(|tag| **tag != FEED.tag).map(|tag| tag.to_vec());
     let mut prefixes: Vec<_> = whole.chain(mixed_prefixes().into_iter().filter(|_| group.is_records())).collect();
+    let level = state.level()?;
+    prefixes.retain(|prefix| !is_left_out(level, prefix));
     prefixes.sort();
     let (mut rows, mut examined, mut bytes, mut next) = (Changes::new(), 0, 0, None);
     for prefix in prefixes {
@@ -123,7 +134,8 @@ pub fn keep_reported(changes: &mut Changes, is_reported: impl Fn(&StoredRecord) 
     Ok(())
 }
 
-/// The batch that applies changes to a mirror. It derives the token index from the records.
+/// The batch that applies changes to a mirror. It derives the token index from the records, and deletes the tables that a
+/// new feature level leaves out.
 pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
     let mut batch = Batch::new();
     for (key, value) in changes {
@@ -139,6 +151,11 @@ pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
             Some(value) => batch.push(Op::Put(key.clone(), value.clone())),
             None => batch.extend(old.map(|_| Op::Delete(key.clone()))),
         }
+    }
+    if let Some(Some(row)) = changes.get(LEVEL.tag) {
+        let level = Level::from_row(LEVEL.tag, row)?;
+        let tags = OF_IMPORTS.iter().filter(|tag| is_left_out(level, tag));
+        batch.extend(tags.map(|tag| Op::DeleteRange(tag.to_vec(), after_prefix(tag))));
     }
     Ok(batch)
 }
@@ -177,6 +194,7 @@ impl Guarded<'_> {
         let within = |tag: &&[u8]| from.starts_with(tag) && (to.starts_with(tag) || to <= &after_prefix(tag)[..]);
         let is_allowed = whole_tables(self.group).iter().chain(OWN).any(within)
             || (self.is_watch_read && (within(&TOKENS.tag) || is_mixed(from)));
+        let is_allowed = is_allowed && !(is_in(OF_IMPORTS, from) && is_left_out(self.rows.level()?, from));
         is_allowed.then_some(()).ok_or_else(|| StorageError::NotMirrored(of(from).map_or("", |table| table.name)))
     }
 }

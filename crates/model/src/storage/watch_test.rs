@@ -5,15 +5,17 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::tables::*;
-use super::watch::{Changes, Guarded, keep_reported, page, project, to_batch};
+use super::watch::{Changes, Guarded, is_erased, keep_reported, page, project, to_batch};
 use super::{Batch, MemoryRows, Op, Reader, Slotted, StorageError, Value, after_prefix};
-use crate::base::ids::{AgencyId, GroupId, RecordId, SlotId, Token, UserId};
+use crate::base::ids::{AgencyId, GroupId, ImportId, RecordId, SlotId, SourceList, Token, UserId};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::crypto::sealed::Sealed;
 use crate::records::life::{Came, Life};
 use crate::records::lookout::SubjectKind;
 use crate::records::record::RecordKind::{Crossing, EnhancedDocument, Lookout, Subject, TravelDocument};
 use crate::records::record::{AccessLevel, Dataset, RecordHeader, RecordState, Stamp, StoredRecord};
+use crate::records::retention::Fence;
 
 const GROUP: GroupId = GroupId::Records(0);
 const IDS: u8 = 10;
@@ -157,4 +159,41 @@ fn a_mirror_refuses_the_rows_that_it_may_lack() {
         let guarded = Guarded { rows: MemoryRows::EMPTY, group: GROUP, is_watch_read };
         assert!(guarded.scan(OVERRIDES.tag, IMAGES.tag, &mut |_, _| true).is_err());
     }
+}
+
+#[test]
+fn import_marks_are_mirrored_until_the_level_that_sheds_them() {
+    let mark = |number| SOURCE_MARKS.key(&(SourceList::new("feed").expect("a code"), RecordId([number; 16])));
+    let (mut replica, mut mirror) = (MemoryRows::default(), MemoryRows::default());
+    for (number, level, is_mirrored) in [(1, Level::VERDICT, true), (2, Level::REPAIR, false)] {
+        let batch = vec![put(mark(number), &ImportId([1; 16])), put(LEVEL.key(&()), &level)];
+        follow(&mut mirror, project(GROUP, &batch).expect("projects"), false);
+        replica.apply(batch);
+        assert_eq!(mirror.0.len(), 1 + usize::from(is_mirrored), "level {level}");
+        let mut copy = MemoryRows::default();
+        let (rows, _) = page(GROUP, &replica, &[]).expect("reads");
+        assert_eq!(rows.len(), mirror.0.len(), "level {level}");
+        follow(&mut copy, rows, false);
+        assert_eq!(copy, mirror);
+        let guarded = Guarded { rows: &mirror, group: GROUP, is_watch_read: true };
+        assert_eq!([guarded.get(&mark(1)).is_ok(), guarded.get(JOURNAL.tag).is_ok()], [is_mirrored; 2]);
+    }
+}
+
+#[test]
+fn an_earlier_value_is_erased_by_a_purge_or_a_fenced_key_but_not_by_an_edit() {
+    let (mut replica, first) = (MemoryRows::default(), record(0, 1, 2, &[]));
+    let key = RECORDS.key(&(first.header.dataset, Slotted(first.header.id)));
+    let erased = |state: &MemoryRows| is_erased(state, &key, &first.to_row().expect("encodes")).expect("reads");
+    for action in [2, 3] {
+        let batch = write(&replica, (0, action, Vec::new()));
+        replica.apply(batch);
+        assert!(!erased(&replica), "after action {action}");
+    }
+    let mut fenced = replica.clone();
+    fenced.apply(vec![put(FENCE.key(&()), &Fence { purge: 0, keys: [first.sealed.key].into() })]);
+    let purge = write(&replica, (0, 0, Vec::new()));
+    replica.apply(purge);
+    assert!(erased(&fenced) && erased(&replica));
+    assert!(!is_erased(&replica, &LOOKOUT_CHANGES.key(&(1, first.header.id)), &[0; 8]).expect("reads"));
 }

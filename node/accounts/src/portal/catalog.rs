@@ -8,6 +8,7 @@ use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::record::RecordKind;
 use model::storage::tables::IMPORTS;
 use node_core::gate::Admitted;
+use node_core::records::marks::{self, MarksFirst};
 use node_core::rpcs;
 use node_core::services::requests::Call;
 use node_core::services::writing::handlers::Reply;
@@ -28,9 +29,11 @@ impl PortalService {
             let imports = share
                 .read(|state| IMPORTS.scan(state.0).rows(LIST_LOOKED_AT_MAX + 1, |source, import| (source, import)))?;
             model::records::lookout::bounded("sources", imports.len(), LIST_LOOKED_AT_MAX)?;
-            for (source, import) in imports {
+            let query = MarksFirst { sources: imports.iter().map(|(source, _)| source.clone()).collect() };
+            let firsts = marks::ask(share, &query).await?;
+            for ((source, import), first) in imports.into_iter().zip(firsts) {
                 // All entries of a source have the same kind, owner and level.
-                let Some(first) = share.read(|state| state.source_records(&source, None, 1))?.pop() else { continue };
+                let Some(first) = first else { continue };
                 let first = self.store.watched(first, None)?.filter(|it| it.header.kind == RecordKind::Lookout);
                 let Some(Ok(first)) = first.map(|record| admitted.visibility.admit(Hidden::new(record))) else {
                     continue;

@@ -5,6 +5,7 @@ pub mod changes;
 pub mod deadlines;
 pub mod entries;
 pub mod lane_queries;
+pub mod marks;
 pub mod near;
 pub mod notices;
 mod proposals;

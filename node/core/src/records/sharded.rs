@@ -177,7 +177,8 @@ impl RecordStore for ShardedStore {
 
     async fn scan(&self, walk: &Walk, after: Option<RecordId>) -> Result<(Vec<StoredRecord>, Option<RecordId>)> {
         let limit = (walk.size + 1).clamp(LIST_CHUNK_MIN, PAGE_MAX);
-        let pages = if walk.kind == RecordKind::Lookout {
+        // Mirrors have the lookouts, but not the marks that list them by source.
+        let pages = if walk.kind == RecordKind::Lookout && walk.source.is_none() {
             let (routing, mut pages) = (self.0.routing()?, Vec::new());
             routing.whole()?;
             for share in routing.shares() {

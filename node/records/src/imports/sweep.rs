@@ -11,6 +11,7 @@ use model::command::import::ImportSweep;
 use model::command::{Command, Outcome};
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
+use node_core::records::marks::{self, MarksPage};
 use node_core::runtime::error::ApiError;
 use node_core::services::writing::propose::unexpected;
 use proto::v1 as message;
@@ -88,7 +89,7 @@ impl ImportService {
 
     /// Advances to just before the next record that lacks the import's mark, so that only removals cost log entries.
     ///
-    /// This replica has applied the import's batches. Only a later import can take a mark away, and then the sweep is
+    /// The state that is read has the import's batches. Only a later import can take a mark away, and then the sweep is
     /// refused.
     async fn skip_named(
         &self,
@@ -97,7 +98,8 @@ impl ImportService {
         mut after: Option<RecordId>,
     ) -> Result<Option<RecordId>, ApiError> {
         loop {
-            let page = self.groups.get(group)?.read(|state| state.marks(&running.source, after))?;
+            let query = MarksPage { source: running.source.clone(), after };
+            let page = marks::ask_group(self.groups.get(group)?, &query).await?;
             for (id, mark) in page.rows {
                 if mark != running.import {
                     return Ok(after);

@@ -36,7 +36,7 @@ impl ImportService {
         let mut is_intact = true;
         let size = self
             .runs
-            .visit_marks(&running.source, u64::MAX, &mut |id, mark| {
+            .visit_marks(&running.source, &mut |id, mark| {
                 is_intact &= mark == running.import && named.contains(&id);
             })
             .await?;

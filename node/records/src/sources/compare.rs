@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use futures_util::future::try_join_all;
 use model::base::codec;
 use model::base::error::Invalid;
 use model::base::ids::{ImportId, RecordId, SourceList, Token, check_code};
@@ -11,9 +12,9 @@ use model::records::lookout::Lookout;
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::records::source::{Harm, ImportChange};
 use model::records::travel_document::TravelDocument;
-use model::storage::tables::SOURCE_MARKS;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
+use node_core::records::marks::{self, MarksCount, MarksFirst, MarksOf, MarksPage};
 use node_core::runtime::error::ApiError;
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
@@ -98,11 +99,10 @@ pub(super) fn check_owner(
 impl SourceRuns {
     /// Refuses a source that holds another agency's records.
     pub(super) async fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
-        let (routing, mut first) = (self.shards.routing()?, Vec::new());
+        let (routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
         routing.whole()?;
-        for share in routing.shares() {
-            first.extend(share.read(|state| state.source_records(source, None, 1))?);
-        }
+        let asked = Vec::from_iter(routing.shares().map(|share| marks::ask(share, &query)));
+        let first = Vec::from_iter(try_join_all(asked).await?.into_iter().flatten().flatten());
         self.newest_records(&first).await?.iter().try_for_each(|it| check_owner(admitted, source, it.as_ref()))
     }
 
@@ -203,6 +203,9 @@ impl SourceRuns {
                     Err(error) => return Err(error),
                 }
             }
+            if running.is_repeat {
+                service.find_marked(&running, &mut compared.unchanged).await?;
+            }
             Ok((compared, counts))
         };
         let panicked = || ApiError::Internal("comparing a batch panicked".into());
@@ -226,8 +229,7 @@ impl SourceRuns {
         match &stored {
             Some(StoredRecord { header, .. }) if header.is_as_listed(self.body_digest(&listed.body)?) => {
                 tally.change.unchanged += 1;
-                let is_marked = running.is_repeat && self.source_mark(&running.source, id)? == Some(running.import);
-                compared.unchanged.push(Unchanged { listed, content: header.content, is_marked });
+                compared.unchanged.push(Unchanged { listed, content: header.content, is_marked: false });
             }
             _ => {
                 self.count_change(tally, stored.as_ref(), Some(&listed.body))?;
@@ -238,9 +240,24 @@ impl SourceRuns {
         Ok(())
     }
 
-    /// The import that named a record last.
-    fn source_mark(&self, source: &SourceList, id: RecordId) -> Result<Option<ImportId>, ApiError> {
-        Ok(self.shards.routing()?.holder(id.slot())?.read(|state| SOURCE_MARKS.get(state.0, &(source.clone(), id)))?)
+    /// Notes which of the entries this import has named already.
+    async fn find_marked(&self, running: &ActiveImport, unchanged: &mut [Unchanged]) -> Result<(), ApiError> {
+        let (routing, mut queries) = (self.shards.routing()?, Vec::new());
+        for share in routing.shares() {
+            let mut ids = Vec::from_iter(unchanged.iter().map(|it| it.listed.id));
+            ids.retain(|id| share.slots().contains(id.slot()));
+            if !ids.is_empty() {
+                queries.push((share, MarksOf { source: running.source.clone(), ids }));
+            }
+        }
+        let asked = Vec::from_iter(queries.iter().map(|(share, query)| marks::ask(share, query)));
+        let answers = try_join_all(asked).await?;
+        let found = queries.iter().flat_map(|(_, query)| &query.ids).zip(answers.into_iter().flatten());
+        let marked = BTreeSet::from_iter(found.filter(|(_, mark)| *mark == Some(running.import)).map(|(id, _)| *id));
+        for entry in unchanged {
+            entry.is_marked = marked.contains(&entry.listed.id);
+        }
+        Ok(())
     }
 
     /// Validates an entry. A document without a status keeps the stored report.
@@ -285,9 +302,8 @@ impl SourceRuns {
         tally: &mut Tally,
     ) -> Result<u64, ApiError> {
         let mut unnamed = Vec::new();
-        let size = self
-            .visit_marks(source, u64::MAX, &mut |id, mark| unnamed.extend((!is_named(id, mark)).then_some(id)))
-            .await?;
+        let size =
+            self.visit_marks(source, &mut |id, mark| unnamed.extend((!is_named(id, mark)).then_some(id))).await?;
         for ids in unnamed.chunks(IMPORT_BATCH_MAX) {
             for stored in self.newest_records(ids).await? {
                 let swept =
@@ -299,23 +315,37 @@ impl SourceRuns {
         Ok(size)
     }
 
-    /// The entries of a source, counted up to about `limit`.
+    /// The entries of a source, counted up to `limit`.
     pub(super) async fn source_size(&self, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
-        self.visit_marks(source, limit, &mut |_, _| {}).await
+        let (routing, mut count) = (self.shards.routing()?, 0);
+        routing.whole()?;
+        for share in routing.shares() {
+            let mut after = None;
+            while count < limit {
+                let query = MarksCount { source: source.clone(), after, limit: limit - count };
+                let (counted, next) = marks::ask(share, &query).await?;
+                (count, after) = (count + counted, next);
+                if after.is_none() {
+                    break;
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(count)
     }
 
+    /// Visits the entries of a source, each with the import that named it last, and returns their number.
     pub(crate) async fn visit_marks(
         &self,
         source: &SourceList,
-        limit: u64,
         visit: &mut (dyn FnMut(RecordId, ImportId) + Send),
     ) -> Result<u64, ApiError> {
         let (routing, mut count) = (self.shards.routing()?, 0);
         routing.whole()?;
         for share in routing.shares() {
             let mut after = None;
-            while count < limit {
-                let page = share.read(|state| state.marks(source, after))?;
+            loop {
+                let page = marks::ask(share, &MarksPage { source: source.clone(), after }).await?;
                 count += page.rows.len() as u64;
                 page.rows.iter().for_each(|(id, mark)| visit(*id, *mark));
                 after = page.rows.last().map(|(id, _)| *id);

@@ -14,6 +14,7 @@ use model::records::source::{ImportChange, JournalEntry};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
+use node_core::records::marks::{self, ImportJournalPage};
 use node_core::runtime::error::ApiError;
 use node_core::services::requests::Call;
 use node_core::services::writing::propose::unexpected;
@@ -93,7 +94,7 @@ impl SourceService {
         for share in self.shards.current(admitted).await?.shares() {
             let mut after = None;
             loop {
-                let page = share.read(|state| state.journal(source, after))?;
+                let page = marks::ask(share, &ImportJournalPage { source: source.clone(), after }).await?;
                 for (id, entry) in page.rows {
                     after = Some(id);
                     if given.is_none() && entry.run > run {

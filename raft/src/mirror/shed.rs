@@ -1,0 +1,24 @@
+//! Frees the space of the import rows that a mirror deletes when its group reaches feature level 13.
+
+use std::time::Duration;
+
+use model::cluster::level::Level;
+use tokio::time::sleep_until;
+
+use crate::group::Group;
+
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Compacts the mirror once, if the level is raised while it serves. A quiet mirror would otherwise keep its files.
+pub(crate) async fn compact_after_raise(group: Group) {
+    let (machine, mut had_rows) = (group.machine(), false);
+    while group.id().is_records() && machine.level() < Level::REPAIR {
+        had_rows = group.is_mirror();
+        sleep_until(group.shared().next_beat(LOOK)).await;
+    }
+    if let Some(mirror) = machine.serving_mirror().filter(|_| had_rows)
+        && let Err(error) = mirror.store.compact().await
+    {
+        tracing::warn!(group = %group.id(), %error, "the mirror was not compacted");
+    }
+}

@@ -10,6 +10,8 @@ use futures_util::future::try_join_all;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
+use model::audit::groups::FIRST;
+use model::audit::leaf::{Leaf, StoredLeaf};
 use model::base::ids::{AgencyId, GroupId, PortId, Purpose, RecordId, RequestId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{HITS_MAX, NOTICES_BATCH_MAX};
@@ -21,7 +23,7 @@ use model::command::notices::{Met, TellOwners};
 use model::command::{Command, Outcome};
 use model::records::life::NoticeKind;
 use model::screening::primary::{Priority, priority};
-use model::storage::tables::UNJUDGED;
+use model::storage::tables::{RESTORED_ANSWERS, UNJUDGED};
 use node_core::gate::PRIMARY;
 use node_core::gate::cut::Visibility;
 use node_core::records::DATASET;
@@ -34,40 +36,56 @@ use node_core::services::screening::results;
 use node_core::services::search::input::QueryInput;
 use raft::group::Group;
 use raft::outbox::of_the_cluster;
+use raft::restore::epoch_start;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use crate::offline::IslandService;
+use crate::offline::restored::Pass;
 
 /// The polling interval for new answers.
 const LOOK: Duration = Duration::from_millis(500);
 /// Answers rescreened together. After a failure, one at a time.
-const TOGETHER: usize = 64;
+pub(super) const TOGETHER: usize = 64;
 /// The deadline of a call to a group.
-const DEADLINE: Duration = Duration::from_secs(3);
+pub(super) const DEADLINE: Duration = Duration::from_secs(3);
 /// The time limit for searching one group for one batch.
 const SEARCH_MAX: Duration = Duration::from_secs(30);
 /// The code of a late hit's event if the officer has lost access since the island's replica was current.
 pub(super) const REVOKED: &str = "revoked";
 
+/// The versions of lookouts that answers are screened against.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Versions {
+    InForce,
+    /// Also those that came and went since the island's copy.
+    SinceTheCopy,
+}
+
 /// An answer that is being rescreened.
-struct Case {
-    index: u64,
+pub(super) struct Case {
+    pub index: u64,
     header: EventHeader,
-    payload: EventPayload,
+    pub payload: EventPayload,
     /// Whether it lacked a group.
     partial: bool,
+    /// Whether it is from before a restore, so that any lookout in force may be new to it.
+    is_earlier: bool,
+    /// Whether its officer has lost access since.
+    pub revoked: bool,
     /// The range of its queries in the batch. None if they are not run again.
     questions: Option<std::ops::Range<usize>>,
     /// By lookout: the query that would have matched it, and the newest matching version.
-    late: BTreeMap<RecordId, Missed>,
+    pub late: BTreeMap<RecordId, Missed>,
+    /// The travellers whose document has a finding that the lane was not told.
+    pub documents: Vec<(u16, String)>,
 }
 
 /// A late hit of one query.
 #[derive(Clone)]
-struct Missed {
+pub(super) struct Missed {
     query: u16,
-    result: ResultRef,
+    pub result: ResultRef,
     priority: Priority,
 }
 
@@ -88,6 +106,11 @@ impl Case {
         position.map(|position| position.applied).or((!self.partial).then_some(0))
     }
 
+    /// The same, but no later than the start of the epoch of `now` if the position is of another log.
+    fn copied_before(&self, group: GroupId, now: u64) -> Option<u64> {
+        self.copied(group).map(|copied| if self.is_earlier { copied.min(epoch_start(now)) } else { copied })
+    }
+
     fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
         let (at, port) = (UnixMillis(self.header.at_ms), PortId::new(&self.header.port)?);
         let (id, version, question) = (RecordId(result.id), result.version, RequestId(self.header.id));
@@ -99,7 +122,7 @@ impl IslandService {
     /// Rescreens answers while this node leads an audit group, until it stops. `node` is the caller in its events.
     pub(crate) async fn keep_judging(self, node: Caller) {
         let work = async {
-            let mut together = TOGETHER;
+            let (mut together, mut pass) = (TOGETHER, Pass::after(Duration::ZERO));
             loop {
                 let mut is_idle = true;
                 for log in self.led_logs() {
@@ -110,6 +133,13 @@ impl IslandService {
                             tracing::warn!(code = error.code(), %error, "rescreening offline answers will be retried");
                             together = 1;
                         }
+                    }
+                }
+                // In this task, so that no answer is reported by both.
+                if let Some(log) = self.groups.get(FIRST).ok().filter(|log| is_idle && log.leads()) {
+                    match self.continue_pass(log, &node, &mut pass).await {
+                        Ok(has_more) => is_idle = !has_more,
+                        Err(error) => tracing::warn!(%error, "rescreening after the restore will be retried"),
                     }
                 }
                 if is_idle {
@@ -126,10 +156,53 @@ impl IslandService {
         if indexes.is_empty() {
             return Ok(0);
         }
+        let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceTheCopy).await?;
+        self.tell_owners(&cases).await?;
+        let mut answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
+        for (index, reason) in unreadable {
+            tracing::error!(event = "alarm", leaf = index, reason, "an offline answer cannot be screened again");
+            answers.push(Judged { index, unjudgeable: true, ..Judged::default() });
+        }
+        let (count, late_hits) = (answers.len(), answers.iter().map(|judged| u64::from(judged.late_hits)).sum());
+        let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
+        if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
+            return Err(refusal.into());
+        }
+        self.raise_alarm(late_hits);
+        Ok(count)
+    }
+
+    pub(super) fn raise_alarm(&self, late_hits: u64) {
+        if late_hits > 0 {
+            self.metrics.island.late_hits.inc_by(late_hits);
+            tracing::warn!(event = "alarm", late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
+        }
+    }
+
+    /// Finds what these answers missed; each is given with whether its node was offline. Also returns those that can
+    /// never be read, with the reason, since they must not hold up the others.
+    pub(super) async fn screened(
+        &self,
+        audit: &Group,
+        answers: Vec<(u64, bool)>,
+        versions: Versions,
+    ) -> Result<(Vec<Case>, Vec<(u64, String)>), ApiError> {
         self.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
-        let (mut cases, mut questions) = (Vec::new(), Vec::new());
-        for (index, was_offline) in indexes {
-            let (header, payload) = self.event_at(audit, index).await?;
+        let routing = self.groups.linearize(DEADLINE).await?;
+        let (mut cases, mut questions, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, was_offline) in answers {
+            let stored = stored_leaf(audit, index).await?;
+            let (header, payload) = match self.open_answer(index, &stored) {
+                Ok(event) => event,
+                // Another leader may have the root key that this node lacks.
+                Err(error) if self.records.keys().root_fault()?.is_some() => return Err(error),
+                Err(error) => {
+                    unreadable.push((index, error.to_string()));
+                    continue;
+                }
+            };
+            let is_marked = audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
+            let is_earlier = is_marked || self.precedes_the_restore(&payload);
             let asked = self.asked_again(&AuditedAnswer { header: &header, payload: &payload })?;
             // A connected node had a fresh watch set, so only its documents are checked again.
             let asked = asked.filter(|_| was_offline);
@@ -137,41 +210,52 @@ impl IslandService {
             questions.extend(asked.into_iter().flatten());
             cases.push(Case {
                 index,
+                revoked: self.lost_access_since(&header, payload.epoch)?,
                 header,
                 // The change rows of a removed group are gone, so it counts as one that the answer lacked.
                 partial: self.shards.was_partial(&payload)?
                     || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(|id| self.groups.is_removed(id))),
+                is_earlier,
                 payload,
                 questions: range,
                 late: BTreeMap::new(),
+                documents: Vec::new(),
             });
         }
         let questions = Arc::new(questions);
-        let routing = self.groups.linearize(DEADLINE).await?;
         for share in routing.shares() {
-            self.judge_in((&routing, share), &mut cases, &questions).await?;
+            self.judge_in((&routing, share), &mut cases, &questions, versions).await?;
         }
-        self.tell_owners(&cases).await?;
-        let judged = Vec::from_iter(cases.iter().map(|case| self.judged(node, case)));
-        let answers = try_join_all(judged).await?;
-        let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
-        let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
-        if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
-            return Err(refusal.into());
-        }
-        if late_hits > 0 {
-            self.metrics.island.late_hits.inc_by(late_hits);
-            tracing::warn!(event = "alarm", late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
-        }
-        Ok(cases.len())
+        let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_documents(case)));
+        try_join_all(checks).await?;
+        Ok((cases, unreadable))
+    }
+
+    async fn check_documents(&self, case: &mut Case) -> Result<(), ApiError> {
+        let given = AuditedAnswer { header: &case.header, payload: &case.payload };
+        case.documents = self.inspector.reported_since(&given, &at_any_lane(&case.header)?).await?;
+        Ok(())
+    }
+
+    /// Whether an answer was read from a log that a restore has since replaced.
+    fn precedes_the_restore(&self, payload: &EventPayload) -> bool {
+        payload.as_of.iter().any(|position| {
+            let group = position.group.parse().ok().and_then(|id| self.groups.get(id).ok());
+            group.is_some_and(|group| position.applied < epoch_start(group.machine().progress().borrow().applied))
+        })
+    }
+
+    /// An answer's event, if it can be decrypted and names a valid caller.
+    fn open_answer(&self, index: u64, stored: &StoredLeaf) -> Result<(EventHeader, EventPayload), ApiError> {
+        let (Leaf { header, .. }, payload) = self.reader.decrypt_event(index, stored)?;
+        at_any_lane(&header)?;
+        PortId::new(&header.port)?;
+        Ok((header, payload.unwrap_or_default()))
     }
 
     /// An event of an audit log, with what is left of its payload.
     pub(super) async fn event_at(&self, log: &Group, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
-        let query = LogPage { ways: Vec::new(), range: index..index + 1, order: Order::OldestFirst, limit: 1 };
-        let row = log.query(&query).await?.rows.pop();
-        let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
-        let (leaf, payload) = self.reader.decrypt_event(index, &stored)?;
+        let (leaf, payload) = self.reader.decrypt_event(index, &stored_leaf(log, index).await?)?;
         Ok((leaf.header, payload.unwrap_or_default()))
     }
 
@@ -185,7 +269,11 @@ impl IslandService {
             _ => QueryInput::from_terms(&payload.terms, at, &self.tables).ok().map(|it| vec![it]),
         };
         let version = payload.policies.unwrap_or_default();
-        let policies = self.groups.get(GroupId::Directory)?.read(|state| state.policies_of(version))?;
+        let policies = self.groups.get(GroupId::Directory)?.read(|state| match state.policies_of(version)? {
+            // A restore has lost that version.
+            None if version > 0 => state.policies(),
+            policies => Ok(policies),
+        })?;
         let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
         let visibility = at_any_lane(header)?;
         let question = |input: QueryInput| input.question(at, &rules, &visibility, &self.tables).unlimited();
@@ -199,10 +287,12 @@ impl IslandService {
         (routing, share): (&Arc<Routing>, &Share),
         cases: &mut [Case],
         questions: &Arc<Vec<ScreeningQuery>>,
+        versions: Versions,
     ) -> Result<(), ApiError> {
         let (id, now) = (share.id(), share.group().machine().progress().borrow().applied);
-        let oldest = cases.iter().filter_map(|case| case.copied(id)).min().unwrap_or(now);
-        let oldest = if planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
+        let oldest = cases.iter().filter_map(|case| case.copied_before(id, now)).min().unwrap_or(now);
+        let oldest =
+            if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
         let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
         let until = Instant::now() + SEARCH_MAX;
         let met = self.work.run(move || replica.met_since((&own.0, &own.1), &questions, oldest, until)).await;
@@ -229,7 +319,7 @@ impl IslandService {
         met: &[Vec<Lasted>],
         judged_at: u64,
     ) -> Result<Vec<Missed>, ApiError> {
-        let (copied, mut late) = (case.copied(group), Vec::new());
+        let (copied, mut late) = (case.copied_before(group, judged_at), Vec::new());
         for (question, met) in (0..).zip(met) {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
             for Lasted { hit, until, .. } in met {
@@ -237,7 +327,7 @@ impl IslandService {
                     // The traveller passed on an override that has since ended, which creates no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
-                    } else if self.say_the_same(hit.id, [result.version, hit.version])? {
+                    } else if self.say_the_same(case, hit.id, [result.version, hit.version])? {
                         shown.insert((hit.id, hit.version));
                     }
                 }
@@ -245,6 +335,7 @@ impl IslandService {
             let in_force = |Lasted { hit, from, until }: &Lasted| {
                 // Everything is new in a group that the answer lacked, and a moved slot may have been in that group.
                 let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
+                let is_news = is_news || (case.is_earlier && until.is_none());
                 let from = match is_news || lifted.contains(&(hit.id, hit.version)) {
                     true => judged_at,
                     false
@@ -266,10 +357,13 @@ impl IslandService {
         Ok(late)
     }
 
-    /// Whether two versions of a lookout have the same content. A later approval alone is not a late hit.
-    fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
+    /// Whether the version of a lookout that was shown has the content of another. A later approval alone is not a late
+    /// hit.
+    fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.store.watched(id, Some(version));
-        let (one, other) = (read(versions[0])?, read(versions[1])?);
+        // A restored cluster gives the numbers of lost versions to others.
+        let one = read(shown)?.filter(|it| !case.is_earlier || it.header.updated.at.0 <= case.header.at_ms);
+        let other = read(other)?;
         Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
     }
 
@@ -282,7 +376,7 @@ impl IslandService {
     }
 
     /// Notifies the owners of late hits, and of the hits that were shown, which the island could not do.
-    async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
+    pub(super) async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
         let (routing, mut notices) = (self.shards.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
@@ -305,21 +399,21 @@ impl IslandService {
         Ok(())
     }
 
-    /// Whether an event's officer has lost access since the epoch that an island decided on.
+    /// Whether an event's officer has lost access since the epoch that an island decided on, or their account in a
+    /// restore.
     pub(super) fn lost_access_since(&self, header: &EventHeader, epoch: Option<u64>) -> Result<bool, ApiError> {
         let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
         let floor = self.groups.get(GroupId::Directory)?.read(|state| {
-            Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
+            let of_agency = state.agency(&agency)?.map_or(0, |it| it.epoch);
+            Ok(state.profile(&user)?.map(|it| it.epoch + of_agency))
         })?;
-        Ok(epoch.is_some_and(|epoch| !holds_against(epoch, floor)))
+        Ok(epoch.is_some_and(|epoch| floor.is_none_or(|floor| !holds_against(epoch, floor))))
     }
 
     /// The result to record for an answer once all groups are searched.
-    async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
-        let Case { index, header, payload, partial, questions, late } = case;
-        let revoked = self.lost_access_since(header, payload.epoch)?;
-        let documents =
-            self.inspector.reported_since(&AuditedAnswer { header, payload }, &at_any_lane(header)?).await?;
+    pub(super) fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
+        let Case { index, header, partial, questions, late, .. } = case;
+        let (revoked, documents) = (case.revoked, case.documents.clone());
         let late_hits = (late.len() + documents.len()) as u32;
         let mut event = None;
         if revoked || late_hits > 0 {
@@ -336,11 +430,18 @@ impl IslandService {
             };
             let draft = event.insert(self.pipeline.draft(own, &payload)?);
             draft.tokens.push(self.late_at(&at_port.port));
+            draft.tokens.extend(case.is_earlier.then(|| self.late_for(*index)));
         }
         // For a group that it lacked, the lookouts that came and went since are unknown.
         let unjudgeable = questions.is_none() || *partial;
         Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
     }
+}
+
+async fn stored_leaf(log: &Group, index: u64) -> Result<StoredLeaf, ApiError> {
+    let query = LogPage { ways: Vec::new(), range: index..index + 1, order: Order::OldestFirst, limit: 1 };
+    let row = log.query(&query).await?.rows.pop();
+    row.map(|(_, stored)| stored).ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))
 }
 
 /// What an island shows to the officer of an event.

@@ -1,9 +1,10 @@
 //! Island management for supervisors and operators: authorisations, drills and their results. `judge.rs` rescreens
-//! island answers, and `late_hits.rs` reports the misses to the port.
+//! island answers, `restored.rs` repeats that after a restore, and `late_hits.rs` reports the misses to the port.
 
 pub(crate) mod delivery;
 pub(crate) mod judge;
 pub(crate) mod late_hits;
+mod restored;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -129,7 +130,7 @@ impl IslandService {
         let directory = self.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
         let is_alone = self.island.as_ref().is_some_and(|island| island.alone_for() >= ALONE);
-        let (logs, wait) = (self.pending.lane_logs()?, (LANE_WAIT * 2).min(admitted.left()? / 2));
+        let (logs, wait) = (self.pending.lane_logs(), (LANE_WAIT * 2).min(admitted.left()? / 2));
         let calls = Vec::from_iter(logs.iter().map(|log| timeout(wait, query_log(log, is_alone, IslandBacklog {}))));
         let answers = join_all(calls).await;
         let (mut episodes, mut undelivered, mut unreachable_logs) = (Vec::new(), 0, Vec::new());

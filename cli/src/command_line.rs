@@ -9,6 +9,7 @@ use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Subcomman
 use cli_base::output::Form;
 
 use crate::args::{Cli, Command};
+use crate::commands::cluster::status;
 use crate::commands::records::crossing::correct;
 use crate::commands::records::lookout::edits;
 
@@ -44,6 +45,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "Operators",
         &[
+            "status",
             "doctor",
             "top",
             "events",
@@ -86,6 +88,7 @@ pub(crate) enum Action {
     Released(Box<Command>, AddedFlags),
     Correction(correct::Command),
     Edit(edits::Command),
+    Status,
 }
 
 /// Flags that were added to released commands.
@@ -99,7 +102,7 @@ pub(crate) struct AddedFlags {
 
 /// The complete command definition.
 pub fn command() -> clap::Command {
-    with_additions(released_command())
+    with_command_list(with_additions(released_command()))
 }
 
 /// The definition for completion scripts, which have no use for grouped help or `screen NAME`.
@@ -110,7 +113,7 @@ pub(crate) fn for_completion() -> clap::Command {
 fn with_additions(command: clap::Command) -> clap::Command {
     let switch =
         |name: &'static str, help: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
-    command.mut_subcommands(|sub| match sub.get_name() {
+    command.subcommand(status::definition()).mut_subcommands(|sub| match sub.get_name() {
         "lane" => {
             let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
                         with a warning";
@@ -152,7 +155,10 @@ fn released_command() -> clap::Command {
         .num_args(1..)
         .conflicts_with("name")
         .help("Name to screen, as an alternative to --name; put it before the flags");
-    let command = Cli::command().mut_subcommand("screen", |screen| screen.arg(name));
+    with_command_list(Cli::command().mut_subcommand("screen", |screen| screen.arg(name)))
+}
+
+fn with_command_list(command: clap::Command) -> clap::Command {
     let list = command_list(&command);
     command.before_help(list).help_template(TEMPLATE)
 }
@@ -170,6 +176,8 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         Action::Correction(command)
     } else if let Some(command) = added_subcommand(&matches, "lookout")? {
         Action::Edit(command)
+    } else if matches.subcommand_name() == Some(status::NAME) {
+        Action::Status
     } else {
         let is_set = |path: &[&str], flag: &str| {
             let leaf = path.iter().try_fold(&matches, |parent, name| parent.subcommand_matches(name));

@@ -16,13 +16,14 @@ use serde::{Deserialize, Serialize};
 use verify::receipts::ReceiptFile;
 
 use crate::identity::{Identity, another, chosen};
-use crate::signing_key;
+use crate::{discovery, signing_key};
 
 /// The file's form, as `--help` shows it.
 pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULLIS_CONTEXT; `portcullis playground` writes one):
   {"endpoints": ["127.0.0.1:20001", "127.0.0.1:20003"], "user": "officer", "agency": "CBP", "port": "2404",
    "purpose": "primary"}
-  List every endpoint of the cluster: if one does not answer, the command tries the next.
+  If an endpoint does not answer, the command tries the next. With several endpoints it also learns the other core nodes,
+  keeps them in FILE.members and falls back on them. PORTCULLIS_DISCOVERY=on or off overrides that.
   "tls": {"ca": "pki/ca.pem", "certificate": "pki/user-officer.pem", "key": "pki/user-officer.key"}: the trusted CAs and your
   credentials; paths are relative to the context file. Without it nothing is encrypted (nodes with --plain-text).
   "acknowledges": "SHA-256 of the banner": confirms that you read it and logs you in automatically; otherwise run `portcullis login`.
@@ -150,7 +151,8 @@ impl Context {
             None => Arc::new(Tcp),
             Some(secured) => Arc::new(secured),
         };
-        Ok(Client::connect_with(config, network, clock, Arc::new(entropy), sessions)?.keeping(receipts))
+        let client = Client::connect_with(config, network, clock, Arc::new(entropy), sessions)?;
+        Ok(discovery::for_command(&client, path)?.keeping(receipts))
     }
 }
 

@@ -4,6 +4,7 @@ pub mod args;
 pub mod command_line;
 pub mod commands;
 pub mod context;
+mod discovery;
 pub mod founding;
 pub mod identity;
 mod messages;

@@ -14,6 +14,7 @@ use model::crypto::certificate::{Bearer, CertificateName};
 use portal::{Sample, Settings};
 use zeroize::Zeroizing;
 
+use crate::discovery;
 use crate::portal_files::CliFiles;
 
 pub const IDLE_LOCK_SECONDS: u64 = 600;
@@ -44,7 +45,7 @@ impl Setup {
         let entropy = Arc::new(SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?);
         let connect = |config: Config, network: Secured| {
             let config = Config { endpoints: self.endpoints.clone(), ..config };
-            Client::connect(config, Arc::new(network), Arc::new(SystemClock), entropy.clone())
+            discovery::for_server(&Client::connect(config, Arc::new(network), Arc::new(SystemClock), entropy.clone())?)
         };
         let (network, name) = portal_network(self.tls)?;
         let mut samples = Vec::new();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use channel::{Files, Secured, Settings};
-use client::{Client, Config, SessionFile, Tcp, v1};
+use client::{Client, Config, Discovery, SessionFile, Tcp, v1};
 use model::access::session::banner_digest;
 use model::audit::note::SignerKey;
 use model::base::ids::to_hex;
@@ -31,7 +31,9 @@ pub fn client_as((user, purpose): (&str, &str), endpoints: Vec<String>, files: F
     let settings = Settings { files, look_every: Duration::from_secs(60), clock: Arc::new(SystemClock) };
     let network = Secured::over(Arc::new(Tcp), settings).expect("certificates");
     let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
-    Client::connect_with(config, Arc::new(network), clock, entropy, Arc::new(sessions)).expect("a configuration")
+    let client = Client::connect_with(config, Arc::new(network), clock, entropy, Arc::new(sessions));
+    // A test names the nodes that it means.
+    client.expect("a configuration").with_discovery(Discovery::Off)
 }
 
 /// A lookout for a person.

@@ -274,7 +274,7 @@ pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -
         Some(name) => means.network.shows(&name),
         None => means.network.clone(),
     };
-    Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok()
+    Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok().map(pinned)
 }
 
 /// A client of some nodes at the terminal, where a certificate says nothing of who works there. Its session is kept in
@@ -287,7 +287,12 @@ fn at_terminal(
 ) -> Option<Client> {
     let config = config_of(world, user, nodes, QUESTION_DEADLINE);
     let network = means.network.shows(&people::terminal_name()?);
-    Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), sessions).ok()
+    Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), sessions).ok().map(pinned)
+}
+
+/// The oracles know which nodes a workload can reach, so its client learns no others.
+fn pinned(client: Client) -> Client {
+    client.with_discovery(client::Discovery::Off)
 }
 
 fn config_of(world: &World, user: &str, nodes: Vec<u64>, deadline: Duration) -> Config {

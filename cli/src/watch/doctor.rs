@@ -145,8 +145,7 @@ impl Diagnosis {
             let (what, remedy) = match own {
                 None => (
                     "no other node can reach it",
-                    "start the node and check its log; if it is permanently lost, run `portcullis placement \
-                     replace`",
+                    "start the node and check its log; if it is permanently lost, see `portcullis status`",
                 ),
                 Some(_) => {
                     ("it is running but no other node can reach it", "check its network link, firewall and certificate")

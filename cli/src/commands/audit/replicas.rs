@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use cli_base::error::CliError;
 use cli_base::progress::Progress;
 use cli_base::system::SystemClock;
-use client::{Client, ErrorKind, v1};
+use client::{Client, ErrorKind, Members, v1};
 use futures_util::future::join_all;
 use model::audit::merkle::{Hash, check_consistency, empty_root};
 use model::base::time::Clock;
@@ -16,6 +16,7 @@ use verify::hex;
 use verify::remembered::{Checkpoint, Seen, compare};
 
 use super::{YearLog, leaves};
+use crate::discovery;
 
 /// An endpoint that takes longer counts as unreachable.
 const REACH_MAX: Duration = Duration::from_secs(3);
@@ -51,10 +52,11 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    /// Probes each endpoint.
+    /// Probes the configured endpoints, and every other member with a replica of the log.
     pub async fn reach(client: &Client, log: YearLog) -> Result<Self, CliError> {
         let deadline = client.config().deadline;
-        let probes = client.per_endpoint(deadline.min(REACH_MAX));
+        let members = discovery::members(client, Members::Of(&log.group), deadline).await?;
+        let probes = Vec::from_iter(members.iter().flat_map(|it| it.per_endpoint(deadline.min(REACH_MAX))));
         let answers = join_all(probes.iter().map(Client::status)).await;
         let Some(cluster) = answers.iter().find_map(|answer| answer.as_ref().ok()).map(|one| one.cluster_id.clone())
         else {
@@ -72,7 +74,7 @@ impl Replicas {
             Ok(_) => Ok(()),
             Err(error) => Err(error.into()),
         });
-        let each = client.per_endpoint(deadline).into_iter().zip(reached).collect();
+        let each = members.into_iter().zip(reached).collect();
         Ok(Self { cluster, log, each })
     }
 

@@ -69,7 +69,7 @@ const SIGNED_MAX: Duration = Duration::from_secs(20);
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 const HELP: &str = "\
-Reads every stored leaf from every endpoint of the context, recomputes its hash, its payload's digest and the tree, and
+Reads every stored leaf from every replica and endpoint, recomputes its hash, its payload's digest and the tree, and
 compares the roots of the replicas. An endpoint that does not answer is reported, but is not a failure if another verifies.
 The checkpoint is saved, and the next run proves that the log extends it, so was neither altered nor truncated
 in between. Keep the file of checkpoints where the cluster's operators cannot write.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use cli_base::error::CliError;
 use cli_base::files::write_atomically;
 use cli_base::progress::Progress;
-use client::Client;
+use client::{Client, Members};
 use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::note::Note;
@@ -14,8 +14,8 @@ use model::base::limits::DEADLINE_MAX_MS;
 use model::cluster::backup::Plan;
 
 use crate::context::Globals;
-use crate::signing_key;
 use crate::view::backup::{Approved, Coverage};
+use crate::{discovery, signing_key};
 
 /// The polling interval.
 const LOOK: Duration = Duration::from_millis(300);
@@ -26,7 +26,7 @@ const REACH_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Show the newest backup of each node in the context, and the time up to which each group is covered.
+    /// Show the newest backup of each node, and the time up to which each group is covered.
     Status,
     /// Start a backup on every node that keeps backups, and wait for completion.
     Now {
@@ -57,8 +57,8 @@ JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let backups = match command {
-        Command::Status => status(&globals.client_for(Function::ClusterStatus)?).await?,
-        Command::Now { wait } => now(&globals.client_for(Function::ClusterAdministration)?, wait).await?,
+        Command::Status => status(&nodes(globals, Function::ClusterStatus).await?).await?,
+        Command::Now { wait } => now(&nodes(globals, Function::ClusterAdministration).await?, wait).await?,
         Command::Approve { plan, accept_the_loss } => return approve(globals, &plan, accept_the_loss),
     };
     globals.output.show(&backups, Coverage::to_text)
@@ -68,9 +68,12 @@ fn endpoint(node: &Client) -> String {
     node.config().endpoints.concat()
 }
 
+async fn nodes(globals: &Globals, function: Function) -> Result<Vec<Client>, CliError> {
+    discovery::members(&globals.client_for(function)?, Members::WithReplicas, REACH_MAX).await
+}
+
 /// Fails where no node answers.
-async fn status(client: &Client) -> Result<Coverage, CliError> {
-    let nodes = client.per_endpoint(REACH_MAX);
+async fn status(nodes: &[Client]) -> Result<Coverage, CliError> {
     let mut answers = join_all(nodes.iter().map(Client::backup_status)).await;
     if answers.iter().all(Result::is_err) {
         answers.pop().transpose()?;
@@ -78,8 +81,9 @@ async fn status(client: &Client) -> Result<Coverage, CliError> {
     Ok(Coverage::of(nodes.iter().map(endpoint).zip(answers).collect()))
 }
 
-async fn now(client: &Client, wait: u64) -> Result<Coverage, CliError> {
-    let (before, nodes) = (status(client).await?, client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)));
+async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
+    let before = status(members).await?;
+    let nodes = Vec::from_iter(members.iter().flat_map(|it| it.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS))));
     let mut waiting = Vec::new();
     for (node, _) in nodes.iter().zip(&before.backups.nodes).filter(|(_, kept)| kept.keeps) {
         waiting.push((node, node.take_backup().await?.now_ms));
@@ -104,7 +108,7 @@ async fn now(client: &Client, wait: u64) -> Result<Coverage, CliError> {
         }
     }
     drop(progress);
-    status(client).await
+    status(members).await
 }
 
 fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {

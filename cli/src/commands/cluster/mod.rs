@@ -8,6 +8,7 @@ pub mod placement;
 pub mod rebalance;
 pub mod root_key;
 pub mod slots;
+pub(crate) mod status;
 pub mod upgrade;
 pub mod watch;
 

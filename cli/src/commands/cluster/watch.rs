@@ -8,13 +8,14 @@ use std::time::Duration;
 use cli_base::error::CliError;
 use cli_base::output::{Form, note};
 use cli_base::system::{SystemClock, node_program};
-use client::{Client, v1};
+use client::{Client, Members, v1};
 use futures_util::future::join_all;
 use model::access::function::Function;
 use model::base::time::{Clock, UnixMillis};
 use serde::Serialize;
 
 use crate::context::Globals;
+use crate::discovery;
 use crate::watch::doctor::{Cluster, Diagnosis};
 use crate::watch::top::Frame;
 use crate::watch::{REACH_MAX, Seen, round};
@@ -29,7 +30,7 @@ const KINDS: [&str; 10] =
 /// Flags of `top`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Rates and latencies cover the last interval on the context's nodes; latencies are histogram bucket bounds.
+    after_help = "Rates and latencies cover the last interval on the core nodes and the context's; latencies are histogram bucket bounds.
 Ctrl-C ends it. JSON, a line each interval: {\"time\",\"nodes\":[...],\"silent\":[...],\"groups\":[...],\"calls\":[...]}"
 )]
 pub struct Top {
@@ -44,7 +45,7 @@ pub struct Top {
 /// Flags of `doctor`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Polls each node in the context twice and changes nothing. Exits 1 on a fault or an incomplete check, and 0 if there
+    after_help = "Polls each member twice and changes nothing. Exits 1 on a fault or an incomplete check, and 0 if there
 are only warnings.
 
 Examples:
@@ -83,13 +84,13 @@ pub struct Events {
     follow: bool,
 }
 
-fn nodes(globals: &Globals) -> Result<Vec<Client>, CliError> {
-    Ok(globals.client_for(Function::ClusterStatus)?.per_endpoint(REACH_MAX))
+async fn nodes(globals: &Globals, wanted: Members<'_>) -> Result<Vec<Client>, CliError> {
+    discovery::members(&globals.client_for(Function::ClusterStatus)?, wanted, REACH_MAX).await
 }
 
 /// Runs `top`.
 pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliError> {
-    let nodes = nodes(globals)?;
+    let nodes = nodes(globals, Members::WithReplicas).await?;
     let (mut before, mut is_first) = (round(&nodes).await, true);
     loop {
         tokio::time::sleep(Duration::from_secs(every)).await;
@@ -114,7 +115,7 @@ pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliE
 pub async fn doctor(globals: &Globals, Doctor { data_dir, node_id, list_days }: Doctor) -> Result<(), CliError> {
     let diagnosis = match data_dir {
         Some(dir) => of_directory(&dir, node_id)?,
-        None => of_cluster(&nodes(globals)?, list_days).await?,
+        None => of_cluster(&nodes(globals, Members::All).await?, list_days).await?,
     };
     globals.output.show(&diagnosis, Diagnosis::to_text)?;
     match (diagnosis.faults(), diagnosis.unseen.len()) {
@@ -170,8 +171,8 @@ impl Event {
 
 /// Runs `events`.
 pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Events) -> Result<(), CliError> {
-    let (nodes, since) =
-        (nodes(globals)?, since.map(|text| UnixMillis::read("--since", &text)).transpose()?.unwrap_or_default());
+    let since = since.map(|text| UnixMillis::read("--since", &text)).transpose()?.unwrap_or_default();
+    let nodes = nodes(globals, Members::WithReplicas).await?;
     // The last event seen from each endpoint; None while it is unreachable.
     let mut told: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
     loop {

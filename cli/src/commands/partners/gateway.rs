@@ -13,6 +13,7 @@ use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::context::Globals;
+use crate::discovery;
 use crate::playground::layout::Dir;
 use crate::portal_setup::portal_network;
 
@@ -105,8 +106,9 @@ pub(crate) fn settings(endpoints: Vec<String>, tls: channel::Files, secrets: Pat
     // Each interface replaces this identity with its API key.
     let config = Config::new(endpoints, "gateway", "gateway", "gateway", "administration");
     let config = Config { attempt: ATTEMPT, attempt_write: ATTEMPT, deadline: DEADLINE, ..config };
+    let client = Client::connect(config, Arc::new(portal_network(tls)?.0), Arc::new(SystemClock), entropy.clone())?;
     Ok(Settings {
-        client: Client::connect(config, Arc::new(portal_network(tls)?.0), Arc::new(SystemClock), entropy.clone())?,
+        client: discovery::for_server(&client)?,
         secrets,
         folder_root: None,
         authorities: SYSTEM_CAS.into(),

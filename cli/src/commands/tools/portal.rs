@@ -35,7 +35,8 @@ pub struct Args {
     #[arg(long, value_name = "DIR")]
     #[arg(conflicts_with_all = ["tls_ca", "tls_certificate", "tls_key", "cookie_key_file", "behind_proxy"])]
     playground: Option<PathBuf>,
-    /// The nodes to call, separated by commas. At a port of entry, name only that port's nodes.
+    /// The nodes to call, separated by commas; from several, the other core nodes are learned. At a port of entry, name
+    /// only that port's nodes.
     #[arg(long, alias = "endpoint", value_name = "HOST:PORT", value_delimiter = ',')]
     #[arg(required_unless_present = "playground")]
     endpoints: Vec<String>,

@@ -37,7 +37,9 @@ pub async fn ready(State(portal): State<Arc<Portal>>, Extension(Readiness(last))
     if last.is_none_or(|(at, _)| at.elapsed() >= CACHED_FOR) {
         let client =
             portal.settings.client.acting_for(PROBE, Ipv4Addr::UNSPECIFIED.into()).map_err(Problem::internal)?;
-        let probes: FuturesUnordered<_> = client.per_endpoint(PROBE_DEADLINE).into_iter().map(answers).collect();
+        // The client itself reaches the learned nodes, if all configured ones are gone.
+        let probes: FuturesUnordered<_> =
+            client.per_endpoint(PROBE_DEADLINE).into_iter().chain([client]).map(answers).collect();
         let is_ready = probes.any(std::future::ready).await;
         *last = Some((Instant::now(), is_ready));
     }
@@ -48,5 +50,5 @@ pub async fn ready(State(portal): State<Arc<Portal>>, Extension(Readiness(last))
 }
 
 async fn answers(node: Client) -> bool {
-    node.banner().await.is_ok()
+    tokio::time::timeout(PROBE_DEADLINE, node.banner()).await.is_ok_and(|banner| banner.is_ok())
 }

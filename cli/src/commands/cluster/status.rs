@@ -1,0 +1,147 @@
+//! `status`: shows a node's verdict on the whole cluster.
+
+use std::fmt::Write;
+
+use cli_base::error::CliError;
+use cli_base::text::span;
+use client::{ClientError, ErrorKind, v1};
+use model::access::function::Function;
+use model::cluster::overview::State;
+
+use crate::context::Globals;
+use crate::messages;
+use crate::view::columns;
+
+pub(crate) const NAME: &str = "status";
+
+const HELP: &str = r#"One node probes all the others and judges; no quorum is needed. Each problem comes with the next step.
+`portcullis doctor` also examines each node's disk, clock and certificate.
+
+Exit codes: 0 healthy or only warnings; 1 degraded; 4 a group does not serve, or no node answers.
+JSON: {"state","node","connected","failures_tolerated","limiting_groups","critical_zones","critical_regions",
+       "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},
+       "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...]}"#;
+
+pub(crate) fn definition() -> clap::Command {
+    clap::Command::new(NAME).about("Show how many failures the cluster can take, and what to fix").after_help(HELP)
+}
+
+pub(crate) async fn run(globals: &Globals) -> Result<(), CliError> {
+    let overview = match globals.client_for(Function::ClusterStatus)?.overview().await {
+        Err(error) if error.is_unknown_call() => {
+            return Err(CliError::Failed("the node's version lacks this command; use `portcullis doctor`".into()));
+        }
+        answer => answer?,
+    };
+    globals.output.show(&messages::to_json("OverviewResponse", &overview)?, |_| to_text(&overview))?;
+    outcome(&overview.state)
+}
+
+/// A state that this version does not know is not taken for healthy.
+fn outcome(state: &str) -> Result<(), CliError> {
+    match State::from_code(state) {
+        Some(State::Healthy | State::Warning) => Ok(()),
+        Some(State::Unavailable) => Err(CliError::Client(ClientError {
+            kind: ErrorKind::Unavailable,
+            code: "unavailable".into(),
+            field: None,
+            text: "a group does not serve".into(),
+            outcome_unknown: false,
+            request_id: None,
+        })),
+        Some(State::Degraded) | None => Err(CliError::Failed(format!("the cluster is {state}"))),
+    }
+}
+
+fn to_text(overview: &v1::OverviewResponse) -> String {
+    let limiting = overview.limiting_groups.join(", ");
+    let failures = match overview.failures_tolerated {
+        ..0 => format!("none; no quorum in {limiting}"),
+        count if overview.limiting_groups.len() == overview.groups.len() => format!("{count} (every group)"),
+        count => format!("{count} (limited by {limiting})"),
+    };
+    let survives = |critical: &[String]| match critical {
+        _ if overview.failures_tolerated < 0 => "not survived".to_string(),
+        [] => "survived".to_string(),
+        _ => format!("not survived: {}", critical.join(", ")),
+    };
+    let complete = overview.groups.iter().filter(|it| it.working.len() >= it.wanted as usize).count();
+    let seen = if overview.connected { "" } else { ", which does not hear the directory's leader" };
+    let rows = [
+        ("Cluster", format!("{} (as seen by node {}{seen})", overview.state, overview.node)),
+        ("Failures tolerated", failures),
+        ("Loss of a zone", survives(&overview.critical_zones)),
+        ("Loss of a region", survives(&overview.critical_regions)),
+        ("Nodes", nodes(&overview.nodes)),
+        ("Groups", format!("{complete} of {} fully replicated", overview.groups.len())),
+        ("Last backup", backup(&overview.backup.clone().unwrap_or_default())),
+    ];
+    let mut text = columns(&[], rows.map(|(label, value)| vec![label.to_string(), value]));
+    for problem in &overview.problems {
+        let _ =
+            write!(text, "\n{} {}: {}\n    -> {}\n", problem.severity, problem.code, problem.text, problem.next_step);
+    }
+    text
+}
+
+fn nodes(nodes: &[v1::OverviewNode]) -> String {
+    let count = |is_port: bool, what: &str| {
+        let all = Vec::from_iter(nodes.iter().filter(|node| node.is_port == is_port));
+        let up = all.iter().filter(|node| node.state == "up").count();
+        (!all.is_empty()).then(|| format!("{up} of {} {what} nodes up", all.len()))
+    };
+    Vec::from_iter(count(false, "core").into_iter().chain(count(true, "port"))).join(", ")
+}
+
+fn backup(backup: &v1::OverviewBackup) -> String {
+    let mut parts = Vec::new();
+    if !backup.oldest_group.is_empty() {
+        parts.push(format!("{} ago (oldest: {})", span(backup.age_seconds), backup.oldest_group));
+    } else if backup.unknown.is_empty() {
+        return "none".to_string();
+    }
+    for (groups, what) in [(&backup.missing, "none for"), (&backup.unknown, "unknown for")] {
+        parts.extend((!groups.is_empty()).then(|| format!("{what} {}", groups.join(", "))));
+    }
+    parts.join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_exit_code_follows_the_state() {
+        let code = |state: &str| outcome(state).map_or_else(|error| error.exit() as u8, |()| 0);
+        assert_eq!(["healthy", "warning", "degraded", "unavailable", "new"].map(code), [0, 0, 1, 4, 1]);
+    }
+
+    #[test]
+    fn the_text_names_the_limit_the_backups_and_the_next_step() {
+        let group = |working: &[u64]| v1::OverviewGroup { working: working.to_vec(), wanted: 3, ..Default::default() };
+        let node = |state: &str| v1::OverviewNode { state: state.into(), ..Default::default() };
+        let text = to_text(&v1::OverviewResponse {
+            limiting_groups: vec!["records-0".into()],
+            critical_zones: vec!["east/a".into()],
+            groups: vec![group(&[1, 2, 3]), group(&[1, 2])],
+            nodes: vec![node("up"), node("down")],
+            backup: Some(v1::OverviewBackup {
+                oldest_group: "directory".into(),
+                missing: vec!["audit-0".into()],
+                ..Default::default()
+            }),
+            problems: vec![v1::OverviewProblem { next_step: "Start it".into(), ..Default::default() }],
+            ..Default::default()
+        });
+        for part in [
+            "0 (limited by records-0)",
+            "not survived: east/a",
+            "1 of 2 core nodes up\n",
+            "1 of 2 fully replicated",
+            "(oldest: directory); none for audit-0",
+            "-> Start it",
+        ] {
+            assert!(text.contains(part), "{part}: {text}");
+        }
+    }
+}

@@ -69,6 +69,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::access::people => Agency, Agreement, Ceremony, Credential, Memorandum, Personal, Profile, Role, Scores;
         model::access::people::signing => Signatures, SigningKey;
         model::cluster::placement => Applied;
+        model::cluster::placement::repair => Repair;
         model::screening::policy => Policies;
         model::records::record => StoredRecord;
         model::access::reference => Table;

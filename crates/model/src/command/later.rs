@@ -17,6 +17,7 @@ crate::numbered! {
         /// As `AdvanceLookout`, by a supervisor who takes an approved lookout off primary alone.
         308 => EmergencyOffPrimary(advance::AdvanceLookout),
         325 => CorrectCrossing(correct_crossing::CorrectCrossing),
+        400 => Repair(Box<super::repair::Change>),
         /// As `HandOver`, for the spools of a node from before a restore.
         460 => HandOverAfterRestore(super::island::hand_over::HandOver),
     }
@@ -36,6 +37,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::DecideEdit(command) => edit_lookout::decide(view, context, envelope, command),
         Later::EmergencyOffPrimary(command) => advance::decide(view, context, envelope, command),
         Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
+        Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
     }
 }

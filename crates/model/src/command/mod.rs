@@ -44,6 +44,8 @@ pub mod record_override;
 pub mod remember;
 pub mod removal;
 pub mod remove;
+#[doc(hidden)]
+pub mod repair;
 pub mod reseal;
 pub mod retention;
 pub mod root_key;

@@ -226,6 +226,7 @@ specify! { Later, it;
     DecideEdit: Level::VERDICT, Remembered, Small, [], unsigned;
     EmergencyOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
     CorrectCrossing: Level::VERDICT, Remembered, Small, [], unsigned;
+    Repair: Level::REPAIR, Reapplied, Small, [], unsigned;
     HandOverAfterRestore: Level::REPAIR, Reapplied, Small, [], unsigned;
 }
 

@@ -40,6 +40,7 @@ use crate::cluster::layout::{Layout, WatchMarks};
 use crate::cluster::level::Level;
 use crate::cluster::outbox::{Destination, Lane, Posted};
 use crate::cluster::placement::Applied;
+use crate::cluster::placement::repair::Repair;
 use crate::cluster::scale::{Held, RemovedGroups, Scale, Split};
 use crate::cluster::slots::SlotMap;
 use crate::crypto::merkle::{Frontier, Hash, Node};
@@ -165,6 +166,8 @@ declare! {
     [0x54] DATA_KEYS: u32 => DataKey, Group, Rotated(|it| vec![(Body::DataKey((it.id, it.bucket)), it.wrapped)]), Always;
     [0x55] ROOT_REGISTER: () => RootRegister, Group, Plain, Always;
     [0x58] PLACEMENT: () => Applied, Group, Plain, UntilRestore;
+    /// From feature level 13.
+    [0x33] REPAIR: () => Repair, Group, Plain, UntilRestore;
     /// Absent at level 1.
     [0x5c] LEVEL: () => Level, Group, Plain, Always;
     /// Absent until the slot first moves.

@@ -150,7 +150,14 @@ impl<'a> Course<'a> {
             (None, _) => most_urgent(members.learners.iter().map(|node| self.leave(group, *node))),
         };
         let heir = heir.filter(|heir| group != GroupId::Directory && !leads(heir));
+        // These cost no quorum, even while a wanted voter is silent.
+        let is_harmless = |step: &Step| match step {
+            Step::Demote(node) => !self.cluster.is_alive(*node),
+            Step::Remove(node) => group == GroupId::Directory && self.layout.ports.contains_key(node),
+            _ => false,
+        };
         match (next, voters.iter().find(|node| !self.cluster.is_alive(**node))) {
+            (Next::Take(_, step), _) if is_harmless(&step) => Next::Take(group, step),
             (Next::Take(..), Some(dead)) => silent(group, *dead),
             (Next::Reached, None) => heir.map_or(Next::Reached, |heir| Next::Take(group, Step::Transfer(heir))),
             (next, _) => next,

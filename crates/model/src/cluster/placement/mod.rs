@@ -11,6 +11,8 @@ mod partial_test;
 #[cfg(test)]
 mod placement_test;
 mod plan;
+#[doc(hidden)]
+pub mod repair;
 mod spread;
 mod steps;
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::repair::{Repair, wanted_voters};
 use super::spread::{cores, spread};
-use super::{Cluster, Members, Placement, Wish};
+use super::{Applied, Cluster, Members, Placement, Wish};
 use crate::audit::groups::Added;
 use crate::base::error::Invalid;
 use crate::base::ids::{GroupId, NodeId};
@@ -28,14 +29,28 @@ impl Plan {
         cluster: &mut Cluster,
         wish: &Wish,
         removed: &BTreeSet<NodeId>,
+        layout: Layout,
+    ) -> Result<Self, Invalid> {
+        Self::with_repair(cluster, wish, removed, layout, None)
+    }
+
+    /// The same in a cluster that may repair itself. There only a dead node loses its replicas for being silent, and the
+    /// directory has five voters if it can.
+    #[doc(hidden)]
+    pub fn with_repair(
+        cluster: &mut Cluster,
+        wish: &Wish,
+        removed: &BTreeSet<NodeId>,
         mut layout: Layout,
+        repair: Option<&Repair>,
     ) -> Result<Self, Invalid> {
         let cores = cores(cluster, wish, removed);
-        let wanted = (cores.len() / wish.voters.max(3) as usize).min(usize::from(AUDIT_GROUPS_MAX)) as u16;
+        let living = cores.iter().filter(|node| repair.is_none_or(|it| !it.dead.contains(*node))).count();
+        let wanted = (living / wish.voters.max(3) as usize).min(usize::from(AUDIT_GROUPS_MAX)) as u16;
         let new: Vec<u16> =
             (1..wanted).filter(|number| !cluster.groups.contains_key(&GroupId::Audit(*number))).collect();
         cluster.groups.extend(new.iter().map(|number| (GroupId::Audit(*number), Members::default())));
-        let placement = spread(cluster, wish, removed)?;
+        let placement = spread(cluster, wish, removed, repair)?;
 
         layout.holders = placement.voters_by_group();
         layout.holders.remove(&GroupId::Directory);
@@ -58,5 +73,24 @@ impl Plan {
                 .insert(GroupId::Audit(number), Members { voters: voters.clone(), leader, ..Members::default() });
         }
         Ok(Self { placement, layout, audit })
+    }
+
+    /// A plan that moves no replica: it only adds the new ports of `cluster`, drains ports, and stores the settings of
+    /// `layout`. What `before` has left unfinished goes on.
+    #[doc(hidden)]
+    pub fn of_ports(cluster: &Cluster, before: &Applied, removed: &BTreeSet<NodeId>, mut layout: Layout) -> Self {
+        let voters = wanted_voters(cluster, Some(before), Some(&layout));
+        let mut members = if before.reached { BTreeMap::new() } else { before.placement.members.clone() };
+        for (node, found) in cluster.nodes.iter().filter(|(node, _)| !removed.contains(node)) {
+            members.insert(*node, found.address.clone());
+            if found.site.port.is_some() && !voters.values().any(|voters| voters.contains(node)) {
+                layout.ports.insert(*node, found.address.clone());
+            }
+        }
+        members.retain(|node, _| !removed.contains(node));
+        layout.documents.retain(|node| members.contains_key(node));
+        let voters = voters.into_iter().map(|(group, nodes)| (group.number(), nodes)).collect();
+        let placement = Placement { members, voters, removed: removed.clone(), wish: before.placement.wish.clone() };
+        Self { placement, layout, audit: BTreeMap::new() }
     }
 }

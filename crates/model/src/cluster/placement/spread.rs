@@ -4,7 +4,8 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::choose::{check, too_few};
-use super::{Cluster, Placement, Site, Wish};
+use super::repair::Repair;
+use super::{Cluster, Found, Placement, Site, Wish};
 use crate::audit::groups::FIRST;
 use crate::base::error::Invalid;
 use crate::base::ids::{GroupId, NodeId};
@@ -23,20 +24,32 @@ pub fn cores(cluster: &Cluster, wish: &Wish, removed: &Nodes) -> Nodes {
 }
 
 /// The placement of a cluster without some of its nodes. Records groups and audit groups are balanced separately.
-pub fn spread(cluster: &Cluster, wish: &Wish, removed: &Nodes) -> Result<Placement, Invalid> {
+///
+/// With `repair`, a silent node that is not dead may keep the groups in which it votes, and the directory may get more
+/// voters than the other groups.
+pub fn spread(cluster: &Cluster, wish: &Wish, removed: &Nodes, repair: Option<&Repair>) -> Result<Placement, Invalid> {
     check(wish)?;
-    let (chooser, mut holders) = (Chooser::new(cluster, wish, &cores(cluster, wish, removed)), Holders::new());
+    let is_spared = |node: NodeId| repair.is_some_and(|repair| !repair.dead.contains(&node));
+    let chooser = Chooser::new(cluster, wish, &cores(cluster, wish, removed), &is_spared);
+    let (size, mut holders) = (wish.voters as usize, Holders::new());
     let groups: Vec<GroupId> = cluster.groups.keys().copied().collect();
     for class in groups.chunk_by(is_same_class) {
         for group in class {
-            holders.insert(*group, chooser.fill(*group, Nodes::new(), &holders)?);
+            holders.insert(*group, chooser.fill(*group, Nodes::new(), size, &holders)?);
         }
         even_out(&mut holders, class, &chooser.sites.keys().copied().collect(), &|group, before, after| {
             let fits = after.iter().all(|node| chooser.admits(group, *node))
-                && chooser.misfit(group, after) <= chooser.misfit(group, before);
+                && misfit(cluster, group, after) <= misfit(cluster, group, before);
             let copies = |nodes: &Nodes| nodes.iter().filter(|node| !chooser.votes(group, **node)).count();
             fits.then(|| (copies(after) > copies(before), copies(after)))
         });
+    }
+    if let Some((repair, kept)) = repair.zip(holders.get(&GroupId::Directory).cloned()) {
+        let size = repair.directory_voters(wish, chooser.sites.len());
+        // A silent node gets no new vote, so there may be too few. Repair adds them later.
+        if let Ok(voters) = chooser.fill(GroupId::Directory, kept, size, &holders) {
+            holders.insert(GroupId::Directory, voters);
+        }
     }
     let staying = cluster.nodes.iter().filter(|(node, _)| !removed.contains(node));
     Ok(Placement {
@@ -52,7 +65,7 @@ pub fn holders_for(cluster: &Cluster, wish: &Wish, group: GroupId, kept: Nodes) 
     let mut cores = cores(cluster, wish, &Nodes::new());
     cores.retain(|node| cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(*node)));
     let holders = cluster.groups.iter().map(|(group, members)| (*group, members.voters.clone())).collect();
-    Chooser::new(cluster, wish, &cores).fill(group, kept, &holders)
+    Chooser::new(cluster, wish, &cores, &|_| false).fill(group, kept, wish.voters as usize, &holders)
 }
 
 /// One voter of each group, such that nodes lead equally many. It depends on the placement alone, so it never changes midway.
@@ -71,7 +84,23 @@ pub(super) fn leaders(voters: &Holders) -> BTreeMap<GroupId, NodeId> {
     leaders.into_iter().filter_map(|(group, leader)| Some((group, *leader.first()?))).collect()
 }
 
-fn is_same_class(one: &GroupId, other: &GroupId) -> bool {
+/// Nodes outside the group's home region, pairs in one region, and pairs in one zone. A silent node's zone may be
+/// unknown, and then counts as its own.
+pub(super) fn misfit(cluster: &Cluster, group: GroupId, nodes: &Nodes) -> (usize, usize, usize) {
+    let all: Vec<&Found> = nodes.iter().filter_map(|node| cluster.nodes.get(node)).collect();
+    let has_zone = |found: &Found| found.alive || !found.site.zone.is_empty();
+    let (mut abroad, mut regions, mut zones) = (0, 0, 0);
+    for (at, one) in all.iter().enumerate() {
+        abroad += usize::from(cluster.homes.get(&group).is_some_and(|home| *home != one.site.region));
+        for other in all[..at].iter().filter(|other| other.site.region == one.site.region) {
+            regions += 1;
+            zones += usize::from(has_zone(one) && has_zone(other) && other.site.zone == one.site.zone);
+        }
+    }
+    (abroad, regions, zones)
+}
+
+pub(super) fn is_same_class(one: &GroupId, other: &GroupId) -> bool {
     std::mem::discriminant(one) == std::mem::discriminant(other)
 }
 
@@ -84,13 +113,14 @@ fn load(holders: &Holders, like: GroupId, node: NodeId) -> (usize, usize) {
 struct Chooser<'a> {
     cluster: &'a Cluster,
     wish: &'a Wish,
-    /// The reachable core nodes.
+    /// The core nodes that are reachable, or silent and spared.
     sites: BTreeMap<NodeId, &'a Site>,
 }
 
 impl<'a> Chooser<'a> {
-    fn new(cluster: &'a Cluster, wish: &'a Wish, cores: &Nodes) -> Self {
-        let usable = cluster.nodes.iter().filter(|(node, found)| found.alive && cores.contains(node));
+    fn new(cluster: &'a Cluster, wish: &'a Wish, cores: &Nodes, is_spared: &dyn Fn(NodeId) -> bool) -> Self {
+        let usable =
+            cluster.nodes.iter().filter(|(node, found)| (found.alive || is_spared(**node)) && cores.contains(node));
         Self { cluster, wish, sites: usable.map(|(node, found)| (*node, &found.site)).collect() }
     }
 
@@ -99,33 +129,20 @@ impl<'a> Chooser<'a> {
     }
 
     fn admits(&self, group: GroupId, node: NodeId) -> bool {
-        self.sites.get(&node).is_some_and(|site| self.required_region(group).is_none_or(|it| site.region == *it))
+        (self.cluster.is_alive(node) || self.votes(group, node))
+            && self.sites.get(&node).is_some_and(|site| self.required_region(group).is_none_or(|it| site.region == *it))
     }
 
     fn votes(&self, group: GroupId, node: NodeId) -> bool {
         self.cluster.groups.get(&group).is_some_and(|members| members.voters.contains(&node))
     }
 
-    /// Nodes outside the group's home region, pairs in one region, and pairs in one zone.
-    fn misfit(&self, group: GroupId, nodes: &Nodes) -> (usize, usize, usize) {
-        let sites: Vec<&Site> = nodes.iter().filter_map(|node| self.sites.get(node).copied()).collect();
-        let (mut abroad, mut regions, mut zones) = (0, 0, 0);
-        for (at, site) in sites.iter().enumerate() {
-            abroad += usize::from(self.cluster.homes.get(&group).is_some_and(|home| *home != site.region));
-            for other in sites[..at].iter().filter(|other| other.region == site.region) {
-                regions += 1;
-                zones += usize::from(other.zone == site.zone);
-            }
-        }
-        (abroad, regions, zones)
-    }
-
-    fn fill(&self, group: GroupId, mut chosen: Nodes, holders: &Holders) -> Result<Nodes, Invalid> {
-        while chosen.len() < self.wish.voters as usize {
+    fn fill(&self, group: GroupId, mut chosen: Nodes, size: usize, holders: &Holders) -> Result<Nodes, Invalid> {
+        while chosen.len() < size {
             let open = self.sites.keys().copied().filter(|node| self.admits(group, *node) && !chosen.contains(node));
             let best = open.min_by_key(|node| {
                 let with = chosen.iter().copied().chain([*node]).collect();
-                (self.misfit(group, &with), !self.votes(group, *node), load(holders, group, *node))
+                (misfit(self.cluster, group, &with), !self.votes(group, *node), load(holders, group, *node))
             });
             let best = best.ok_or_else(|| too_few(self.wish, self.required_region(group), chosen.len()))?;
             chosen.insert(best);

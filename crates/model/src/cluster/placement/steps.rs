@@ -1,6 +1,6 @@
 //! The way from where the groups are to a placement, one step at a time.
 //!
-//! A group gains all its new voters before it loses an old one, and loses one only while all that stay are alive. So no step
+//! A group gains all its new voters before it loses an old one, and loses a live one only while all that stay are alive. So no step
 //! costs it its quorum, nor a zone that the placement has.
 //!
 //! The directory's leader takes the steps, and reaches no group that he is not in. So a node votes in the directory only after it has
@@ -103,7 +103,12 @@ fn of_group(
     }
     if members.voters != *voters {
         if let Some(node) = voters.iter().find(|node| !alive(node)) {
-            return dead(node);
+            // A silent voter that is replaced already only counts against the quorum.
+            let replaced = members.voters.difference(voters).find(|node| !alive(node));
+            return match replaced.filter(|_| voters.is_subset(&members.voters)) {
+                Some(replaced) => take(Step::Demote(*replaced)),
+                None => dead(node),
+            };
         }
         // The dead first, for each of them counts against the quorum; the leader last.
         let leads = |node: &NodeId| members.leader == Some(*node);

@@ -1,0 +1,133 @@
+//! Automatic repair and balance (decision 100). [`Liveness`] says which nodes are dead, [`decide`] chooses one move at a
+//! time, and the move is then carried out like any placement.
+
+mod liveness;
+mod planner;
+#[cfg(test)]
+mod planner_test;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+pub use liveness::{Liveness, Round};
+pub use planner::{Decision, Situation, decide};
+
+use super::{Applied, Cluster, Wish};
+use crate::base::codec::Stored;
+use crate::base::ids::{GroupId, NodeId, RequestId};
+use crate::cluster::layout::Layout;
+use crate::cluster::scale::Order;
+use crate::cluster::slots::SlotSet;
+
+/// The directory's voters in a sharded cluster with at least as many core nodes.
+const DIRECTORY_VOTERS: usize = 5;
+/// Rows per second for the rows that change during a split.
+const SPLIT_RATE: u32 = 32_768;
+
+/// The state of repair, as the directory stores it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Repair {
+    /// No move or split begins. Nodes are still declared dead.
+    pub is_paused: bool,
+    /// Members that missed every probe for the grace period, and have not answered since.
+    pub dead: BTreeSet<NodeId>,
+    /// An operator has named a number of voters, which then holds for the directory too.
+    pub has_chosen_voters: bool,
+    /// The last automatic move, with the id of its placement.
+    pub last: Option<(RequestId, Move)>,
+    /// The last split that was stopped because it waited for a dead node.
+    pub abandoned: Option<RequestId>,
+}
+
+impl Stored for Repair {
+    const TAG: u16 = 500;
+    const VERSION: u8 = 1;
+}
+
+impl Repair {
+    /// The automatic move that is under way.
+    pub fn current(&self, applied: Option<&Applied>) -> Option<&Move> {
+        let (id, last) = self.last.as_ref()?;
+        applied.is_some_and(|it| it.id == *id && !it.reached).then_some(last)
+    }
+
+    /// The first group in which a dead node votes, with that node.
+    pub fn dead_voter(&self, cluster: &Cluster) -> Option<(GroupId, NodeId)> {
+        cluster.groups.iter().find_map(|(group, members)| {
+            members.voters.intersection(&self.dead).find(|node| !cluster.is_alive(**node)).map(|node| (*group, *node))
+        })
+    }
+
+    /// The number of the directory's voters in a sharded cluster with so many core nodes that are not dead.
+    pub(super) fn directory_voters(&self, wish: &Wish, cores: usize) -> usize {
+        let is_default = !self.has_chosen_voters && wish.voters == Wish::default().voters;
+        if is_default && cores >= DIRECTORY_VOTERS { DIRECTORY_VOTERS } else { wish.voters as usize }
+    }
+}
+
+/// Why a group's voters change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Reason {
+    /// A node is dead.
+    Rebuild,
+    /// The directory has too few or too many voters.
+    Resize,
+    /// The group can span more regions or zones.
+    Spread,
+    /// One node holds many more bytes than another.
+    Balance,
+}
+
+impl Reason {
+    /// Its name in metrics and audit events.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::Rebuild => "rebuild",
+            Self::Resize => "resize",
+            Self::Spread => "spread",
+            Self::Balance => "balance",
+        }
+    }
+}
+
+/// A change to the voters of one group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Move {
+    pub reason: Reason,
+    pub group: GroupId,
+    pub before: BTreeSet<NodeId>,
+    pub after: BTreeSet<NodeId>,
+}
+
+impl fmt::Display for Move {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |nodes: &BTreeSet<NodeId>| Vec::from_iter(nodes.iter().map(NodeId::to_string)).join(",");
+        let Self { reason, group, before, after } = self;
+        write!(f, "{group} moves from nodes {} to {} ({})", list(before), list(after), reason.code())
+    }
+}
+
+/// The voters that each group is to have: by an unfinished placement, else by the layout, else those that it has.
+pub fn wanted_voters(
+    cluster: &Cluster,
+    applied: Option<&Applied>,
+    layout: Option<&Layout>,
+) -> BTreeMap<GroupId, BTreeSet<NodeId>> {
+    let (open, mut wanted) = (applied.filter(|it| !it.reached), BTreeMap::new());
+    for (group, members) in &cluster.groups {
+        let placed = open.and_then(|it| it.placement.voters.get(&group.number()));
+        let voters = placed.or(layout.and_then(|it| it.holders.get(group))).unwrap_or(&members.voters);
+        if !voters.is_empty() {
+            wanted.insert(*group, voters.clone());
+        }
+    }
+    wanted
+}
+
+/// The order that moves the upper half of a group's slots to a new group.
+pub fn split_order(id: RequestId, owned: SlotSet, to: GroupId) -> Order {
+    let slots = owned.iter().skip(owned.len().div_ceil(2) as usize).collect();
+    Order { id, slots, to, rate: SPLIT_RATE, stopped: false, settled: false }
+}

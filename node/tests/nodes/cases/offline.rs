@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use model::base::ids::{GroupId, RecordId};
+use model::audit::event::EventKind;
+use model::base::ids::{GroupId, NodeId, RecordId};
 use model::base::time::Clock;
+use model::cluster::island::{Place, SpooledEvent};
 use raft::storage::memory::MemoryEngine;
 
 use super::*;
-use crate::cluster::until;
+use crate::cluster::{people, until};
 use crate::shards::OPERATOR;
 
 fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
@@ -192,4 +194,91 @@ fn an_island_with_only_mirrors_screens_and_delivers_its_decisions() {
     let ann = User(&cluster, session);
     let inspection = || ann.try_call("Cases/Get", json!({"id": referral["id"]})).ok();
     retention::eventually(|| inspection().filter(|it| it["state"] == "submitted"));
+}
+
+/// Uploads, as the port, an answer that claims to be of a node and that no key opens.
+fn upload_forged(cluster: &Cluster, port: usize, claimed: u64) -> Result<u64, String> {
+    let mut event = people::event(new_id(), &people::caller("ann"), cluster.clock(1).now());
+    (event.header.node, event.header.kind) = (claimed, EventKind::Inspect.number());
+    (event.header.answer, event.payload.key) = (Some([1; 32]), 9_999);
+    let forged = vec![SpooledEvent { before: Place::begin(NodeId(port as u64)), event }];
+    cluster.run(1, async |_| {
+        let (groups, mut found) = (cluster.node(port).groups(), Vec::new());
+        until("the port finds the restored node", async || {
+            found = groups.find_successors(None).await.unwrap();
+            !found.is_empty()
+        })
+        .await;
+        groups.upload_to(&found[0], forged).await.map(|handed| handed.incidents).map_err(|error| error.to_string())
+    })
+}
+
+#[test]
+fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_later_are_late_hits() {
+    const PORT: usize = 4;
+    let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
+    let mut cluster = Cluster::staffed_by(&[
+        ("ann", General, &officer, Dataset::ALL),
+        ("chief", Supervisor, &[IslandAuthorise, ClusterStatus, LookoutCreate, RecordView], Dataset::ALL),
+        (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
+    ]);
+    cluster.spools = vec![MemoryEngine::default(), MemoryEngine::default()];
+    let mut cluster = cluster.behind_a_port();
+    let rotate =
+        |cluster: &Cluster| User::signed_on(cluster, OPERATOR.0).call("Cluster/RotateKeys", json!({"set": "audit"}));
+    let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
+    chief.lookout("Ivo Brandt", "armed-and-dangerous", "1");
+    let (backup, groups) = (cluster.copy_of_states(), Vec::from_iter(cluster.node(1).groups().ids()));
+    // Twice, so that the restored cluster does not by chance store the newest key under its old id.
+    rotate(&cluster);
+    rotate(&cluster);
+    let hour_ahead = new_id().time().after(3_600_000).rfc3339_seconds();
+    chief.call("Islands/Authorise", json!({"port": "2404", "until": hour_ahead}));
+    status_when(&cluster, |it| it.spools == "ready" && !it.authorisations.is_empty());
+    let session = ann.1;
+    (1..=3).for_each(|node| cluster.cut_off(node));
+    status_when(&cluster, |it| !it.connected);
+
+    let (ann, request) = (User(&cluster, session.clone()), party());
+    for (name, advice) in [("Ivo Brandt", "refer"), ("Mia Solano", "go"), ("Persis Almqvist", "go")] {
+        assert_eq!(ann.advice(&json!({"name": name})), advice, "{name}");
+    }
+    let decided = ann.call("Primary/Dispose", request.clone());
+    assert_eq!(decided["pending"], true);
+
+    let restored = cluster.restore(backup, groups, 2);
+    assert_eq!(User(&cluster, session).advice(&json!({"name": "Ivo Brandt"})), "refer", "the lanes go on");
+    status_when(&cluster, |it| !it.connected && it.spooled == 0);
+    let refusal = upload_forged(&cluster, PORT, 2).unwrap_err();
+    assert!(refusal.contains("only its own events"), "{refusal}");
+    assert_eq!(upload_forged(&cluster, PORT, PORT as u64), Ok(1), "it is kept, as a fork");
+
+    cluster.serve_from(restored);
+    let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
+    let total = |status: &Value, field: &str| -> u64 {
+        status["episodes"].as_array().unwrap().iter().map(|it| it[field].as_u64().unwrap()).sum()
+    };
+    let status = retention::eventually(|| {
+        let status = chief.call("Islands/Status", json!({}));
+        (total(&status, "judged") >= 5 && status["decisions_undelivered"] == 0).then_some(status)
+    });
+    assert_eq!(["answers", "unjudgeable", "late_hits"].map(|field| total(&status, field)), [5, 1, 0], "{status}");
+    let crossings = ann.call("Primary/Crossings", json!({"encounter": request["encounter"]}));
+    assert_eq!(each(&crossings["crossings"], "lane"), json!(["4", "4"]), "{crossings}");
+    for case in decided["cases"].as_array().unwrap() {
+        assert_eq!(ann.get(&case["id"])["number"], case["number"]);
+    }
+
+    // Another key now gets the id that the port's had.
+    rotate(&cluster);
+    let mut expected = Vec::new();
+    for name in ["Mia Solano", "Persis Almqvist"] {
+        expected.insert(0, json!([chief.lookout(name, "refer", "1")]));
+        let found = retention::eventually(|| {
+            let late = chief.call("Islands/LateHits", json!({"page_size": 10}));
+            let found = Vec::from_iter(late["answers"].as_array().unwrap().iter().map(|it| each(&it["hits"], "id")));
+            found.contains(&expected[0]).then_some(found)
+        });
+        assert_eq!(found, expected, "each is reported once");
+    }
 }

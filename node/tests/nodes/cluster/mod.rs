@@ -33,6 +33,7 @@ use tonic::transport::Channel;
 pub mod certified;
 mod json;
 pub mod people;
+mod restored;
 
 const NODES: u64 = 3;
 /// Longest wait for anything that must happen.

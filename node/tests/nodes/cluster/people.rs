@@ -158,7 +158,8 @@ impl Cluster {
                 }
                 let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
                 let envelope = codec::encode(envelope).unwrap().into();
-                let propose = peer::ProposeRequest { route: Some(route_to(*node)), envelope };
+                let epoch = self.node(node.0 as usize).groups().router().epoch().told().to_vec().into();
+                let propose = peer::ProposeRequest { route: Some(peer::Route { epoch, ..route_to(*node) }), envelope };
                 let reply = PeerClient::new(channel).propose(propose).await.unwrap().into_inner();
                 if reply.fault.is_none() {
                     let found: Outcome = codec::decode(&reply.outcome).unwrap();

@@ -259,7 +259,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
         status["episodes"].as_array().unwrap().iter().map(|it| it[field].as_u64().unwrap()).sum()
     };
     let status = retention::eventually(|| {
-        let status = chief.call("Islands/Status", json!({}));
+        let status = chief.try_call("Islands/Status", json!({})).ok()?;
         (total(&status, "judged") >= 5 && status["decisions_undelivered"] == 0).then_some(status)
     });
     assert_eq!(["answers", "unjudgeable", "late_hits"].map(|field| total(&status, field)), [5, 1, 0], "{status}");
@@ -275,7 +275,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     for name in ["Mia Solano", "Persis Almqvist"] {
         expected.insert(0, json!([chief.lookout(name, "refer", "1")]));
         let found = retention::eventually(|| {
-            let late = chief.call("Islands/LateHits", json!({"page_size": 10}));
+            let late = chief.try_call("Islands/LateHits", json!({"page_size": 10})).ok()?;
             let found = Vec::from_iter(late["answers"].as_array().unwrap().iter().map(|it| each(&it["hits"], "id")));
             found.contains(&expected[0]).then_some(found)
         });

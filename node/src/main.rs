@@ -11,6 +11,7 @@ use channel::{Files, Secured, Settings, root_key};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Args, CommandFactory, FromArgMatches};
+use portcullis_node::audit::archive::are_one_place;
 use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
 use portcullis_node::gauges::{SystemGauges, storage_memory_mib};
@@ -99,6 +100,9 @@ struct Flags {
     /// Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX
     #[arg(long, env = "PORTCULLIS_ARCHIVE", hide_env_values = true, value_name = "PLACE")]
     archive: Option<String>,
+    /// Second place for closed audit years, independent of --archive; without it they stay on the replicas
+    #[arg(long, env = "PORTCULLIS_ARCHIVE_COPY", hide_env_values = true, value_name = "PLACE", requires = "archive")]
+    archive_copy: Option<String>,
     /// Rebuild a node's replicas on other nodes once it has been unreachable for this long; use the same on all nodes
     #[arg(long, env = "PORTCULLIS_REPAIR_AFTER_SECONDS", hide_env_values = true, value_name = "SECONDS")]
     #[arg(default_value_t = Options::default().repair_after.as_secs())]
@@ -122,6 +126,13 @@ impl Flags {
         let mut options = Options::default();
         let archive = self.archive.as_deref().map(backup::open).transpose();
         options.archive = archive.map_err(|error| format!("--archive is refused: {error}"))?;
+        let copy = self.archive_copy.as_deref().map(backup::open).transpose();
+        options.archive_copy = copy.map_err(|error| format!("--archive-copy is refused: {error}"))?;
+        if let (Some(first), Some(second)) = (&options.archive, &options.archive_copy)
+            && are_one_place(&**first, &**second)
+        {
+            return Err("--archive-copy is refused: it is the same place as --archive".into());
+        }
         options.repair_after = Duration::from_secs(self.repair_after_seconds);
         options.split_above = self.split_above_mib << 20;
         options.journal_bytes = self.journal_mib << 20;

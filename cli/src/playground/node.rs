@@ -119,8 +119,11 @@ impl Running {
         command.env("PORTCULLIS_NODES_ON_MACHINE", nodes.max(1).to_string());
         // Not the flag, which an older node would refuse.
         if let Some(archive) = archive.filter(|_| std::env::var_os("PORTCULLIS_ARCHIVE").is_none()) {
-            std::fs::create_dir_all(&archive).map_err(|error| CliError::path(&archive, error))?;
-            command.env("PORTCULLIS_ARCHIVE", archive);
+            let copy = archive.with_file_name("archive-copy");
+            for (variable, place) in [("PORTCULLIS_ARCHIVE", archive), ("PORTCULLIS_ARCHIVE_COPY", copy)] {
+                std::fs::create_dir_all(&place).map_err(|error| CliError::path(&place, error))?;
+                command.env(variable, place);
+            }
         }
         // A group of its own: Ctrl-C in the terminal is for the playground, which then ends the nodes in order.
         command.args(arguments).process_group(0).kill_on_drop(true);

@@ -67,7 +67,7 @@ impl Host for PeerHost {
 
     fn check_segment(&self, group: GroupId, segment: &Segment) -> Result<(), StorageError> {
         let missing = || StorageError::Archive("the node was started without --archive".into());
-        self.archive.as_ref().ok_or_else(missing)?.read(group, segment).map(drop)
+        self.archive.as_ref().ok_or_else(missing)?.confirm(group, segment)
     }
 
     fn indexed(&self, group: GroupId) -> u64 {

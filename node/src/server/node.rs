@@ -22,7 +22,7 @@ use super::options::Options;
 use super::services::Services;
 use node_admin::http;
 use node_core::audit::Pipeline;
-use node_core::audit::archive::{Archiver, Objects};
+use node_core::audit::archive::{Archiver, Checker, Objects};
 use node_core::audit::island;
 use node_core::audit::island::Island;
 use node_core::audit::started::Started;
@@ -146,7 +146,10 @@ impl Node {
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
-        let archive = options.archive.clone().map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
+        let archive = options
+            .archive
+            .clone()
+            .map(|vault| Arc::new(Objects::new(vault, options.archive_copy.clone(), &config.keyring)));
         let replicas = Replicas::default();
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
@@ -261,6 +264,14 @@ impl Node {
         };
         tasks.spawn(retention.keep(stopping.clone()).boxed());
         if let Some(objects) = archive {
+            let checker = Checker {
+                groups: groups.clone(),
+                objects: objects.clone(),
+                storage: env.storage.clone(),
+                work: env.work,
+                metrics: metrics.publish.archive.clone(),
+            };
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(checker.keep()).boxed());
             let archiver =
                 Archiver { groups: groups.clone(), objects, work: env.work, metrics: metrics.publish.archive.clone() };
             tasks.spawn(stopping.clone().run_until_cancelled_owned(archiver.keep()).boxed());

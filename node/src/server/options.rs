@@ -16,6 +16,8 @@ pub struct Options {
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
     /// The place for closed audit years that all nodes share.
     pub archive: Option<Arc<dyn Vault>>,
+    /// A second place for them, independent of the first. Without it no year leaves the replicas.
+    pub archive_copy: Option<Arc<dyn Vault>>,
     /// How long a node must be unreachable before its replicas are rebuilt on other nodes.
     pub repair_after: Duration,
     /// The size in bytes above which a group of records is split.
@@ -29,6 +31,7 @@ impl Default for Options {
         Self {
             id_tokens: None,
             archive: None,
+            archive_copy: None,
             repair_after: Duration::from_secs(600),
             split_above: 16 << 30,
             journal_bytes: 256 << 20,

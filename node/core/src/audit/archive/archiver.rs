@@ -12,15 +12,13 @@ use model::command::archive::ArchiveRows;
 use model::storage::StorageError;
 use model::storage::archive::{Archived, Export, due, verify};
 use model::storage::tables::SEGMENTS;
-use prometheus::{IntCounter, IntGaugeVec, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use raft::remote::Probe;
 
-use super::Objects;
+use super::{ArchiveMetrics, Objects};
 use crate::runtime::env::Work;
 
 /// A year stays local this long after its end, so that reads of recent events never need the archive.
@@ -32,29 +30,6 @@ const PAUSE: Duration = Duration::from_millis(20);
 const IDLE: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(5);
 
-#[derive(Clone)]
-pub struct ArchiveMetrics {
-    leaves: IntGaugeVec,
-    bytes: IntGaugeVec,
-    failures: IntCounter,
-}
-
-impl ArchiveMetrics {
-    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
-        let failures = IntCounter::new("portcullis_audit_archive_failures_total", "Archive steps that failed.")?;
-        registry.register(Box::new(failures.clone()))?;
-        Ok(Self {
-            leaves: gauge("portcullis_audit_archived_leaves", "Events in fully archived years; reported by replicas.")?,
-            bytes: gauge("portcullis_audit_archived_bytes", "Size of the audit archive; reported by replicas.")?,
-            failures,
-        })
-    }
-}
-
 pub struct Archiver {
     pub groups: Groups,
     pub objects: Arc<Objects>,
@@ -64,6 +39,10 @@ pub struct Archiver {
 
 impl Archiver {
     pub async fn keep(self) {
+        self.metrics.places.set(self.objects.places().len() as i64);
+        if self.objects.need_two_places().is_err() {
+            tracing::warn!("closed audit years stay on the replicas until --archive-copy names a second place");
+        }
         loop {
             tokio::time::sleep(IDLE).await;
             let logs: Vec<Group> = self.groups.audit().cloned().collect();
@@ -84,7 +63,7 @@ impl Archiver {
             let step = self.work.run(move || export(&group, &objects, &year, from, is_first)).await;
             let step = step.ok_or_else(|| StorageError::Archive("the export panicked".into()))??;
             if let Some(segment) = &step.segment {
-                // A folder that only this node sees would become the only copy.
+                // A folder that only this node sees is no copy. Each voter reads both of its places.
                 let status = log.status();
                 let mut voters = Vec::from_iter(status.addresses);
                 voters.retain(|(node, _)| status.voters.contains(node));
@@ -105,7 +84,7 @@ impl Archiver {
         let (archive, name) = (log.read(|state| state.archive())?, log.id().to_string());
         self.metrics.leaves.with_label_values(&[&name]).set(archive.finished() as i64);
         self.metrics.bytes.with_label_values(&[&name]).set(archive.bytes as i64);
-        if !log.leads() || log.machine().level() < Level::SHARDS {
+        if !log.leads() || log.machine().level() < Level::SHARDS || self.objects.need_two_places().is_err() {
             return Ok(None);
         }
         let first_local = year_of(self.groups.router().clock().now().before(LOCAL_MS));

@@ -1,7 +1,11 @@
 //! Closed years of the audit logs in object storage.
 
 mod archiver;
+mod checker;
+mod metrics;
 mod objects;
 
-pub use archiver::{ArchiveMetrics, Archiver};
-pub use objects::Objects;
+pub use archiver::Archiver;
+pub use checker::Checker;
+pub use metrics::ArchiveMetrics;
+pub use objects::{Findings, Objects, are_one_place, segments_after};

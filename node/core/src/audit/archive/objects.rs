@@ -1,4 +1,4 @@
-//! Segments as encrypted objects, named by their SHA-256. All calls block.
+//! Segments as encrypted objects, named by their SHA-256 and kept in two places. All calls block.
 
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -9,7 +9,10 @@ use model::audit::merkle::Hash;
 use model::base::codec;
 use model::base::ids::{GroupId, to_hex};
 use model::keys::seal::{Keyring, Scope, Sealed};
-use model::storage::{Result, StorageError};
+use model::storage::archive::RowKey;
+use model::storage::tables::SEGMENTS;
+use model::storage::{Result, State, StorageError};
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::runtime::vault::Vault;
@@ -17,8 +20,37 @@ use crate::runtime::vault::Vault;
 /// Segments that are kept in memory.
 const CACHED_MAX: usize = 32;
 
-pub struct Objects {
+/// What a check found, in segments.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Findings {
+    pub segments: u64,
+    /// Copied to a place that lacked them.
+    pub repaired: u64,
+    /// Not intact in every place.
+    pub bad: u64,
+    /// Not intact in any place.
+    pub lost: u64,
+}
+
+impl Findings {
+    pub fn merge(&mut self, more: Self) {
+        self.segments += more.segments;
+        self.repaired += more.repaired;
+        self.bad += more.bad;
+        self.lost += more.lost;
+    }
+}
+
+/// One place of the archive.
+struct Place {
     vault: Arc<dyn Vault>,
+    /// Names it in errors. Users see them, and must not learn where it is.
+    flag: &'static str,
+}
+
+pub struct Objects {
+    first: Place,
+    second: Option<Place>,
     ring: Keyring,
     /// The most recently used first.
     cache: Mutex<VecDeque<(Hash, Arc<SegmentRows>)>>,
@@ -32,9 +64,61 @@ fn failed(reason: impl Display) -> StorageError {
     StorageError::Archive(reason.to_string())
 }
 
+/// The next entries of a log's manifest.
+pub fn segments_after(state: &State<'_>, after: Option<&Segment>, limit: usize) -> Result<Vec<Segment>> {
+    SEGMENTS.scan(state).after(after.map(|it| (it.year, RowKey(it.last.clone())))).values(limit)
+}
+
+/// Whether two places are the same under different spellings.
+pub fn are_one_place(first: &dyn Vault, second: &dyn Vault) -> bool {
+    let [first, second] = [first.place(), second.place()]
+        .map(|place| std::fs::canonicalize(&place).unwrap_or_else(|_| place.trim_end_matches('/').into()));
+    first == second
+}
+
+impl Place {
+    /// The object of a segment, if it has its digest.
+    fn read(&self, group: GroupId, segment: &Segment) -> Result<Vec<u8>> {
+        let (name, flag) = (name_of(group, segment), self.flag);
+        let object = self.vault.read(&name).map_err(|error| {
+            tracing::warn!(%error, %name, flag, "an object of the audit archive cannot be read");
+            failed(format!("{name} cannot be read from {flag}; see the node's log"))
+        })?;
+        let object = object.ok_or_else(|| failed(format!("{name} is missing; check {flag}, or restore the object")))?;
+        let digest: Hash = Sha256::digest(&object).into();
+        if digest != segment.digest {
+            return Err(failed(format!("{name} is damaged in {flag}; restore the object")));
+        }
+        Ok(object)
+    }
+
+    /// Stores an object and reads it back.
+    fn write(&self, group: GroupId, segment: &Segment, object: &[u8]) -> Result<()> {
+        let name = name_of(group, segment);
+        let written = self.vault.write(&name, object);
+        written.map_err(|error| failed(format!("{name} cannot be written to {}: {error}", self.flag)))?;
+        self.read(group, segment).map(drop)
+    }
+}
+
 impl Objects {
-    pub fn new(vault: Arc<dyn Vault>, ring: &Keyring) -> Self {
-        Self { vault, ring: ring.for_archive(), cache: Mutex::default() }
+    pub fn new(vault: Arc<dyn Vault>, copy: Option<Arc<dyn Vault>>, ring: &Keyring) -> Self {
+        let (first, second) =
+            (Place { vault, flag: "--archive" }, copy.map(|vault| Place { vault, flag: "--archive-copy" }));
+        Self { first, second, ring: ring.for_archive(), cache: Mutex::default() }
+    }
+
+    fn all(&self) -> impl Iterator<Item = &Place> {
+        std::iter::once(&self.first).chain(&self.second)
+    }
+
+    pub(super) fn places(&self) -> Vec<String> {
+        self.all().map(|place| place.vault.place()).collect()
+    }
+
+    /// Fails with one place, which must not become the only copy of any row.
+    pub(super) fn need_two_places(&self) -> Result<()> {
+        self.second.as_ref().map(drop).ok_or_else(|| failed("the node was started without --archive-copy"))
     }
 
     /// Stores rows and reads them back. Equal rows give the same object, so a repeated step leaves nothing behind.
@@ -44,29 +128,62 @@ impl Objects {
         let sealed = self.ring.seal_alike(Scope::Backup, &codec::encode(rows).map_err(failed)?).map_err(failed)?;
         let object = codec::encode(&sealed).map_err(failed)?;
         let segment = Segment { year, first, last, digest: Sha256::digest(&object).into(), bytes: object.len() as u64 };
-        let name = name_of(group, &segment);
-        self.vault.write(&name, &object).map_err(|error| failed(format!("{name} cannot be written: {error}")))?;
-        if self.read(group, &segment)? != *rows {
-            return Err(failed(format!("{name} does not read back as it was written")));
+        if self.open(&object)? != *rows {
+            return Err(failed(format!("{} does not read back as it was written", name_of(group, &segment))));
         }
+        self.need_two_places()?;
+        self.all().try_for_each(|place| place.write(group, &segment, &object))?;
         Ok(Some(segment))
     }
 
-    /// Reads a segment from the store.
-    pub fn read(&self, group: GroupId, segment: &Segment) -> Result<SegmentRows> {
-        let name = name_of(group, segment);
-        let object = self.vault.read(&name).map_err(|error| {
-            tracing::warn!(%error, %name, "an object of the audit archive cannot be read");
-            failed(format!("{name} cannot be read; see the node's log"))
-        })?;
-        let object =
-            object.ok_or_else(|| failed(format!("{name} is missing; check --archive, or restore the object")))?;
-        let digest: Hash = Sha256::digest(&object).into();
-        if digest != segment.digest {
-            return Err(failed(format!("{name} is damaged; restore the object")));
-        }
-        let sealed: Sealed = codec::decode(&object).map_err(failed)?;
+    fn open(&self, object: &[u8]) -> Result<SegmentRows> {
+        let sealed: Sealed = codec::decode(object).map_err(failed)?;
         codec::decode(&self.ring.open(Scope::Backup, &sealed).map_err(failed)?).map_err(failed)
+    }
+
+    /// Reads a segment from the first place that has it.
+    pub fn read(&self, group: GroupId, segment: &Segment) -> Result<SegmentRows> {
+        let from_second =
+            |error: StorageError| self.second.as_ref().and_then(|it| it.read(group, segment).ok()).ok_or(error);
+        self.open(&self.first.read(group, segment).or_else(from_second)?)
+    }
+
+    /// Fails unless this node reads a segment from two places.
+    pub fn confirm(&self, group: GroupId, segment: &Segment) -> Result<()> {
+        self.need_two_places()?;
+        self.all().try_for_each(|place| self.open(&place.read(group, segment)?).map(drop))
+    }
+
+    /// Reads a segment in every place, and changes nothing. Returns the faults too.
+    pub fn inspect(&self, group: GroupId, segment: &Segment) -> (Findings, Vec<StorageError>) {
+        let faults = Vec::from_iter(self.all().filter_map(|place| place.read(group, segment).err()));
+        let (bad, lost) = (!faults.is_empty(), faults.len() == self.all().count());
+        (Findings { segments: 1, repaired: 0, bad: bad.into(), lost: lost.into() }, faults)
+    }
+
+    /// Reads a segment in every place, and copies it to one that lacks it.
+    pub(super) fn mend(&self, group: GroupId, segment: &Segment) -> Findings {
+        let copies = Vec::from_iter(self.all().map(|place| (place, place.read(group, segment))));
+        let intact = copies.iter().find_map(|(_, copy)| copy.as_ref().ok());
+        let mut found = Findings { segments: 1, lost: intact.is_none().into(), ..Findings::default() };
+        for (place, copy) in &copies {
+            let Err(fault) = copy else { continue };
+            match intact.map(|object| place.write(group, segment, object)) {
+                Some(Ok(())) => {
+                    found.repaired = 1;
+                    tracing::info!(%fault, "an object of the audit archive was copied from the other place");
+                }
+                Some(Err(error)) => {
+                    found.bad = 1;
+                    tracing::warn!(%fault, %error, "an object of the audit archive was not repaired");
+                }
+                None => {
+                    found.bad = 1;
+                    tracing::error!(%fault, "no place has this object of the audit archive intact");
+                }
+            }
+        }
+        found
     }
 
     /// Reads a segment through the cache.

@@ -1,0 +1,167 @@
+//! Reads every segment of the logs that this node leads on a schedule, and mends each place from the other.
+//!
+//! The cursor is in a file of this node, so a long pass continues after a restart.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::audit::archive::Segment;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
+use model::storage::StorageError;
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::storage::Engine;
+use serde::{Deserialize, Serialize};
+
+use super::{ArchiveMetrics, Findings, Objects, segments_after};
+use crate::runtime::env::Work;
+
+/// The time from the end of a pass to the next, and the same after a fault or for a new leader.
+const PERIOD_MS: u64 = 7 * 24 * 3_600_000;
+const SOON_MS: u64 = 10 * 60_000;
+/// Segments between two saves of the cursor.
+const BATCH: usize = 64;
+/// The pause after each segment, and while no pass is running.
+const PAUSE: Duration = Duration::from_millis(50);
+const IDLE: Duration = Duration::from_secs(2);
+
+/// How far this node has checked one log.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Progress {
+    /// The places that were checked. Other ones need a whole pass at once.
+    places: Vec<String>,
+    /// The end of the last pass, and its findings.
+    ended: UnixMillis,
+    last: Findings,
+    running: Option<Pass>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Pass {
+    after: Option<Segment>,
+    found: Findings,
+}
+
+impl Progress {
+    /// The pass to work on now. A new leader does not know what its predecessor found, so it checks soon.
+    fn due(&self, now: UnixMillis, is_new_leader: bool) -> Option<Pass> {
+        let wait = if is_new_leader || self.last.bad > 0 { SOON_MS } else { PERIOD_MS };
+        let is_due = now.since(self.ended) >= wait || now.after(SOON_MS) < self.ended;
+        self.running.clone().or_else(|| is_due.then(Pass::default))
+    }
+
+    /// A fault is reported from its discovery until a whole pass no longer finds it.
+    fn faults(&self) -> (u64, u64) {
+        let found = self.running.as_ref().map(|pass| pass.found).unwrap_or_default();
+        (self.last.bad.max(found.bad), self.last.lost.max(found.lost))
+    }
+}
+
+pub struct Checker {
+    pub groups: Groups,
+    pub objects: Arc<Objects>,
+    pub storage: Arc<dyn Engine>,
+    pub work: Work,
+    pub metrics: ArchiveMetrics,
+}
+
+fn file_of(log: GroupId) -> String {
+    format!("archive-check-{log}")
+}
+
+fn panicked() -> StorageError {
+    StorageError::Archive("the check panicked".into())
+}
+
+impl Checker {
+    pub async fn keep(self) {
+        // The logs that this node leads, each with whether it has still to end a pass as their leader.
+        let mut led = BTreeMap::<GroupId, (Progress, bool)>::new();
+        loop {
+            let logs = Vec::from_iter(self.groups.audit().filter(|log| log.leads() && !log.is_mirror()).cloned());
+            led.retain(|id, _| logs.iter().any(|log| log.id() == *id));
+            let mut is_busy = false;
+            for log in &logs {
+                let (progress, is_new_leader) = led.entry(log.id()).or_insert_with(|| (self.load(log.id()), true));
+                match self.check_batch(log, progress, is_new_leader).await {
+                    Ok(has_more) => is_busy |= has_more,
+                    Err(error) => {
+                        self.metrics.failures.inc();
+                        tracing::warn!(group = %log.id(), %error, "checking the audit archive failed and will be retried");
+                    }
+                }
+            }
+            let faults = Vec::from_iter(led.values().map(|(progress, _)| progress.faults()));
+            self.metrics.bad.set(faults.iter().map(|(bad, _)| *bad as i64).sum());
+            self.metrics.lost.set(faults.iter().map(|(_, lost)| *lost as i64).sum());
+            tokio::time::sleep(if is_busy { PAUSE } else { IDLE }).await;
+        }
+    }
+
+    /// An unreadable file only costs a new pass.
+    fn load(&self, log: GroupId) -> Progress {
+        let (file, places) = (self.storage.read_file(&file_of(log)).ok().flatten(), self.objects.places());
+        let stored = file.and_then(|bytes| serde_json::from_slice::<Progress>(&bytes).ok());
+        stored.filter(|it| it.places == places).unwrap_or_else(|| Progress { places, ..Progress::default() })
+    }
+
+    /// Checks the next segments if a pass is due, and returns whether more follow.
+    async fn check_batch(
+        &self,
+        log: &Group,
+        progress: &mut Progress,
+        is_new_leader: &mut bool,
+    ) -> Result<bool, GroupError> {
+        let (id, clock) = (log.id(), self.groups.router().clock());
+        let Some(mut pass) = progress.due(clock.now(), *is_new_leader) else { return Ok(false) };
+        let segments = log.read(|state| segments_after(state.0, pass.after.as_ref(), BATCH))?;
+        if segments.is_empty() && pass.after.is_none() {
+            return Ok(false);
+        }
+        let has_more = segments.len() == BATCH;
+        for segment in segments {
+            let (objects, checked) = (self.objects.clone(), segment.clone());
+            let found = self.work.run(move || objects.mend(id, &checked)).await.ok_or_else(panicked)?;
+            self.metrics.checked.inc();
+            self.metrics.repairs.inc_by(found.repaired);
+            pass.found.merge(found);
+            pass.after = Some(segment);
+            tokio::time::sleep(PAUSE).await;
+        }
+        if has_more {
+            progress.running = Some(pass);
+        } else {
+            let Findings { segments, repaired, bad, lost } = pass.found;
+            tracing::info!(group = %id, segments, repaired, bad, lost, "the audit archive was checked");
+            (progress.ended, progress.last, progress.running, *is_new_leader) = (clock.now(), pass.found, None, false);
+        }
+        let bytes = serde_json::to_vec(&*progress).map_err(|error| StorageError::Archive(error.to_string()))?;
+        let storage = self.storage.clone();
+        self.work.run(move || storage.write_file(&file_of(id), &bytes)).await.ok_or_else(panicked)??;
+        Ok(has_more)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pass_is_due_weekly_and_soon_after_a_fault_or_an_election() {
+        let (ended, fault) = (UnixMillis(1 << 40), Findings { bad: 1, ..Findings::default() });
+        let (clean, faulty) =
+            (Progress { ended, ..Progress::default() }, Progress { ended, last: fault, ..Progress::default() });
+        let is_due = |progress: &Progress, ms, is_new_leader| progress.due(ended.after(ms), is_new_leader).is_some();
+        assert_eq!([PERIOD_MS - 1, PERIOD_MS].map(|ms| is_due(&clean, ms, false)), [false, true]);
+        assert_eq!([SOON_MS - 1, SOON_MS].map(|ms| is_due(&clean, ms, true)), [false, true]);
+        assert_eq!([SOON_MS - 1, SOON_MS].map(|ms| is_due(&faulty, ms, false)), [false, true]);
+        assert!(clean.due(ended.before(PERIOD_MS), false).is_some(), "the clock was wrong at the last pass");
+
+        let running = Progress { running: Some(Pass { after: None, found: fault }), ..clean };
+        assert_eq!(running.due(ended, false).map(|pass| pass.found.bad), Some(1));
+        assert_eq!([running.faults(), faulty.faults()], [(1, 0); 2]);
+    }
+}

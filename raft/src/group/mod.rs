@@ -87,6 +87,7 @@ struct Inner {
     /// The last entry that this node's backup has, and when it said so.
     backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
     backup_end: std::sync::atomic::AtomicU64,
+    keeps_backups: std::sync::atomic::AtomicBool,
     /// What the others were seen to have of the committed log while this replica led.
     acknowledged: std::sync::Mutex<BTreeMap<NodeId, u64>>,
 }
@@ -114,6 +115,7 @@ impl Group {
             catching_up: std::sync::Mutex::default(),
             backed_up: std::sync::Mutex::default(),
             backup_end: Default::default(),
+            keeps_backups: Default::default(),
             acknowledged: std::sync::Mutex::default(),
         }));
         if matches!(id, GroupId::Audit(_)) {

@@ -72,6 +72,18 @@ impl Group {
         self.0.backup_end.load(Ordering::Relaxed)
     }
 
+    /// Sets whether this node has a backup location. It is kept with the directory, and told to peers.
+    #[doc(hidden)]
+    pub fn set_keeps_backups(&self, keeps: bool) {
+        self.0.keeps_backups.store(keeps, Ordering::Relaxed);
+    }
+
+    /// Of the directory: whether this node has a backup location, even if nothing is in it yet.
+    #[doc(hidden)]
+    pub fn keeps_backups(&self) -> bool {
+        self.0.keeps_backups.load(Ordering::Relaxed)
+    }
+
     /// With a layout, makes a new member start from a recent snapshot. openraft sends one only if the start of the log is
     /// gone, and purging just that costs no follower anything.
     pub(super) async fn prefer_snapshot(&self) -> Result<(), GroupError> {

@@ -506,13 +506,15 @@ impl Peer for PeerService {
             if ours { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
         let such = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
+        // A node with a backup location lists the directory, with index 0 while it has no current backup.
+        let backed_up = self.groups.iter().filter(|it| ours && (it.backup_end() > 0 || it.keeps_backups()));
         let backup_end = |group: &Group| peer::Acknowledged { group: group.id().number(), index: group.backup_end() };
         let held = self.groups.iter().filter(|it| ours && it.id() != GroupId::Directory && !it.is_mirror());
         let mirrors = self.groups.iter().filter(|_| ours).filter_map(|it| it.machine().mirror());
         Ok(Response::new(peer::DescribeReply {
             replica_bytes: held.map(|it| it.machine().store().live_bytes()).sum(),
             mirror_bytes: mirrors.map(|it| it.store.live_bytes()).sum(),
-            backed_up: self.groups.iter().map(backup_end).filter(|end| ours && end.index > 0).collect(),
+            backed_up: backed_up.map(backup_end).collect(),
             floors: floors.into(),
             is_damaged: router.past().is_damaged || router.incarnations().clearance() == Clearance::Outdated,
             is_unconfirmed: !router.incarnations().is_confirmed(),

@@ -7,6 +7,7 @@ use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 use node_core::audit::Released;
 use node_core::backup::shards::exempt;
 use node_core::backup::{Backups, NO_SIGNERS, can_be_approved};
@@ -72,7 +73,7 @@ impl BackupService {
             if !before.keeps {
                 return Err(Refusal::new(RefusalCode::WrongState, "a port node has no replica to back up").into());
             }
-            backups.ask();
+            backups.ask(UnixMillis(before.now_ms));
             Ok(Released::without_record_data(before))
         };
         self.operations.administer(TAKE, admitted, ask).await

@@ -119,6 +119,6 @@ async fn backups(
     if let Some(ages) = ages {
         return Some(ages?.into_iter().map(|(group, ms)| (group, Backup::Age(ms))).collect());
     }
-    let listed = reply.backed_up.iter().filter_map(|end| GroupId::from_number(end.group));
+    let listed = reply.backed_up.iter().filter(|end| end.index > 0).filter_map(|end| GroupId::from_number(end.group));
     Some(BTreeMap::from_iter(listed.map(|group| (group, Backup::Unknown)))).filter(|groups| !groups.is_empty())
 }

@@ -17,7 +17,7 @@ use model::command::growth::SplitGroup;
 use model::command::scale::{AddGroup, OrderMove};
 use node_core::audit::Released;
 use node_core::cluster::placement::Survey;
-use node_core::cluster::scale::{hindrance, remove_group};
+use node_core::cluster::scale::{Coverage, hindrance, remove_group};
 use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -85,6 +85,8 @@ impl PlacementService {
         let of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
         let mut body = message::SlotsResponse::default();
         for group in (0..cluster.map_or(0, |cluster| cluster.records_groups)).map(GroupId::Records) {
+            let is_receiving = scale.open().is_some_and(|order| order.to == group && !order.stopped);
+            let lacks_backup = if is_receiving { self.lacks_backup(group).await? } else { None };
             let waits = match &split {
                 _ if removed.contains(&group) => continue,
                 Some((split, order)) if order.to == group && !split.is_ready => {
@@ -92,6 +94,7 @@ impl PlacementService {
                 }
                 _ => hindrance(&self.groups, group)?.unwrap_or_default().to_string(),
             };
+            let waits = lacks_backup.unwrap_or(waits);
             body.groups.push(message::SlotGroup {
                 group: group.to_string(),
                 slots: of(group).to_string(),
@@ -122,6 +125,15 @@ impl PlacementService {
             rate: order.rate,
         });
         Ok(Released::without_record_data(body))
+    }
+
+    /// Why a group that is otherwise ready waits for a backup.
+    async fn lacks_backup(&self, group: GroupId) -> Result<Option<String>, ApiError> {
+        if hindrance(&self.groups, group)?.is_some() {
+            return Ok(None);
+        }
+        let holders = self.groups.get(group)?.status().addresses.into_keys().collect();
+        Ok(Coverage::survey(&self.groups, group, 1, STATUS_WAIT).await?.hindrance(&holders))
     }
 
     /// The voters of a new group: by zone and load if there is a layout, and otherwise those of the directory.

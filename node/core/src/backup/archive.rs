@@ -9,15 +9,17 @@
 //! backup-00000001/<sha256>          entries
 //! ```
 //!
+//! A backup has all of the node's groups, or one group that came later or whose log no longer continued its backup.
+//!
 //! An object is a root key id (4 bytes), a nonce (12 bytes) and AES-256-GCM ciphertext under that key. It is named by
 //! its digest. A manifest is written after everything that it names, so a crash never leaves a partial backup.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use model::audit::note::{Note, Signature, SignerKey};
-use model::base::ids::{ClusterId, GroupId};
-use model::base::time::UnixMillis;
+use model::base::ids::ClusterId;
 use model::cluster::backup::{Chain, Digest, FORMAT, Manifest};
 use model::keys::seal::{AES_256_GCM, Keyring, Scope, SealError, Sealed};
 use sha2::{Digest as _, Sha256};
@@ -70,11 +72,19 @@ impl Archive {
         self.io(folder, self.vault.list(folder))
     }
 
+    pub(super) fn remove(&self, name: &str) -> Result<()> {
+        self.io(name, self.vault.remove(name))
+    }
+
     /// Ensures that a file holds these bytes, and reads it back. Returns the number of bytes written.
     pub(super) fn ensure(&self, name: &str, bytes: &[u8]) -> Result<u64> {
         if self.read(name)?.as_deref() == Some(bytes) {
             return Ok(0);
         }
+        self.write(name, bytes)
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> Result<u64> {
         self.io(name, self.vault.write(name, bytes))?;
         match self.read(name)?.as_deref() == Some(bytes) {
             true => Ok(bytes.len() as u64),
@@ -84,10 +94,35 @@ impl Archive {
 
     /// Encrypts bytes into an object in a folder. Returns its name and the number of bytes written.
     pub(super) fn put(&self, folder: &str, plain: &[u8]) -> Result<(Digest, u64)> {
+        let (digest, bytes) = self.encrypt(plain)?;
+        Ok((digest, self.ensure(&format!("{folder}/{digest}"), &bytes)?))
+    }
+
+    /// The same for a chunk of a state. Only an object that is `listed` is compared before it is written.
+    pub(super) fn put_chunk(&self, plain: &[u8], listed: &BTreeSet<Digest>) -> Result<(Digest, u64)> {
+        let (digest, bytes) = self.encrypt(plain)?;
+        let name = format!("{OBJECTS}/{digest}");
+        Ok((digest, if listed.contains(&digest) { self.ensure(&name, &bytes)? } else { self.write(&name, &bytes)? }))
+    }
+
+    fn encrypt(&self, plain: &[u8]) -> Result<(Digest, Vec<u8>)> {
         let Sealed { key, nonce, ciphertext, .. } = self.ring.seal_alike(Scope::Backup, plain).map_err(refused)?;
         let bytes = [&key.to_be_bytes()[..], &nonce, &ciphertext].concat();
-        let digest = Digest::of(&bytes);
-        Ok((digest, self.ensure(&format!("{folder}/{digest}"), &bytes)?))
+        Ok((Digest::of(&bytes), bytes))
+    }
+
+    /// The state objects in the store.
+    pub(super) fn objects(&self) -> Result<BTreeSet<Digest>> {
+        Ok(self.list(OBJECTS)?.into_iter().filter_map(|name| Digest::try_from(name).ok()).collect())
+    }
+
+    /// Fails unless the store has these state objects. It may have been emptied while they were written.
+    pub(super) fn expect_objects(&self, objects: &[Digest]) -> Result<()> {
+        let listed = self.objects()?;
+        match objects.iter().find(|object| !listed.contains(*object)) {
+            Some(object) => Err(self.damaged(OBJECTS, format!("{object} was removed during the backup"))),
+            None => Ok(()),
+        }
     }
 
     /// Decrypts an object of a backup.
@@ -141,7 +176,7 @@ impl Archive {
     }
 
     /// A manifest that the cluster has signed.
-    fn manifest(&self, backup: &str, number: usize) -> Result<Option<(Digest, Manifest)>> {
+    pub(super) fn manifest(&self, backup: &str, number: usize) -> Result<Option<(Digest, Manifest)>> {
         let name = manifest_name(backup, number);
         let Some((digest, note, manifest)) = self.unchecked(&name)? else { return Ok(None) };
         let signed = self.signer(manifest.cluster)?.verifier().verify(&note);
@@ -150,6 +185,15 @@ impl Archive {
             return Err(refused(format!("{name} has format {}; use a newer program", manifest.format)));
         }
         Ok(Some((digest, manifest)))
+    }
+
+    /// The last manifest of a backup. None if it is damaged, or one before it is missing.
+    pub(super) fn last_manifest(&self, backup: &str) -> Result<Option<Manifest>> {
+        let count = self.list(backup)?.iter().filter(|file| file.ends_with(MANIFEST)).count();
+        match self.manifest(backup, count.saturating_sub(1)) {
+            Err(error @ BackupError::Io { .. }) => Err(error),
+            last => Ok(last.ok().flatten().map(|(_, last)| last)),
+        }
     }
 
     /// Claims the store for a node, unless another owns it: two nodes would prune each other's writes.
@@ -174,10 +218,15 @@ impl Archive {
         Ok(self.read(&manifest_name(backup, number))?.is_some_and(|bytes| Digest::of(&bytes) == digest))
     }
 
+    /// The folders of all backups, oldest first, including those that were never finished.
+    pub(super) fn folders(&self) -> Result<Vec<String>> {
+        Ok(self.list("")?.into_iter().filter(|name| number_of(name).is_some()).collect())
+    }
+
     /// The names of the backups that have a manifest, oldest first.
     pub fn backups(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
-        for name in self.list("")?.into_iter().filter(|name| number_of(name).is_some()) {
+        for name in self.folders()? {
             if self.list(&name)?.iter().any(|file| file.ends_with(MANIFEST)) {
                 names.push(name);
             }
@@ -185,12 +234,17 @@ impl Archive {
         Ok(names)
     }
 
-    /// The name of the next backup, with any leftovers under it removed.
+    /// The name of the next backup, for the only writer.
+    #[cfg(feature = "rocksdb")]
     pub(super) fn next(&self) -> Result<String> {
-        let numbers = self.backups()?.into_iter().filter_map(|name| number_of(&name));
-        let name = format!("{BACKUP}{:08}", numbers.max().unwrap_or(0) + 1);
-        self.io(&name, self.vault.remove(&name))?;
-        Ok(name)
+        self.next_after(&AtomicU64::new(0))
+    }
+
+    /// An unused name for a backup. Concurrent writers share `taken`, the highest number that any of them has.
+    pub(super) fn next_after(&self, taken: &AtomicU64) -> Result<String> {
+        let stored = self.folders()?.iter().filter_map(|name| number_of(name)).max();
+        taken.fetch_max(stored.unwrap_or(0), Ordering::SeqCst);
+        Ok(format!("{BACKUP}{:08}", taken.fetch_add(1, Ordering::SeqCst) + 1))
     }
 
     /// A backup up to its last intact, correctly chained manifest, and the error if more follow.
@@ -208,63 +262,6 @@ impl Archive {
             }
         }
         Ok(((!chain.0.is_empty()).then(|| Found { archive: self.clone(), name: name.to_string(), chain }), fault))
-    }
-
-    /// Whether a backup is the last of a group that has moved away, and no other node's backup has passed it.
-    fn is_last_of_a_group(
-        &self,
-        (name, first): (&str, &Manifest),
-        newer: &[Manifest],
-        elsewhere: &BTreeMap<GroupId, u64>,
-    ) -> Result<bool> {
-        let mut moved = Vec::from_iter(newer.iter().take(1).flat_map(|newest| newest.missing()));
-        moved.retain(|group| first.groups.contains_key(group) && !newer.iter().any(|it| it.groups.contains_key(group)));
-        if moved.is_empty() {
-            return Ok(false);
-        }
-        let count = self.list(name)?.iter().filter(|file| file.ends_with(MANIFEST)).count();
-        let parts = match self.manifest(name, count.saturating_sub(1)) {
-            Ok(Some((_, last))) => last.groups,
-            Err(BackupError::Io { .. }) => return Ok(true),
-            _ => first.groups.clone(),
-        };
-        Ok(moved.iter().any(|group| elsewhere.get(group) < parts.get(group).map(|part| &part.end.index)))
-    }
-
-    /// Removes backups older than a time, except the newest few, and the objects that only they used. The age limit
-    /// keeps anyone from flushing out a backup by requesting new ones. Returns the first manifests of those kept.
-    /// `elsewhere` has the last entry of each group that other nodes have backed up.
-    pub(super) fn prune(
-        &self,
-        keep: usize,
-        before: UnixMillis,
-        elsewhere: &BTreeMap<GroupId, u64>,
-    ) -> Result<Vec<Manifest>> {
-        let (mut kept, mut all_known) = (Vec::<Manifest>::new(), true);
-        for name in self.backups()?.into_iter().rev() {
-            // A damaged backup does not count towards those kept, and no object that it may name is removed.
-            match self.manifest(&name, 0) {
-                Ok(Some((_, first))) => {
-                    let is_recent = kept.len() < keep || first.time >= before;
-                    match is_recent || self.is_last_of_a_group((&name, &first), &kept, elsewhere)? {
-                        true => kept.push(first),
-                        false => self.io(&name, self.vault.remove(&name))?,
-                    }
-                }
-                // A failed read says nothing about the backup.
-                Err(BackupError::Io { .. }) => all_known = false,
-                _ if kept.len() < keep || kept.last().is_some_and(|newer| newer.time >= before) => all_known = false,
-                _ => self.io(&name, self.vault.remove(&name))?,
-            }
-        }
-        let states = kept.iter().flat_map(|manifest| manifest.groups.values()).filter_map(|part| part.state.as_ref());
-        let needed: BTreeSet<String> =
-            states.flat_map(|state| &state.files).flat_map(|file| &file.objects).map(Digest::to_string).collect();
-        for object in self.list(OBJECTS)?.into_iter().filter(|object| all_known && !needed.contains(object)) {
-            let name = format!("{OBJECTS}/{object}");
-            self.io(&name, self.vault.remove(&name))?;
-        }
-        Ok(kept)
     }
 }
 

@@ -1,11 +1,15 @@
 //! Backup data reads back unchanged or not at all, is stored once, and is removed with the last backup that uses it.
 
+use std::collections::BTreeMap;
+
 use model::base::ids::{Epoch, GroupId, NodeId, from_hex, to_hex};
 use model::base::time::UnixMillis;
 use model::cluster::backup::{File, Mark, Part, State};
 
 use super::*;
 use crate::backup::Directory;
+use crate::backup::prune::Retention;
+use crate::backup::take::Stored;
 
 const WRITTEN: UnixMillis = UnixMillis(1_800_000_000_000);
 const LATER: UnixMillis = UnixMillis(WRITTEN.0 + 1);
@@ -45,6 +49,14 @@ fn back_up(archive: &Archive, files: &[&str]) -> u64 {
     let (entries, _) = archive.put(&name, b"entries").expect("writes");
     archive.seal(&name, 1, &manifest(Some(first), None, vec![entries])).expect("writes");
     written
+}
+
+fn keeping(keep: usize, before: UnixMillis) -> Retention {
+    Retention { keep, before, held: [GroupId::Directory].into(), ..Retention::default() }
+}
+
+fn numbers(archive: &Archive) -> Vec<u64> {
+    archive.folders().expect("lists").iter().filter_map(|name| number_of(name)).collect()
 }
 
 fn verified(archive: &Archive) -> Result<u64> {
@@ -99,22 +111,22 @@ fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the
     verified(&archive).expect("all three are whole");
     back_up(&archive, &["other"]);
     assert_eq!(
-        archive.prune(2, WRITTEN, &BTreeMap::new()).expect("prunes").len(),
+        archive.prune(&keeping(2, WRITTEN)).expect("prunes").len(),
         4,
         "what is young stays, however many follow"
     );
-    assert_eq!((archive.prune(2, LATER, &BTreeMap::new()).expect("prunes").len(), objects().len()), (2, 2));
+    assert_eq!((archive.prune(&keeping(2, LATER)).expect("prunes").len(), objects().len()), (2, 2));
 
     // A damaged backup does not count, and no object that it may name is removed.
     back_up(&archive, &["third"]);
     std::fs::write(dir.path().join("backup-00000005/00000000.manifest"), "rot").expect("writes");
-    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
+    archive.prune(&keeping(1, LATER)).expect("prunes");
     assert_eq!(
         (archive.backups().expect("lists").join(" "), objects().len()),
         ("backup-00000004 backup-00000005".into(), 3)
     );
     back_up(&archive, &["other"]);
-    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
+    archive.prune(&keeping(1, LATER)).expect("prunes");
     assert_eq!((verified(&archive).expect("is whole"), objects().len()), (12, 1));
 }
 
@@ -158,8 +170,51 @@ fn the_last_backup_of_a_moved_group_stays_until_another_node_has_passed_it() {
         archive.seal(&format!("backup-{backup:08}"), number, &manifest).expect("writes");
     }
     for (end, expected) in [(None, vec![3, 4]), (Some(8), vec![3, 4]), (Some(9), vec![4])] {
-        archive.prune(1, LATER, &BTreeMap::from_iter(end.map(|end| (moved, end)))).expect("prunes");
-        let left: Vec<u64> = archive.backups().expect("lists").iter().filter_map(|name| number_of(name)).collect();
-        assert_eq!(left, expected, "{end:?}");
+        let elsewhere = BTreeMap::from_iter(end.map(|end| (moved, end)));
+        archive.prune(&Retention { elsewhere, ..keeping(1, LATER) }).expect("prunes");
+        assert_eq!(numbers(&archive), expected, "{end:?}");
     }
+}
+
+#[test]
+fn backups_are_counted_for_each_group_and_an_open_one_is_never_pruned() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (archive, gained) = (archive(&dir), GroupId::Records(1));
+    back_up(&archive, &["older"]);
+    back_up(&archive, &["rows"]);
+    let (_, whole) = archive.manifest("backup-00000002", 0).expect("reads").expect("is there");
+    let single = Manifest { groups: [(gained, whole.groups[&GroupId::Directory].clone())].into(), ..whole };
+    for number in 3..=5 {
+        archive.seal(&format!("backup-{number:08}"), 0, &single).expect("writes");
+    }
+    archive.put("backup-00000006", b"entries of a backup that was never finished").expect("writes");
+    let retention = Retention { held: [GroupId::Directory, gained].into(), ..keeping(1, LATER) };
+    let open = ["backup-00000001".to_string()].into();
+    archive.prune(&Retention { open, ..retention.clone() }).expect("prunes");
+    assert_eq!((numbers(&archive), archive.objects().expect("lists").len()), (vec![1, 2, 5], 2));
+
+    back_up(&archive, &["rows"]);
+    archive.prune(&retention).expect("prunes");
+    assert_eq!(numbers(&archive), [5, 6]);
+    archive.prune(&Retention { removed: [gained].into(), ..keeping(1, LATER) }).expect("prunes");
+    assert_eq!((numbers(&archive), verified(&archive).expect("is whole")), (vec![6], 11));
+}
+
+#[test]
+fn a_stored_file_is_reused_only_if_its_objects_are_there_under_the_root_key_in_force() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (archive, backups) = (archive(&dir), BTreeSet::from(["backup-00000001".to_string()]));
+    back_up(&archive, &["first", "other"]);
+    let reused = || {
+        let stored = Stored::read(&archive, &backups).expect("reads");
+        ["first", "other"].map(|text| stored.objects_of(Digest::of(text.as_bytes())).is_some())
+    };
+    assert_eq!(reused(), [true, true]);
+    let (object, _) = archive.put(OBJECTS, b"other").expect("is there");
+    archive.remove(&format!("{OBJECTS}/{object}")).expect("removes");
+    assert_eq!(reused(), [true, false]);
+    assert!(archive.expect_objects(&[object]).is_err());
+    let (_, first) = archive.manifest("backup-00000001", 0).expect("reads").expect("is there");
+    archive.seal("backup-00000001", 0, &Manifest { root_key: 0, ..first }).expect("writes");
+    assert_eq!(reused(), [false, false]);
 }

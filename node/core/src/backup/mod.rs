@@ -2,16 +2,20 @@
 //! logs in between. `portcullis-node restore` builds a new node's data directory from them.
 
 mod archive;
+mod chains;
 #[cfg(feature = "rocksdb")]
 pub mod command;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
 mod keeper;
 mod ledger;
+mod logs;
 #[cfg(feature = "rocksdb")]
 mod places;
+mod prune;
 mod restore;
 pub mod shards;
+mod states;
 mod take;
 
 use std::time::Duration;

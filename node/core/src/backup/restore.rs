@@ -59,7 +59,9 @@ fn is_removed(found: &[Found], group: GroupId) -> bool {
     let directory = |last: &Manifest| last.groups.get(&GroupId::Directory).map(|part| part.end);
     let lists = |last: &Manifest| last.groups.contains_key(&group) || last.behind.contains(&group);
     let listed_until = lasts(found).filter(|last| lists(last)).filter_map(directory).max();
-    listed_until.is_some() && lasts(found).any(|last| !last.salvaged && directory(last) > listed_until)
+    // A running node writes the directory along with every other group, even into another backup. A salvage need not.
+    let is_known = listed_until.is_some() || !lasts(found).any(|last| last.salvaged && lists(last));
+    is_known && lasts(found).any(|last| !last.salvaged && directory(last) > listed_until)
 }
 
 /// Chooses among backups, which must all be from the same cluster and epoch.

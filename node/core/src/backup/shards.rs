@@ -47,6 +47,8 @@ pub fn exempt(directory: State<'_>) -> raft::storage::Result<BTreeSet<GroupId>> 
 pub(super) struct Placed {
     pub local: Vec<Group>,
     pub remote: Vec<Group>,
+    /// The new group of a split is `local` although it is exempt: it needs a backup before it can become ready.
+    pub exempt: BTreeSet<GroupId>,
     pub is_sharded: bool,
 }
 
@@ -56,9 +58,16 @@ impl Placed {
         // Until its mirror is built, a node reads an empty or outdated replica of a group that it is not in.
         let is_local =
             |group: &Group| !group.is_mirror() && (!is_sharded || group.status().addresses.contains_key(&me));
-        let exempt = groups.get(GroupId::Directory)?.read(exempt)?;
-        let (local, remote) = groups.iter().filter(|group| !exempt.contains(&group.id())).cloned().partition(is_local);
-        Ok(Self { local, remote, is_sharded })
+        let directory = groups.get(GroupId::Directory)?;
+        let (exempt, removed) = directory.read(|state| Ok((exempt(state)?, state.removed_groups()?)))?;
+        let (local, mut remote): (Vec<Group>, Vec<Group>) =
+            groups.iter().filter(|group| !removed.contains(&group.id())).cloned().partition(is_local);
+        remote.retain(|group| !exempt.contains(&group.id()));
+        Ok(Self { local, remote, exempt, is_sharded })
+    }
+
+    pub fn holds(&self, group: GroupId) -> bool {
+        self.local.iter().any(|local| local.id() == group)
     }
 }
 

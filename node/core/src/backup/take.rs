@@ -1,16 +1,50 @@
 //! Writes the parts of a backup, for a running or a stopped node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::base::ids::GroupId;
-use model::cluster::backup::{Digest, File, Mark, Part, State};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesOrdered;
+use model::cluster::backup::{Digest, File, Mark, State};
 use raft::backup::{Checkpoint, Replica};
 use sha2::{Digest as _, Sha256};
 
-use super::archive::{Archive, OBJECTS};
+use super::archive::Archive;
 use super::{BackupError, Result, refused};
 use crate::runtime::env::Work;
+
+/// The most objects that one writer sends at a time.
+pub(super) const IN_FLIGHT_MAX: usize = 8;
+
+/// What a store had when a state backup began.
+#[derive(Default)]
+pub(super) struct Stored {
+    objects: Arc<BTreeSet<Digest>>,
+    /// The objects of the files that need not be read again, by each file's digest.
+    files: BTreeMap<Digest, Vec<Digest>>,
+}
+
+impl Stored {
+    /// Trusts the files of these backups whose objects are all there, under the root key in force.
+    pub fn read(archive: &Archive, backups: &BTreeSet<String>) -> Result<Self> {
+        let (objects, mut files) = (archive.objects()?, BTreeMap::new());
+        for name in backups {
+            let first = match archive.manifest(name, 0) {
+                Ok(Some((_, first))) if first.root_key == archive.ring.in_force() => first,
+                _ => continue,
+            };
+            let all = first.groups.into_values().filter_map(|part| part.state).flat_map(|state| state.files);
+            let whole = all.filter(|file| file.objects.iter().all(|object| objects.contains(object)));
+            files.extend(whole.map(|file| (file.sha256, file.objects)));
+        }
+        Ok(Self { objects: Arc::new(objects), files })
+    }
+
+    /// The objects of a file that need not be read again.
+    pub fn objects_of(&self, file: Digest) -> Option<&Vec<Digest>> {
+        self.files.get(&file)
+    }
+}
 
 /// Writes into one backup, a mebibyte at a time.
 pub(super) struct Writer<'a> {
@@ -31,27 +65,39 @@ pub(super) async fn beside<T: Send + 'static>(
 
 impl Writer<'_> {
     /// The state of a replica as it is now.
-    pub async fn state(&self, replica: &Replica) -> Result<State> {
+    pub async fn state(&self, replica: &Replica, stored: &Stored) -> Result<State> {
         let checkpoint = Arc::new(replica.checkpoint().await?);
-        let files = self.files(&checkpoint).await;
+        let files = self.files(&checkpoint, stored).await;
         checkpoint.release().await?;
         Ok(State { files: files?, ..checkpoint.state.clone() })
     }
 
-    async fn files(&self, checkpoint: &Arc<Checkpoint>) -> Result<Vec<File>> {
-        let mut files = Vec::new();
-        for file in &checkpoint.files.files {
-            let (mut objects, mut offset, mut hash) = (Vec::new(), 0, Sha256::new());
-            while offset < file.length {
-                let (archive, checkpoint, name) = (self.archive.clone(), checkpoint.clone(), file.name.clone());
-                let step = move || {
+    /// Reads the files in order, and sends several of their chunks at a time.
+    async fn files(&self, checkpoint: &Arc<Checkpoint>, stored: &Stored) -> Result<Vec<File>> {
+        let (mut files, mut sending) = (Vec::<File>::new(), FuturesOrdered::new());
+        for (number, file) in checkpoint.files.files.iter().enumerate() {
+            let (sha256, length) = (Digest(file.sha256), file.length);
+            let known = stored.objects_of(sha256);
+            files.push(File { name: file.name.clone(), length, sha256, objects: known.cloned().unwrap_or_default() });
+            if known.is_some() {
+                continue;
+            }
+            let (mut offset, mut hash) = (0, Sha256::new());
+            while offset < length {
+                let (checkpoint, name) = (checkpoint.clone(), file.name.clone());
+                let read = move || {
                     let chunk = checkpoint.chunk(&name, offset)?;
-                    Ok((archive.put(OBJECTS, &chunk)?, chunk.len() as u64, hash.chain_update(chunk)))
+                    Ok((hash.chain_update(&chunk), chunk))
                 };
-                let ((object, written), length, so_far) = beside(self.work, step).await?;
-                (self.got_on)(written);
-                objects.push(object);
-                (offset, hash) = (if length == 0 { file.length } else { offset + length }, so_far);
+                let (so_far, chunk) = beside(self.work, read).await?;
+                (offset, hash) = (if chunk.is_empty() { length } else { offset + chunk.len() as u64 }, so_far);
+                let (archive, listed) = (self.archive.clone(), stored.objects.clone());
+                sending.push_back(beside(self.work, move || Ok((number, archive.put_chunk(&chunk, &listed)?))));
+                if sending.len() >= IN_FLIGHT_MAX
+                    && let Some(sent) = sending.next().await
+                {
+                    self.note(&mut files, sent?);
+                }
             }
             if <[u8; 32]>::from(hash.finalize()) != file.sha256 {
                 return Err(BackupError::Damaged {
@@ -59,9 +105,17 @@ impl Writer<'_> {
                     reason: "its content changed between two reads".into(),
                 });
             }
-            files.push(File { name: file.name.clone(), length: file.length, sha256: Digest(file.sha256), objects });
+        }
+        while let Some(sent) = sending.next().await {
+            self.note(&mut files, sent?);
         }
         Ok(files)
+    }
+
+    /// Adds an object that was sent to the file with this number.
+    fn note(&self, files: &mut [File], (number, (object, written)): (usize, (Digest, u64))) {
+        files[number].objects.push(object);
+        (self.got_on)(written);
     }
 
     /// A replica's entries after a mark, up to an index or the first gap, and the mark of the last.
@@ -81,14 +135,9 @@ impl Writer<'_> {
 
     /// Everything in a stopped node's replica. None if it is empty.
     #[cfg(feature = "rocksdb")]
-    pub async fn all_of(&self, replica: &Replica) -> Result<Option<Part>> {
-        let (state, (_, tree)) = (self.state(replica).await?, replica.applied()?);
+    pub async fn all_of(&self, replica: &Replica) -> Result<Option<model::cluster::backup::Part>> {
+        let (state, (_, tree)) = (self.state(replica, &Stored::default()).await?, replica.applied()?);
         let (log, end) = self.log(replica, state.at, u64::MAX).await?;
-        Ok(end.map(|end| Part { state: Some(state), log, end, tree }))
+        Ok(end.map(|end| model::cluster::backup::Part { state: Some(state), log, end, tree }))
     }
-}
-
-/// The last entry of each group that a manifest has.
-pub(super) fn ends(groups: &BTreeMap<GroupId, Part>) -> BTreeMap<GroupId, Option<Mark>> {
-    groups.iter().map(|(group, part)| (*group, Some(part.end))).collect()
 }

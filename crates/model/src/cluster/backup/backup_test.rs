@@ -50,6 +50,16 @@ fn the_chain_with_the_newest_entry_is_taken_and_for_a_time_the_one_that_has_it()
     assert_eq!(choose([&chains[1], &stale], GROUP, Some(UnixMillis(29))), Some(&chains[1]));
 }
 
+#[test]
+fn a_chain_that_goes_on_without_a_group_is_not_taken_for_a_time_after_the_group_left() {
+    let (mut left, stayed) = (chain(20, 25, (1, 25)), chain(10, 40, (1, 40)));
+    let later = Manifest { time: UnixMillis(50), behind: vec![GROUP], ..left.0[1].1.clone() };
+    left.0.push((Digest([2; 32]), later));
+    assert_eq!(left.complete_until(GROUP), Some(UnixMillis(25)));
+    assert_eq!(choose([&left, &stayed], GROUP, Some(UnixMillis(22))), Some(&left));
+    assert_eq!(choose([&left, &stayed], GROUP, Some(UnixMillis(30))), Some(&stayed));
+}
+
 /// What each of three groups is to a slot after each step of these moves; one that is not to be ended is called off once it is sealed.
 fn history(moves: &[(usize, bool)]) -> Vec<[Holding; 3]> {
     let (mut now, mut owner) = ([Holding::first(), Holding::never(), Holding::never()], 0);

@@ -189,6 +189,13 @@ impl Chain {
     pub fn parts(&self, group: GroupId) -> impl Iterator<Item = &Part> {
         self.0.iter().filter_map(move |(_, manifest)| manifest.groups.get(&group))
     }
+
+    /// The time until which it has every acknowledged write to a group. It may go on for other groups after that.
+    #[doc(hidden)]
+    pub fn complete_until(&self, group: GroupId) -> Option<UnixMillis> {
+        let is_current = |it: &Manifest| !it.salvaged && it.groups.contains_key(&group) && !it.behind.contains(&group);
+        self.0.iter().rfind(|(_, manifest)| is_current(manifest)).map(|(_, manifest)| manifest.time)
+    }
 }
 
 /// The chain that a group is restored from: the one that has most of it; or, to turn it back to a time, the one that begins before and comes
@@ -201,7 +208,8 @@ pub fn choose<'a>(
     // From and up to when it has the group. When a salvage was made says nothing of when its node stopped.
     let span = |chain: &Chain| {
         let (state, (_, first), (_, last)) = (chain.state(group)?, chain.0.first()?, chain.last()?);
-        Some(if last.salvaged { (state.time, state.time) } else { (first.time, last.time) })
+        let to = chain.complete_until(group).unwrap_or(state.time);
+        Some((if last.salvaged { state.time } else { first.time }, to))
     };
     let chains: Vec<&Chain> = chains.into_iter().collect();
     let oldest = chains.iter().filter_map(|chain| span(chain)).min()?.0;

@@ -2,6 +2,7 @@
 //! prepares the group (`prepare.rs`) and moves slots to it (`mover.rs`, `parts.rs`). An added audit group is prepared
 //! by its own leader (`logs.rs`, decision 64).
 
+mod coverage;
 mod logs;
 mod mover;
 mod pace;
@@ -11,6 +12,7 @@ mod removal;
 mod replicas;
 mod split;
 
+pub use coverage::Coverage;
 pub use logs::LogKeeper;
 pub use mover::Mover;
 pub use parts::QUERIES as MOVE_QUERIES;

@@ -21,6 +21,7 @@ use raft::remote::Query;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::coverage::BackupGate;
 use super::pace::{Distance, Pace};
 use super::parts::{
     self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of,
@@ -61,6 +62,7 @@ pub struct Mover {
     /// When this node first saw each slot adopted from a given ownership.
     adopted: BTreeMap<(SlotId, u64), Instant>,
     distances: BTreeMap<GroupId, Distance>,
+    backups: BackupGate,
 }
 
 /// The context of a task.
@@ -101,7 +103,14 @@ impl MoveContext<'_> {
 
 impl Mover {
     pub fn new(groups: Groups, replicas: Replicas, work: Work) -> Self {
-        Self { groups, replicas, work, adopted: BTreeMap::new(), distances: BTreeMap::new() }
+        Self {
+            groups,
+            replicas,
+            work,
+            adopted: BTreeMap::new(),
+            distances: BTreeMap::new(),
+            backups: BackupGate::default(),
+        }
     }
 
     /// Runs until the node stops.
@@ -164,7 +173,15 @@ impl Mover {
         let dropping = open.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
         let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
         self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
-        for ((task, from, to), moves) in open {
+        for ((task, from, to), mut moves) in open {
+            if task == Task::Drop {
+                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
+            }
+            if let Some(order) = order.filter(|order| !order.stopped)
+                && !self.backup_allows(holdings, order.to, task, &moves).await?
+            {
+                continue;
+            }
             let (from, to) = (groups.get(from)?, groups.get(to)?);
             let scene = MoveContext { directory, order, is_split, holdings, from, to, distances: &self.distances };
             if scene.stands()? && self.carry_out(&scene, task, moves).await? {
@@ -172,7 +189,7 @@ impl Mover {
             }
         }
         if let Some(order) = answering {
-            return split::make_ready(&groups, &self.replicas, &order).await;
+            return split::make_ready(&groups, &self.replicas, &mut self.backups, &order).await;
         }
         // A group that never had a slot has none to report.
         let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
@@ -184,6 +201,26 @@ impl Mover {
             tracing::info!(event = "move", to = %order.to, stopped = order.stopped, "the move is over");
         }
         Ok(false)
+    }
+
+    /// Whether the destination's backup allows a task. Slots are not frozen before it has one, and the source keeps its
+    /// copy until the adoption is in it. Steps for which writes wait are never held up.
+    async fn backup_allows(
+        &mut self,
+        holdings: &Holdings,
+        to: GroupId,
+        task: Task,
+        moves: &Moves,
+    ) -> Result<bool, GroupError> {
+        let needed = match task {
+            Task::Begin | Task::Copy => Some(1),
+            Task::Drop => moves.iter().map(|(slot, _)| holdings.held(to, *slot).since).max(),
+            _ => None,
+        };
+        match needed {
+            Some(needed) => self.backups.is_open(&self.groups, to, needed).await,
+            None => Ok(true),
+        }
     }
 
     /// Whether something was done.
@@ -222,7 +259,6 @@ impl Mover {
             Task::CallOff => take(from, each(&moves, Step::CallOff)).await?,
             Task::Clear => take(to, each(&moves, Step::Clear)).await?,
             Task::Drop => {
-                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
                 if !moves.is_empty() {
                     let drained = self.ask(from, MoveDrained { slots: slots_of(&moves) }).await?;
                     moves.retain(|(slot, _)| drained.contains(*slot));

@@ -13,6 +13,7 @@ use raft::groups::{Groups, SEED_INDEX, Seed};
 use raft::remote::Probe;
 use tokio::time::{Instant, sleep};
 
+use super::coverage::BackupGate;
 use super::mover::{DEADLINE, propose, take};
 use super::{Replicas, hindrance};
 use crate::runtime::env::Work;
@@ -60,7 +61,12 @@ async fn try_seed(groups: &Groups, child: &Group, work: Work) -> Result<(), ApiE
 }
 
 /// Takes one step towards a new group that may be handed slots. Returns whether there was one to take.
-pub async fn make_ready(groups: &Groups, replicas: &Replicas, order: &Order) -> Result<bool, ApiError> {
+pub(super) async fn make_ready(
+    groups: &Groups,
+    replicas: &Replicas,
+    backups: &mut BackupGate,
+    order: &Order,
+) -> Result<bool, ApiError> {
     let (directory, child) = (groups.get(GroupId::Directory)?, groups.get(order.to)?);
     let (status, members) = (child.status(), groups.members()?);
     let listed = groups.layout()?.and_then(|layout| layout.holders.get(&order.to).cloned());
@@ -74,6 +80,10 @@ pub async fn make_ready(groups: &Groups, replicas: &Replicas, order: &Order) -> 
         return Ok(changed.inspect_err(|error| tracing::info!(%node, %error, "a split waits for a replica")).is_ok());
     }
     if status.joint || hindrance(groups, order.to)?.is_some() || replicas.get(order.to)?.covered() < SEED_INDEX {
+        return Ok(false);
+    }
+    // Once the group is ready, a restore needs its backup.
+    if !backups.is_open(groups, order.to, SEED_INDEX).await? {
         return Ok(false);
     }
     // A node without an indexed copy would give partial answers. One that is unreachable catches up when it returns.

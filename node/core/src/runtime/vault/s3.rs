@@ -5,7 +5,7 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt};
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey as Key, Checksum};
 use object_store::path::Path;
 use object_store::{Error, ObjectStore, ObjectStoreExt, PutPayload, RetryConfig};
 use tokio::runtime::Runtime;
@@ -34,6 +34,14 @@ fn has_credentials(builder: &AmazonS3Builder) -> bool {
         || has(Key::ContainerCredentialsRelativeUri)
 }
 
+/// Buckets with Object Lock refuse a PUT without a checksum. `AWS_CHECKSUM_ALGORITHM` may name another.
+fn with_checksum(builder: AmazonS3Builder) -> AmazonS3Builder {
+    match builder.get_config_value(&Key::Checksum) {
+        Some(_) => builder,
+        None => builder.with_checksum_algorithm(Checksum::SHA256),
+    }
+}
+
 impl Bucket {
     /// `location` is `BUCKET` or `BUCKET/PREFIX`.
     pub fn from_env(location: &str) -> io::Result<Self> {
@@ -41,7 +49,7 @@ impl Bucket {
         if bucket.is_empty() || !bucket.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c)) {
             return Err(invalid("invalid bucket name; expected s3://BUCKET/PREFIX"));
         }
-        let builder = AmazonS3Builder::from_env();
+        let builder = with_checksum(AmazonS3Builder::from_env());
         let may_use_instance = std::env::var(INSTANCE_CREDENTIALS).is_ok_and(|value| value == "true");
         if !has_credentials(&builder) && !may_use_instance {
             return Err(invalid(format!(
@@ -58,7 +66,7 @@ impl Bucket {
     fn over(store: Arc<dyn ObjectStore>, prefix: &str, place: String) -> io::Result<Self> {
         let prefix = Path::parse(prefix).map_err(invalid)?;
         let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(1).thread_name("s3").enable_all().build()?;
+            tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_name("s3").enable_all().build()?;
         Ok(Self { store, prefix, place, runtime: Some(runtime) })
     }
 
@@ -158,6 +166,14 @@ mod tests {
             assert_eq!(listed(), ["ab", "", "2"]);
             assert_eq!(["ab/1", "ab/2"].map(|name| vault.read(name).expect("reads")), [None, Some(b"x".to_vec())]);
         }
+    }
+
+    #[test]
+    fn uploads_have_a_sha256_checksum_unless_another_is_configured() {
+        let checksum = |builder| with_checksum(builder).get_config_value(&Key::Checksum);
+        assert_eq!(checksum(AmazonS3Builder::new()).as_deref(), Some("sha256"));
+        let other = AmazonS3Builder::new().with_config(Key::Checksum, "crc64nvme");
+        assert_eq!(checksum(other).as_deref(), Some("crc64nvme"));
     }
 
     #[test]

@@ -1,0 +1,305 @@
+//! A round of log backups: the ledger, then each group's new entries up to one point in time, then the manifests.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::groups::FIRST;
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::time::UnixMillis;
+use model::cluster::backup::{Digest, FORMAT, Manifest, Mark, Part, Tree};
+use raft::backup::Replica;
+use raft::error::GroupError;
+use raft::group::Group;
+
+use super::chains::{Chains, Open, Round, assign};
+use super::keeper::{Running, Task};
+use super::shards::{Placed, copy_ledgers, exempt};
+use super::take::{IN_FLIGHT_MAX, Writer, beside};
+use super::{Archive, BackupError, Result};
+use crate::audit::is_in_reach;
+
+/// How long a group may take to say what it has committed.
+const DEADLINE: Duration = Duration::from_secs(10);
+/// The same for a group that the others do not wait for.
+const LAG_DEADLINE: Duration = Duration::from_secs(5);
+
+/// The last entry that a replica had applied at one moment.
+pub(super) struct Cut {
+    replica: Replica,
+    end: Mark,
+    tree: Option<Tree>,
+}
+
+impl Cut {
+    /// None if the replica is empty, or has left this node.
+    pub fn of(replica: Replica) -> Option<Self> {
+        let (end, tree) = replica.applied().ok()?;
+        Some(Self { replica, end: end?, tree })
+    }
+
+    /// Stores the entries between a mark and this cut. None if the log cannot supply them.
+    async fn entries_after(&self, after: Mark, writer: &Writer<'_>) -> Result<Option<Part>> {
+        match writer.log(&self.replica, Some(after), self.end.index).await {
+            Ok((log, reached)) if reached == Some(self.end) => {
+                Ok(Some(Part { state: None, log, end: self.end, tree: self.tree }))
+            }
+            Ok(_) => Ok(None),
+            Err(BackupError::Storage(error)) => {
+                tracing::warn!(group = %self.replica.group(), %error, "cannot read the log for a backup");
+                Ok(None)
+            }
+            Err(error) => Err(error),
+        }
+    }
+}
+
+impl Running {
+    /// The periodic round, followed by the ledgers of the groups on other nodes.
+    pub async fn ship_logs(&self) -> Result<()> {
+        let shipped = self.ship(&mut None).await.map(drop);
+        // After any other error the store may not be this node's.
+        if !matches!(shipped, Ok(()) | Err(BackupError::Group(_))) {
+            return shipped;
+        }
+        shipped.and(copy_ledgers(&self.keeper.groups, self.archive(), self.keeper.work).await)
+    }
+
+    /// Extends the open backups, and with them a task's draft, which is taken once it has its first manifest. Returns
+    /// the digest of that manifest.
+    pub async fn ship(&self, draft: &mut Option<(Task, Open)>) -> Result<Option<Digest>> {
+        let mut known = self.chains.lock().await;
+        if !self.is_intact(known.as_ref()).await? {
+            tracing::warn!("a manifest is gone from the backup store; starting a new backup");
+            *known = Some(Chains::default());
+            self.forget();
+            draft.iter_mut().for_each(|(_, draft)| draft.live.clear());
+        }
+        let chains = match &mut *known {
+            Some(chains) => chains,
+            unknown => unknown.insert(self.take_up().await?),
+        };
+        let placed = Placed::of(&self.keeper.groups)?;
+        let (round, mut cuts) = self.cut(&placed, &chains.ends()).await?;
+        self.extend_ledger(&mut cuts).await?;
+
+        let mut open = Vec::from_iter(chains.0.iter_mut());
+        if let Some((_, draft)) = draft.as_mut() {
+            draft.live.retain(|group| cuts.contains_key(group));
+            open.push(draft);
+        }
+        let current = self.extend_all(open, &round, &cuts).await?;
+
+        let (first, mut newest) = (draft.as_ref().and_then(|(_, draft)| draft.last), None);
+        if let Some((task, new)) = draft.take_if(|_| first.is_some()) {
+            let is_of_all = task == Task::AllStates;
+            newest = is_of_all.then(|| (new.name.clone(), new.begun));
+            chains.adopt(new, |group| !is_of_all || placed.holds(group));
+        }
+        let times = current.into_iter().map(|group| (group, round.manifest.time)).collect();
+        self.publish(chains, &placed, times, newest);
+        Ok(first)
+    }
+
+    /// Claims the store, and checks that it has the last manifest of each open backup. The directory may have been
+    /// emptied, or the device replaced.
+    pub async fn is_intact(&self, chains: Option<&Chains>) -> Result<bool> {
+        let (archive, router) = (self.archive(), self.keeper.groups.router());
+        let owner = format!("node {} of cluster {} in epoch {}\n", router.me(), router.cluster(), router.epoch());
+        let mut lasts = Vec::new();
+        for open in chains.map_or(&[][..], |chains| &chains.0) {
+            lasts.extend(open.last.map(|digest| (open.name.clone(), open.manifests - 1, digest)));
+        }
+        beside(self.keeper.work, move || {
+            archive.claim(&owner)?;
+            lasts.iter().try_fold(true, |all, (name, number, digest)| Ok(all && archive.holds(name, *number, *digest)?))
+        })
+        .await
+    }
+
+    /// The backups from before this start that can be extended.
+    async fn take_up(&self) -> Result<Chains> {
+        let replicas = Vec::from_iter(self.keeper.groups.iter().filter(|it| !it.is_mirror()).map(Group::id));
+        let archive = self.archive();
+        let (chains, times) = beside(self.keeper.work, move || resume(&archive, replicas)).await?;
+        let oldest = chains.0.iter().min_by_key(|open| open.begun).map(|open| (open.name.clone(), open.begun));
+        self.publish(&chains, &Placed::of(&self.keeper.groups)?, times, oldest);
+        Ok(chains)
+    }
+
+    /// Waits until every acknowledged write is applied here, and notes where each replica then stands. Every message
+    /// between groups that its sender had dropped by then has reached its receiver. A lost region's audit group, any
+    /// shard that is down, or a new group is listed as behind instead of blocking the others.
+    async fn cut(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, Cut>)> {
+        let (groups, time) = (&self.keeper.groups, self.now());
+        let (directory, mut needed) = (groups.get(GroupId::Directory)?, BTreeSet::from_iter(groups.ids()));
+        let (added, mut barriers) = (directory.read(|state| state.added())?, Vec::new());
+        for group in &placed.local {
+            let id = group.id();
+            let is_new = added.contains_key(&id) && !ends.contains_key(&id);
+            barriers.push(barrier(group, id > FIRST || is_new || (placed.is_sharded && id != GroupId::Directory)));
+        }
+        let (passed, mut behind, mut cuts) = (join_all(barriers).await, Vec::new(), BTreeMap::new());
+        for (group, is_current) in placed.local.iter().zip(passed) {
+            let (id, is_current) = (group.id(), is_current?);
+            behind.extend((!is_current).then_some(id));
+            // After a restart, a replica without a leader has not applied all that is in its backup.
+            let is_usable = |cut: &Cut| is_current || ends.get(&id).is_none_or(|end| *end <= cut.end);
+            cuts.extend(Cut::of(groups.for_backup(group)).filter(is_usable).map(|cut| (id, cut)));
+        }
+
+        // Read the directory last, so that it has every key and group that the other entries refer to.
+        barrier(directory, false).await?;
+        let replica = groups.for_backup(directory);
+        let (end, added, exempt, removed) = replica.read(|state| {
+            Ok((state.position()?.applied.map(Mark::from), state.added()?, exempt(state)?, state.removed_groups()?))
+        })?;
+        cuts.extend(end.map(|end| (GroupId::Directory, Cut { replica, end, tree: None })));
+        cuts.retain(|group, _| !removed.contains(group));
+        needed.extend(added.into_keys());
+        let router = groups.router();
+        let manifest = Manifest {
+            format: FORMAT,
+            cluster: router.cluster(),
+            epoch: router.epoch(),
+            node: router.me(),
+            previous: None,
+            time,
+            salvaged: false,
+            root_key: self.keeper.keys.ring().in_force(),
+            groups: BTreeMap::new(),
+            behind,
+        };
+        Ok((Round { manifest, needed: &needed - &exempt, removed }, cuts))
+    }
+
+    /// Copies the replicas' new ledger entries. A replica that has left meanwhile loses its cut.
+    async fn extend_ledger(&self, cuts: &mut BTreeMap<GroupId, Cut>) -> Result<()> {
+        let (groups, cluster) = (&self.keeper.groups, self.keeper.groups.router().cluster());
+        for (group, replica) in Vec::from_iter(cuts.iter().map(|(group, cut)| (*group, cut.replica.clone()))) {
+            if matches!(replica.read(|state| state.ledger_length()), Ok(0)) {
+                continue;
+            }
+            let archive = self.archive();
+            match beside(self.keeper.work, move || archive.extend_ledger(cluster, &replica)).await {
+                Err(BackupError::Storage(_)) if !Placed::of(groups)?.holds(group) => drop(cuts.remove(&group)),
+                extended => extended?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Extends these backups to the cuts. Returns the groups that are now backed up until the time of the round.
+    async fn extend_all(
+        &self,
+        open: Vec<&mut Open>,
+        round: &Round,
+        cuts: &BTreeMap<GroupId, Cut>,
+    ) -> Result<BTreeSet<GroupId>> {
+        // Without the directory's entries, those of other groups could need keys that no backup has.
+        let lacks_directory = |open: &Open| !open.live.contains(&GroupId::Directory);
+        if !cuts.contains_key(&GroupId::Directory) || open.iter().all(|open| lacks_directory(open)) {
+            return Ok(BTreeSet::new());
+        }
+        let mut extended = Vec::new();
+        for open in open {
+            let added = self.extend(open, cuts, &|_| {}).await?;
+            extended.extend((!added.is_empty()).then_some((open, added)));
+        }
+        // The directory's manifest is written first, for the same reason.
+        extended.sort_by_key(|(open, _)| lacks_directory(open));
+        if extended.first().is_none_or(|(open, _)| lacks_directory(open)) {
+            return Ok(BTreeSet::new());
+        }
+        let mut current = BTreeSet::from_iter(extended.iter().flat_map(|(_, added)| added.keys().copied()));
+        current.retain(|group| !round.manifest.behind.contains(group));
+        if extended.iter().all(|(open, added)| open.last.is_some() && added.values().all(|part| part.log.is_empty())) {
+            return Ok(current);
+        }
+        // All get a manifest or none does, so that a restore to any time finds every group at the same moment.
+        let manifest = |(open, added): &(&mut Open, BTreeMap<GroupId, Part>)| {
+            // The first manifest names the key of the states.
+            let root_key = if open.last.is_some() { round.manifest.root_key } else { open.root_key };
+            (open.name.clone(), open.manifests, Manifest { root_key, ..open.next_manifest(round, added) })
+        };
+        let (archive, manifests) = (self.archive(), Vec::from_iter(extended.iter().map(manifest)));
+        let (sealed, result) = beside(self.keeper.work, move || Ok(seal_in_order(&archive, manifests))).await?;
+        for ((open, _), (digest, manifest)) in extended.into_iter().zip(sealed) {
+            open.advance(digest, &manifest);
+        }
+        result.map(|()| current)
+    }
+
+    /// Stores the entries that a backup's live groups lack. A group whose log no longer has them stops being live.
+    pub async fn extend(
+        &self,
+        open: &mut Open,
+        cuts: &BTreeMap<GroupId, Cut>,
+        got_on: &(dyn Fn(u64) + Sync),
+    ) -> Result<BTreeMap<GroupId, Part>> {
+        let got_on = |written: u64| {
+            self.keeper.metrics.written.inc_by(written);
+            got_on(written);
+        };
+        let writer =
+            Writer { archive: self.archive(), name: open.name.clone(), work: self.keeper.work, got_on: &got_on };
+        let due = Vec::from_iter(open.ends().into_iter().filter_map(|(id, end)| Some((id, end, cuts.get(&id)?))));
+        let mut added = BTreeMap::new();
+        for batch in due.chunks(IN_FLIGHT_MAX) {
+            let mut stored = Vec::new();
+            for (_, end, cut) in batch {
+                stored.push(cut.entries_after(*end, &writer));
+            }
+            for ((group, ..), part) in batch.iter().zip(join_all(stored).await) {
+                match part? {
+                    Some(part) => drop(added.insert(*group, part)),
+                    None => {
+                        tracing::info!(backup = open.name, %group, "the log no longer continues the backup");
+                        open.live.remove(group);
+                    }
+                }
+            }
+        }
+        Ok(added)
+    }
+}
+
+/// Whether a replica has applied all that was acknowledged before the call. Fails if it has not and may not lag.
+async fn barrier(group: &Group, may_lag: bool) -> std::result::Result<bool, GroupError> {
+    match may_lag {
+        _ if planted(KnownBug::BackupWithoutBarrier) => Ok(true),
+        true => Ok(is_in_reach(group) && group.linearize(LAG_DEADLINE).await.is_ok()),
+        false => group.linearize(DEADLINE).await.map(|_| true),
+    }
+}
+
+/// Opens the intact backups that have most of these groups. Also returns until when each group is complete, if known.
+fn resume(archive: &Archive, groups: Vec<GroupId>) -> Result<(Chains, BTreeMap<GroupId, UnixMillis>)> {
+    let (mut lasts, mut chains, mut times) = (Vec::new(), Chains::default(), BTreeMap::new());
+    for name in archive.backups()? {
+        lasts.extend(archive.last_manifest(&name)?.map(|last| (name, last)));
+    }
+    for (name, live) in assign(&lasts, groups) {
+        let chain = match archive.find(&name)? {
+            (_, Some(error @ BackupError::Io { .. })) => return Err(error),
+            (Some(found), None) => found.chain,
+            _ => continue,
+        };
+        times.extend(live.iter().filter_map(|group| Some((*group, chain.complete_until(*group)?))));
+        chains.0.extend(Open::resume(name, &chain, live));
+    }
+    Ok((chains, times))
+}
+
+/// Writes manifests until one fails. Returns those that were written, and the error.
+fn seal_in_order(
+    archive: &Archive,
+    manifests: Vec<(String, usize, Manifest)>,
+) -> (Vec<(Digest, Manifest)>, Result<()>) {
+    let mut sealed = Vec::new();
+    let result = manifests.into_iter().try_for_each(|(name, number, manifest)| {
+        archive.seal(&name, number, &manifest).map(|digest| sealed.push((digest, manifest)))
+    });
+    (sealed, result)
+}

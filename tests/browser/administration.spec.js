@@ -84,6 +84,8 @@ test("an auditor sees what an officer was shown, but no hidden record", async ({
 
   await page.goto("/cluster");
   await shows("Nodes reachable");
+  await shows("Failures tolerated");
+  await shows("Not survived: local/default");
   await expect(main.getByRole("row", { name: "directory" })).toContainText("Serving");
   await check("cluster");
 });
@@ -330,7 +332,10 @@ test("the cluster's status reports a lost node @full", async ({ page, signIn, ch
     process.kill(nodes[2].pid, "SIGKILL");
     await expect(async () => {
       await page.goto(`${portal}/cluster`);
-      expect(await page.locator("main").innerText()).toContain("Node 3 is unreachable");
+      const shown = await page.locator("main").innerText();
+      for (const part of ["Core nodes down: 3", "Under-replicated: directory", "Stop no other node"]) {
+        expect(shown).toContain(part);
+      }
     }).toPass({ timeout: 60_000 });
     await check("cluster-degraded");
   } finally {

@@ -86,6 +86,7 @@ mod signed;
 mod slots;
 mod snapshot;
 mod sources;
+mod status;
 mod subjects;
 mod subscriptions;
 mod tidy;

@@ -38,13 +38,14 @@ rpcs! { overview_server::Overview for OverviewService, |service, admitted, call,
 
 impl OverviewService {
     async fn overview(&self) -> Result<Released<message::OverviewResponse>, ApiError> {
-        let observed = observe::cluster(&self.groups, Ports::Probed).await?;
-        if !observed.groups.contains_key(&GroupId::Directory) {
-            let reason = "this node has not joined the cluster yet; try another node".to_string();
+        let router = self.groups.router();
+        if router.was_removed() || !self.groups.members()?.contains_key(&router.me()) {
+            let reason = "this node is not a member of the cluster; try another node".to_string();
             return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
         }
+        let observed = observe::cluster(&self.groups, Ports::Probed).await?;
         Ok(Released::without_record_data(message::OverviewResponse {
-            node: self.groups.router().me().0,
+            node: router.me().0,
             connected: is_connected(&self.groups),
             ..response(&observed)
         }))

@@ -1,4 +1,4 @@
-//! Reduces a node's report to the problems that an operator should see first.
+//! Lists the problems that an operator should see first: those of the node's verdict, then those of its own report.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -10,22 +10,20 @@ pub struct Health {
     /// What stops reads or writes.
     outages: Vec<String>,
     warnings: Vec<String>,
-    /// Groups without a leader or a reachable majority.
+    /// Groups without a leader or a quorum.
     stalled: Vec<String>,
 }
 
 pub fn of(report: &Value) -> Health {
     let (status, islands, mut health) = (&report["status"], &report["islands"], Health::default());
-    let nodes = items(&status["nodes"]);
-    let is_up = |id: &&Value| nodes.iter().any(|node| node["node"] == **id && node["reachable"] == true);
-    for group in items(&status["groups"]) {
-        let voters = items(&group["voters"]);
-        if !is_up(&&group["leader"]) || 2 * voters.iter().filter(is_up).count() <= voters.len() {
-            health.stalled.push(text(&group["group"]).into());
+    for problem in items(&report["overview"]["problems"]) {
+        let line = format!("{}. {}", text(&problem["text"]), text(&problem["next_step"]));
+        if problem["severity"] == "unavailable" {
+            health.outages.push(line);
+            health.stalled.extend(items(&problem["groups"]).iter().map(|group| text(group).to_string()));
+        } else {
+            health.warnings.push(line);
         }
-    }
-    if !health.stalled.is_empty() {
-        health.outages.push(format!("No reachable leader or majority: {}", health.stalled.join(", ")));
     }
     if status["ready"] != true {
         health.outages.push(format!("Node {} is not ready", status["node"]));
@@ -33,14 +31,12 @@ pub fn of(report: &Value) -> Health {
     if islands["connected"] == false {
         health.outages.push(format!("Node {} is cut off from the cluster", islands["node"]));
     }
-    for node in nodes {
-        if node["reachable"] != true {
-            health.warnings.push(format!("Node {} is unreachable", node["node"]));
-        }
+    for node in items(&status["nodes"]) {
         let ailments = items(&node["ailments"]).iter();
         health.warnings.extend(ailments.map(|it| format!("Node {} reports a problem: {}", node["node"], text(it))));
     }
     let faults = [
+        ("The health of the groups is unknown", &report["overview"]["error"]["text"]),
         ("The node's certificate is invalid", &report["certificate_fault"]),
         ("The last backup failed", &report["backups"]["failure"]),
         ("The latest backup cannot be restored", &report["backups"]["warning"]),
@@ -60,13 +56,13 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn a_lost_node_is_a_warning_and_a_lost_majority_an_outage() {
-        let problems = |up: u8| {
-            let nodes = [1, 2, 3].map(|node| json!({ "node": node, "reachable": node <= up }));
-            let groups = json!([{ "group": "directory", "leader": 1, "voters": [1, 2, 3] }]);
-            let health = super::of(&json!({ "status": { "ready": true, "nodes": nodes, "groups": groups } }));
-            (health.outages.len(), health.warnings.len())
-        };
-        assert_eq!([3, 2, 1].map(problems), [(0, 0), (0, 1), (1, 2)]);
+    fn the_verdict_is_shown_with_its_next_steps_and_its_absence_is_a_warning() {
+        let of = |overview| super::of(&json!({ "status": { "ready": true }, "overview": overview }));
+        let problem = |severity| json!({ "severity": severity, "text": "A", "next_step": "B", "groups": [severity] });
+        let health = of(json!({ "problems": [problem("unavailable"), problem("degraded"), problem("warning")] }));
+        assert_eq!((health.outages, health.warnings.len()), (vec!["A. B".to_string()], 2));
+        assert_eq!(health.stalled, ["unavailable"]);
+        assert!(of(json!({ "problems": [] })).warnings.is_empty());
+        assert_eq!(of(json!({ "error": { "text": "no such call" } })).warnings.len(), 1);
     }
 }

@@ -2,7 +2,8 @@
 
 mod health;
 
-use client::rpc::{islands, upgrades, watch};
+use cli_base::text::span;
+use client::rpc::{islands, overview, upgrades, watch};
 use model::access::function::Function;
 use model::base::time::UnixMillis;
 use serde_json::json;
@@ -15,12 +16,15 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 async fn show(cx: Cx) -> Reply {
-    let (report, islands, upgrade) = tokio::join!(
+    let (report, overview, islands, upgrade) = tokio::join!(
         cx.call(watch::REPORT, json!({})),
+        cx.call(overview::GET, json!({})),
         cx.call(islands::STATUS, json!({})),
         cx.call(upgrades::STATUS, json!({})),
     );
     let mut report = report?;
+    report["overview"] = section(overview)?;
+    report["backup_age"] = report["overview"]["backup"]["age_seconds"].as_u64().map(span).into();
     report["islands"] = section(islands)?;
     report["upgrade"] = section(upgrade)?;
     report["health"] = json!(health::of(&report));

@@ -14,6 +14,8 @@ from .common import BIN, K8S, ROOT, Skipped, need, need_programs, none, run, scr
 # Kubernetes supports its three newest minor versions; the schemas' package, which scripts/setup pins, says which these are.
 SUPPORTED = 3
 CLIENTS = ("portal", "gateway")
+# The name of the service and the network policy by which lanes reach a port.
+LANES = "lanes"
 OPERATORS = "monitoring.coreos.com/v1"
 
 
@@ -70,7 +72,7 @@ def schemas():
 def selects(selector, labels):
     expressions = selector.get("matchExpressions", [])
     return selector.get("matchLabels", {}).items() <= labels.items() and all(
-        it["operator"] == "In" and labels.get(it["key"]) in it["values"] for it in expressions
+        it["operator"] == ("In" if labels.get(it["key"]) in it["values"] else "NotIn") for it in expressions
     )
 
 
@@ -102,6 +104,19 @@ def place(workload, name):
     return template(workload)["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"]
 
 
+def port_rules(pod, objects, cores):
+    """What a port needs to serve its lanes while its machine is cut off, and as the link returns."""
+    labels, tolerated = pod["metadata"]["labels"], pod["spec"].get("tolerations", [])
+    for taint in ("unreachable", "not-ready"):
+        yield f"a port stays on a machine that is {taint}", {"key": f"node.kubernetes.io/{taint}", "operator": "Exists", "effect": "NoExecute"} in tolerated
+    own = {it["kind"]: it["spec"] for it in objects if it["metadata"]["name"] == LANES}
+    service, policy = own.get("Service", {}), own.get("NetworkPolicy", {})
+    local = {"type": "NodePort", "externalTrafficPolicy": "Local", "publishNotReadyAddresses": True}
+    yield "a fixed local address for lanes", local.items() <= service.items() and all("nodePort" in it for it in service["ports"])
+    for selector in ({"matchLabels": service.get("selector", {})}, policy.get("podSelector", {})):
+        yield "lanes reach ports and no core node", [it for it in [labels, *cores] if selects(selector, it)] == [labels]
+
+
 def cluster_rules(objects):
     sets = of_kind(objects, "StatefulSet")
     nodes = [template(it)["metadata"]["labels"] for it in sets]
@@ -109,10 +124,14 @@ def cluster_rules(objects):
     chosen = lambda selector: [labels for labels in pods if selects(selector, labels)]
     (namespace,), (budget,) = of_kind(objects, "Namespace"), of_kind(objects, "PodDisruptionBudget")
     yield "restricted pods", namespace["metadata"]["labels"].get("pod-security.kubernetes.io/enforce") == "restricted"
-    yield "one node away at most", budget["spec"].get("minAvailable") == len(nodes) - 1 and chosen(budget["spec"]["selector"]) == nodes
+    cores = [labels for it, labels in zip(sets, nodes) if not flag_of(it, "--port-code")]
+    yield "one core node away at most", budget["spec"].get("minAvailable") == len(cores) - 1 and chosen(budget["spec"]["selector"]) == cores
     closed = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
     yield "a network that is closed", closed in [it["spec"] for it in of_kind(objects, "NetworkPolicy")]
-    yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service"))
+    yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service") if it["metadata"]["name"] != LANES)
+    for it in sets:
+        if flag_of(it, "--port-code"):
+            yield from port_rules(template(it), objects, cores)
     regions = [template(it)["metadata"]["annotations"]["portcullis/region"] for it in sets]
     yield "no region with half of the voters", len(set(regions)) == 1 or max(map(regions.count, regions)) * 2 < len(regions)
     verified = [place(job, "--from") for job in of_kind(objects, "CronJob")]
@@ -133,7 +152,7 @@ def policies():
     if not re.search(r"^USER [1-9]", (K8S / "Containerfile").read_text(), re.M):
         faults.append("Containerfile: not root, by number")
     none(f"does not hold in {fault}" for fault in faults)
-    return "no root, read-only roots, limits, a closed network, one node away at most"
+    return "no root, read-only roots, limits, a closed network, one core node away at most, ports that outlast an outage"
 
 
 def units():
@@ -191,7 +210,7 @@ def wiring(objects):
         yield from (f"no node listens on {it}" for it in service["spec"]["ports"] if ports.get(it["targetPort"]) != it["port"])
     for policy in of_kind(objects, "NetworkPolicy"):
         opened = {port["port"] for rule in policy["spec"].get("ingress", []) for port in rule["ports"]}
-        if opened and opened != set(ports.values()):
+        if opened and opened != ({ports["grpc"]} if policy["metadata"]["name"] == LANES else set(ports.values())):
             yield f"the network policy opens {opened}"
     for monitor in of_kind(objects, "ServiceMonitor"):
         found = [it for it in of_kind(objects, "Service") if selects(monitor["spec"]["selector"], it["metadata"]["labels"])]

@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: portcullis
-resources: [../../base, "4", "5", "6", "7", ../../monitoring]
+resources: [../../base, "4", "5", "6", "7", lanes.yaml, ../../monitoring]
 components:
   - ../../first-start
   - ../../first-start/join
@@ -23,4 +23,4 @@ patches:
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --zone=zone-c}
   - target: {kind: PodDisruptionBudget}
     patch: |
-      - {op: replace, path: /spec/minAvailable, value: 6}
+      - {op: replace, path: /spec/minAvailable, value: 5}

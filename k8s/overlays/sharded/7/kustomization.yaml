@@ -12,6 +12,13 @@ patches:
       - {op: replace, path: /spec/template/spec/volumes/0/secret/secretName, value: node-7}
       - {op: add, path: /spec/template/spec/nodeSelector, value: {portcullis/port: "2404"}}
       - {op: remove, path: /spec/template/spec/topologySpreadConstraints}
+      - {op: add, path: /spec/template/metadata/labels/portcullis~1role, value: port}
+      # Without a time limit. By default the pod is deleted after 300 s without a link, and stops when the link returns.
+      - op: add
+        path: /spec/template/spec/tolerations
+        value:
+          - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute}
+          - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute}
       - {op: test, path: /spec/template/spec/containers/0/args/7, value: --backup-dir=/backup}
       - {op: replace, path: /spec/template/spec/containers/0/args/7, value: --port-code=2404}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --spool-dir=/spool-a/spool}

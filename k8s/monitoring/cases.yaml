@@ -21,6 +21,9 @@ well:
   portcullis_backup_timestamp_seconds: 0+60x90
   portcullis_backup_base_timestamp_seconds: 1x90
   portcullis_backup_failures_total: 2x90
+  portcullis_cluster_failures_tolerated{group="audit-0"}: 1x90
+  portcullis_cluster_replicas_missing{group="audit-0"}: 0x90
+  portcullis_cluster_backup_timestamp_seconds{group="audit-0"}: 0+60x90
   portcullis_certificate_expiry_timestamp_seconds: 2592000x90
   portcullis_audit_split: 0x90
   portcullis_audit_queue: 100x90
@@ -66,6 +69,19 @@ cases:
   one node is no target any more, then neither:
     series: {up: 1x9 stale, 'up{instance="b"}': 1x29 stale}
     fires: {15: [], 25: [NodeMissing warning], 35: [NoNodeAnswers critical]}
+  a voter is lost, and replaced after half an hour:
+    series:
+      portcullis_cluster_failures_tolerated{group="audit-0"}: 1x4 0x29 1x30
+      portcullis_cluster_replicas_missing{group="audit-0"}: 0x4 1x29 0x30
+    fires: {8: [], 12: [UnderReplicated warning], 28: [UnderReplicated warning, NoFailureTolerated critical], 40: []}
+  only one node misses a voter:
+    series:
+      portcullis_cluster_failures_tolerated{group="audit-0",instance="b"}: 0x90
+      portcullis_cluster_replicas_missing{group="audit-0",instance="b"}: 1x90
+    fires: {45: []}
+  one group has no backup:
+    series: {'portcullis_cluster_backup_timestamp_seconds{group="records-0"}': 0x90}
+    fires: {25: [], 40: [GroupBackupOld warning]}
   leaders come and go:
     series: {'portcullis_group_leader{group="audit-0"}': 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0x30}
     fires: {6: [], 14: [LeadersChange warning], 30: []}

@@ -17,6 +17,8 @@ overview:
     - s
     - p50(portcullis_call_seconds{call=~"inspect|screen"}) by (call)
     - p99(portcullis_call_seconds{call=~"inspect|screen"}) by (call)
+  Failures tolerated: [short, max by (group) (portcullis_cluster_failures_tolerated)]
+  Missing replicas: [short, min by (group) (portcullis_cluster_replicas_missing)]
   Health conditions: [short, sum by (ailment) (portcullis_node_ailing)]
   Maximum replica staleness (objective 60 s): [s, max by (instance) (portcullis_group_copy_age_seconds)]
   All calls: [reqps, per_s(portcullis_calls_total) by (call)]

@@ -69,6 +69,20 @@ spec:
           annotations:
             summary: "{{ $labels.group }} has no leader."
             runbook: docs/operate/runbooks.md#portcullisnoleader
+        - alert: PortcullisUnderReplicated
+          expr: min by (job, group) (portcullis_cluster_replicas_missing) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.group }} lacks {{ $value }} of its replicas."
+            runbook: docs/operate/runbooks.md#portcullisunderreplicated
+        - alert: PortcullisNoFailureTolerated
+          expr: max by (job, group) (portcullis_cluster_failures_tolerated) <= 0
+          for: 20m
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.group }} cannot survive another node failure."
+            runbook: docs/operate/runbooks.md#portcullisnofailuretolerated
         - alert: PortcullisNoNodeAnswers
           expr: max by (job) (up{job=~"portcullis.*"}) == 0 or absent(up{job=~"portcullis.*"})
           for: 1m
@@ -180,6 +194,15 @@ spec:
           annotations:
             summary: "The backup of {{ $labels.instance }} is behind."
             runbook: docs/operate/runbooks.md#portcullisbackupbehind
+        - alert: PortcullisGroupBackupOld
+          expr: |
+            time() - max by (job, group) (portcullis_cluster_backup_timestamp_seconds) > 1800
+            and on (job) max by (job) (portcullis_cluster_backup_timestamp_seconds) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "No running node has a backup of {{ $labels.group }} from the last 30 minutes."
+            runbook: docs/operate/runbooks.md#portcullisgroupbackupold
         - alert: PortcullisBackupFails
           expr: increase(portcullis_backup_failures_total[10m]) > 0
           for: 15m

@@ -20,6 +20,7 @@ OF_AN_OUTAGE = ("ALERTS", 'outcome="failed"', 'outcome=~"unavailable')
 # and of these it is shown only that the reference has name and labels.
 UNPROVOKED = (
     "portcullis_admission_refused_total",
+    "portcullis_audit_archived_bytes",
     "portcullis_audit_publish_failures_total",
     "portcullis_budgets_spent_total",
     "portcullis_reseal_failed_total",

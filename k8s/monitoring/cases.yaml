@@ -141,6 +141,15 @@ cases:
   events pile up:
     series: {portcullis_audit_queue: 0+1000x8}
     fires: {5: [], 7: [AuditQueueLong critical]}
+  both places lose an archived segment, and it is put back:
+    series: {portcullis_audit_archive_lost_segments: 0x4 1x44 0x30, portcullis_audit_archive_bad_segments: 0x4 1x44 0x30}
+    fires: {8: [], 12: [AuditArchiveLost critical], 40: [AuditArchiveLost critical, AuditArchiveAtRisk warning], 55: []}
+  the archive has one place:
+    series: {portcullis_audit_archive_places: 1x90}
+    fires: {25: [], 35: [AuditArchiveAtRisk warning]}
+  nobody checks the archive, and then a leader does:
+    series: {'portcullis_audit_archived_bytes{group="audit-0"}': 9000x90, portcullis_audit_archive_checked_total: 0x69 20x20}
+    fires: {55: [], 65: [AuditArchiveUnchecked warning], 75: []}
   a port is cut off, and its spools stay afterwards:
     series: {portcullis_island_alone: 0x4 1x19 0x30, portcullis_island_spooled: 0x4 10+10x19 200x30}
     fires: {20: [Island critical], 30: [], 40: [SpoolsStuck warning]}

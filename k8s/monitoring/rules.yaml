@@ -283,6 +283,27 @@ groups:
         annotations:
           summary: "{{ $value }} events are waiting for the audit log on {{ $labels.instance }}."
           runbook: docs/operate/runbooks.md#portcullisauditqueuelong
+      - alert: PortcullisAuditArchiveLost
+        expr: sum by (job) (portcullis_audit_archive_lost_segments) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No place has {{ $value }} segments of the audit archive intact."
+          runbook: docs/operate/runbooks.md#portcullisauditarchivelost
+      - alert: PortcullisAuditArchiveAtRisk
+        expr: max by (job) (portcullis_audit_archive_bad_segments > 0 or portcullis_audit_archive_places == 1)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit archive is not whole in two places."
+          runbook: docs/operate/runbooks.md#portcullisauditarchiveatrisk
+      - alert: PortcullisAuditArchiveUnchecked
+        expr: sum by (job) (portcullis_audit_archived_bytes) > 0 unless sum by (job) (increase(portcullis_audit_archive_checked_total[8d])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "No segment of the audit archive was checked for eight days."
+          runbook: docs/operate/runbooks.md#portcullisauditarchiveunchecked
 
   - name: portcullis-islands
     rules:

@@ -1,4 +1,4 @@
-# Backups and the audit archive in S3, for every node but the ports. The secret `s3` holds BUCKET and the AWS_* variables.
+# Backups and the audit archive in S3, for every node but the ports. The secret `s3` holds BUCKET, SECOND_BUCKET and the AWS_* variables.
 # The image has no CA certificates, so the config map `s3-ca` supplies `ca-certificates.crt`.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
@@ -9,6 +9,7 @@ patches:
       - {op: test, path: /spec/template/spec/containers/0/args/7, value: --backup-dir=/backup}
       - {op: replace, path: /spec/template/spec/containers/0/args/7, value: "--backup-dir=s3://$(BUCKET)/backups/node-$(NODE)"}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--archive=s3://$(BUCKET)/archive"}
+      - {op: add, path: /spec/template/spec/containers/0/args/-, value: "--archive-copy=s3://$(SECOND_BUCKET)/archive"}
       - {op: add, path: /spec/template/spec/containers/0/envFrom/-, value: {secretRef: {name: s3}}}
       - {op: add, path: /spec/template/metadata/labels/portcullis~1s3, value: "true"}
       - {op: remove, path: /spec/template/spec/containers/0/volumeMounts/1}

@@ -22,7 +22,7 @@ struct Inner {
     pruned: BTreeMap<String, Vec<u8>>,
     /// When each manifest was written.
     written_ms: BTreeMap<Digest, u64>,
-    /// When a manifest was last read, as a node does before it adds to a backup.
+    /// When the owner was last read, as a node does at the start of each round of manifests.
     looked_ms: u64,
     /// That time, of each manifest that was written.
     begun_ms: BTreeMap<Digest, u64>,
@@ -69,7 +69,7 @@ impl node::backup::Vault for Vault {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         let mut inner = self.inner();
         let file = inner.files.get(name).cloned();
-        if file.is_some() && is_manifest(name) {
+        if name == "OWNER" {
             inner.looked_ms = self.trace.now_ms();
         }
         Ok(file)

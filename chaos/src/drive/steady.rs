@@ -15,7 +15,7 @@ const WELL_MS: u64 = 4_000;
 const QUIET_MS: u64 = 9_000;
 /// Nodes write by their own timers too. What they wrote just before the end has so long at most to arrive.
 const LANDING_MS: u64 = 1_000;
-/// A node whose groups have just changed copies their states before it backs up their logs again. It has so long for that.
+/// A node that has just gained a group copies its state before it backs up its log. It has so long for that.
 const BACKUP_MS: u64 = 30_000;
 /// What went wrong must have been over for so long before everything is expected to work.
 pub const STEADY_AFTER_MS: u64 = 8_000;

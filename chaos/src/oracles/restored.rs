@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::audit::groups::FIRST;
 use model::base::ids::{GroupId, NodeId, SlotId};
 use model::cluster::backup::{Plan, Wish};
 use model::cluster::outbox::{Destination, Lane};
@@ -69,15 +70,16 @@ fn judged(case: &Case<'_>) -> Judged {
     };
     // One of the first second may be of before the cluster was set up.
     all.retain(|found| {
-        found.chain.state(GroupId::Directory).is_some_and(|state| state.at.is_some_and(|at| at.index > 10))
+        found.chain.state(GroupId::Directory).is_none_or(|state| state.at.is_some_and(|at| at.index > 10))
     });
+    let with_directory = Vec::from_iter(all.iter().filter(|found| found.chain.state(GroupId::Directory).is_some()));
     let groups = |found: &Found| {
         found.chain.last().map(|(_, last)| last.groups.keys().copied().collect::<Vec<_>>()).unwrap_or_default()
     };
     for _ in 0..MOMENTS {
-        let Some(found) = moment(&all.iter().collect::<Vec<_>>()) else { return Ok(()) };
+        let Some(found) = moment(&with_directory) else { return Ok(()) };
         let Some((restored, plan)) = restore_moment(case, &found, &all)? else { continue };
-        if !is_partial(case, &found) {
+        if is_of_one_moment(case, &found, &plan) {
             lost_no_event(&plan)?;
         }
         has_all_records(case, &restored, &plan)?;
@@ -89,7 +91,7 @@ fn judged(case: &Case<'_>) -> Judged {
     };
     let picks = all.iter().flat_map(groups).collect::<BTreeSet<_>>().into_iter().filter_map(of_any).collect();
     match restore(&picks)? {
-        Err(error) if is_of_unequal_times(case, &error) => {}
+        Err(error) if is_of_unequal_times(case, &picks, &error) => {}
         Err(BackupError::Refused(why)) if why.contains("under a key that the directory") => {}
         restored => {
             lanes_go_on(&restored?.0)?;
@@ -104,21 +106,36 @@ fn lost_no_event(plan: &Plan) -> Judged {
     lost.map_or(Ok(()), |lost| Err(format!("of one moment: {lost}").into()))
 }
 
-/// Whether a backup says that it needs those of other nodes.
+/// Whether a backup says that it needs others: those of other nodes, or of groups that its node backs up separately.
 fn is_partial(case: &Case<'_>, found: &Found) -> bool {
-    case.run.world.sharded.is_some() && found.chain.last().is_some_and(|(_, last)| !last.behind.is_empty())
+    let Some((_, last)) = found.chain.last() else { return false };
+    let is_sharded = case.run.world.sharded.is_some();
+    last.behind.iter().any(|group| is_sharded || *group <= FIRST || !last.groups.contains_key(group))
 }
 
-/// Whether a restore was refused because a slot moved between its backups, or a shard had none yet.
-fn is_of_unequal_times(case: &Case<'_>, error: &BackupError) -> bool {
+/// Whether a restore has all groups as of a backup's last manifest, except the audit groups of lost regions.
+fn is_of_one_moment(case: &Case<'_>, found: &Found, plan: &Plan) -> bool {
+    let time = found.chain.last().map(|(_, last)| last.time);
+    let mut sources = plan.sources.iter().filter(|(group, _)| **group <= FIRST);
+    !is_partial(case, found)
+        || (case.run.world.sharded.is_none() && sources.all(|(_, source)| Some(source.complete_until.0) == time))
+}
+
+/// Whether a restore was refused because a slot moved between its backups, or a group had none yet.
+fn is_of_unequal_times(case: &Case<'_>, picks: &Picks, error: &BackupError) -> bool {
+    let directory = picks.get(&GroupId::Directory).and_then(|found| found.chain.last());
+    let awaits_backup = directory.is_none_or(|(_, last)| last.missing().any(|group| !picks.contains_key(&group)));
     match error {
         BackupError::Restore(RestoreError::Slots(_)) => !case.seen.adoptions.is_empty(),
-        BackupError::Refused(why) => case.run.world.sharded.is_some() && why.contains("there is no backup of"),
+        BackupError::Refused(why) => {
+            (case.run.world.sharded.is_some() || awaits_backup) && why.contains("there is no backup of")
+        }
         _ => false,
     }
 }
 
-/// Restores a backup; a partial one together with all others as they were then. None if those are rightly refused.
+/// Restores a backup; a partial one together with the others as they were then, which under full replication are its own
+/// node's. None if those are rightly refused.
 pub(super) fn restore_moment(case: &Case<'_>, found: &Found, all: &[Found]) -> Judged<Option<(Restoring, Plan)>> {
     let (last, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
     if !is_partial(case, found) {
@@ -128,10 +145,11 @@ pub(super) fn restore_moment(case: &Case<'_>, found: &Found, all: &[Found]) -> J
     let mut then = all.to_vec();
     then.retain_mut(|other| {
         other.chain.0.retain(|(digest, _)| written_ms(*digest) <= written_ms(*last));
-        !other.chain.0.is_empty()
+        other.chain.last().is_some_and(|(_, it)| case.run.world.sharded.is_some() || it.node == manifest.node)
     });
-    match restore(&pick(&then, &wish())?)? {
-        Err(error) if is_of_unequal_times(case, &error) => Ok(None),
+    let picks = pick(&then, &wish())?;
+    match restore(&picks)? {
+        Err(error) if is_of_unequal_times(case, &picks, &error) => Ok(None),
         restored => Ok(Some(restored?)),
     }
 }

@@ -17,9 +17,10 @@ use model::command::envelope::Caller;
 use model::keys::seal::Keyring;
 use model::records::record::Dataset;
 use portcullis_node::Node;
+use portcullis_node::backup::Schedule;
 use portcullis_node::config::{Capacity, Config, INDEX_LINGER, Start};
 use portcullis_node::cut::{Cut, Cuts};
-use portcullis_node::env::{Env, Gauges, SystemClock, SystemEntropy};
+use portcullis_node::env::{Env, Gauges, SystemClock, SystemEntropy, Work};
 use proto::transport::BoxFuture;
 use proto::v1;
 use raft::groups::Timings;
@@ -205,6 +206,8 @@ pub struct Cluster {
     pub spools: Vec<MemoryEngine>,
     /// The audit archive of all nodes, from their next start on.
     pub archive: Option<Arc<dyn portcullis_node::backup::Vault>>,
+    /// The backup location of each node that has one, from its next start on.
+    pub vaults: BTreeMap<usize, Arc<dyn portcullis_node::backup::Vault>>,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
     nodes: Vec<Option<(Node, Runtime)>>,
@@ -358,6 +361,7 @@ impl Cluster {
             front: None,
             spools: Vec::new(),
             archive: None,
+            vaults: BTreeMap::new(),
             clocks,
             members,
             nodes,
@@ -426,7 +430,7 @@ impl Cluster {
             zone: "default".into(),
             island: Default::default(),
             bind: None,
-            backups: Default::default(),
+            backups: Schedule { logs_every: Duration::from_millis(300), ..Default::default() },
             disk_reserve: 0,
             level: self.level,
             index_linger: INDEX_LINGER,
@@ -440,6 +444,9 @@ impl Cluster {
             network: Arc::new(certified::Certified(None)),
             clock: clock.clone(),
             gauges: Some(Arc::new(disk.clone())),
+            vault: self.vaults.get(&node).cloned(),
+            // A vault may block.
+            work: if self.vaults.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
             ..Env::in_memory(Arc::new(disk.clone()))
         };
         let node = runtime.block_on(Node::start_with_archive(config, env, None, self.archive.clone())).unwrap();

@@ -2,6 +2,7 @@
 //! `Cluster::gated_with(&[OPERATOR, ..]).sharded()`. Data that is written before is migrated.
 
 mod audit;
+mod backups;
 mod growth;
 mod lane;
 mod placement;

@@ -76,6 +76,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::records::retention => AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
+        model::storage::expiry => ExpiryBuild;
+        model::storage::purges => PurgeProgress, PurgeStage;
         model::keys::root_register => RootRegister;
         model::cluster::scale => Held, RemovedGroups, Scale, Split;
         model::screening::manifest => Flight, Passenger;

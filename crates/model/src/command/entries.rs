@@ -17,7 +17,7 @@ use crate::crypto::sealed::Sealed;
 use crate::records::entry::{CHANGES_MAX, Collection, EntryId, KEY_BYTES_MAX, StoredEntry, Usage};
 use crate::storage::Slotted;
 use crate::storage::tables::{COLLECTIONS, ENTRIES, ENTRY_EXPIRIES, ENTRY_VERSIONS, FENCE};
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 /// Values above this size in one command are refused when the disk is nearly full.
 const SMALL_BYTES_MAX: usize = 64 << 10;
@@ -128,6 +128,9 @@ pub fn plan(
         }
         let after = match (action, live) {
             (Action::Check(()), _) => continue,
+            (Action::Delete(()), Some(_)) if view.state().has_legal_hold(id.hold_id()).map_err(unreadable)? => {
+                return Ok(Err(Refusal::new(RefusalCode::WrongState, format!("{key} is under a legal hold"))));
+            }
             (Action::Delete(()), _) => None,
             (Action::Put((sealed, _)), _) if is_fenced(view, sealed)? => {
                 let text = "the encryption key is being destroyed; try again";
@@ -175,12 +178,32 @@ pub fn expire(view: &dyn View, context: Context, ids: &[EntryId]) -> Read<Effect
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     let mut edit = Edit::new(view, slot)?;
-    for id in BTreeSet::from_iter(ids.iter().filter(|id| id.collection.slot() == slot)) {
-        if let Some(entry) = ENTRIES.read(view, id)?.filter(|entry| !entry.is_live(context.time)) {
-            edit.remove(&entry)?;
-        }
+    for entry in stored(view, slot, ids)?.iter().filter(|entry| !entry.is_live(context.time)) {
+        edit.remove(entry)?;
     }
     Ok(Effects { writes: edit.finish()?, outcome: Outcome::Done(()) })
+}
+
+/// Deletes those of these entries that are in a slot.
+pub(super) fn delete(view: &dyn View, slot: SlotId, ids: &[EntryId]) -> Read<Vec<Write>> {
+    let mut edit = Edit::new(view, slot)?;
+    stored(view, slot, ids)?.iter().try_for_each(|entry| edit.remove(entry))?;
+    edit.finish()
+}
+
+/// Takes the expiry from those of these entries that are in a slot. They keep their versions and times.
+pub(super) fn keep(view: &dyn View, slot: SlotId, ids: &[EntryId]) -> Read<Vec<Write>> {
+    let mut edit = Edit::new(view, slot)?;
+    for entry in stored(view, slot, ids)?.into_iter().filter(|entry| entry.expires.is_some()) {
+        edit.remove(&entry)?;
+        edit.insert(&StoredEntry { expires: None, ..entry })?;
+    }
+    edit.finish()
+}
+
+fn stored(view: &dyn View, slot: SlotId, ids: &[EntryId]) -> Read<Vec<StoredEntry>> {
+    let distinct = BTreeSet::from_iter(ids.iter().filter(|id| id.collection.slot() == slot));
+    distinct.into_iter().filter_map(|id| ENTRIES.read(view, id).transpose()).collect()
 }
 
 /// Keeps the expiry index and the sizes of collections in step with the entries.

@@ -20,6 +20,12 @@ crate::numbered! {
         400 => Repair(Box<super::repair::Change>),
         /// As `HandOver`, for the spools of a node from before a restore.
         460 => HandOverAfterRestore(super::island::hand_over::HandOver),
+        470 => IndexExpiry(Box<super::retention::index::IndexExpiry>),
+        471 => AdvancePurge(Box<super::retention::progress::AdvancePurge>),
+        472 => ClosePurge(super::retention::progress::ClosePurge),
+        473 => EnterPass(super::retention::progress::EnterPass),
+        474 => ChangeItemHold(Box<super::retention::items::ChangeItemHold>),
+        475 => ExpireItem(Box<super::retention::items::ExpireItem>),
     }
 }
 
@@ -39,5 +45,11 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
+        Later::IndexExpiry(command) => super::retention::index::decide(view, context, command),
+        Later::AdvancePurge(command) => super::retention::progress::advance(view, context, envelope, command),
+        Later::ClosePurge(command) => super::retention::progress::close(view, context, command),
+        Later::EnterPass(command) => super::retention::progress::enter(view, command),
+        Later::ChangeItemHold(command) => super::retention::items::change_hold(view, context, envelope, command),
+        Later::ExpireItem(command) => super::retention::items::expire(view, context, envelope, command),
     }
 }

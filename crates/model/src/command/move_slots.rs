@@ -92,6 +92,8 @@ pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots
             }
         }
     }
+    let adopted = steps.iter().filter(|(_, step)| matches!(step, Step::Adopt(_))).map(|(slot, _)| *slot);
+    writes.extend(super::retention::index::adopt(view, adopted.collect())?);
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 

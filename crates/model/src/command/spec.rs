@@ -228,6 +228,12 @@ specify! { Later, it;
     CorrectCrossing: Level::VERDICT, Remembered, Small, [], unsigned;
     Repair: Level::REPAIR, Reapplied, Small, [], unsigned;
     HandOverAfterRestore: Level::REPAIR, Reapplied, Small, [], unsigned;
+    IndexExpiry: Level::REPAIR, Reapplied, if it.records.is_empty() { Small } else { Bulk }, [], unsigned;
+    AdvancePurge: Level::REPAIR, Reapplied, Small, [], unsigned;
+    ClosePurge: Level::REPAIR, Reapplied, Small, [], unsigned;
+    EnterPass: Level::REPAIR, Reapplied, Small, [], unsigned;
+    ChangeItemHold: Level::REPAIR, Remembered, Small, [], unsigned;
+    ExpireItem: Level::REPAIR, Reapplied, Small, [], unsigned;
 }
 
 impl Level {

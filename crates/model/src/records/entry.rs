@@ -54,6 +54,14 @@ impl EntryId {
     pub fn object(&self) -> RecordId {
         RecordId::of_object("entry", &format!("{}/{}", self.collection, self.key))
     }
+
+    /// The id under which the entry's legal holds are stored. It is in the entry's slot.
+    #[doc(hidden)]
+    pub fn hold_id(&self) -> RecordId {
+        let mut id = self.object();
+        id.0[..2].copy_from_slice(&self.collection.0[..2]);
+        id
+    }
 }
 
 /// An entry as it is stored.

@@ -3,15 +3,21 @@
 
 pub mod archive;
 mod encoding;
+#[doc(hidden)]
+pub mod expiry;
 mod history;
 pub mod keys;
 pub mod ledger;
 pub mod outcome;
 mod overlay;
 pub mod people_view;
+#[doc(hidden)]
+pub mod purges;
 mod reads;
 mod rows;
 mod schema;
+#[doc(hidden)]
+pub mod scrub;
 mod slot_rows;
 mod table;
 mod table_view;

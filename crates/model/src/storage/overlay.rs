@@ -20,6 +20,7 @@ const CACHED: &[&[u8]] = &[
     tables::DATA_KEYS.tag,
     tables::RETIRED_KEYS.tag,
     tables::PURGES.tag,
+    tables::PURGE_STAGES.tag,
     tables::ROOT_REGISTER.tag,
     tables::SCALE.tag,
     tables::LAYOUT.tag,

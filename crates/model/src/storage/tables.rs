@@ -3,6 +3,8 @@
 use std::marker::PhantomData;
 
 use super::archive::RowKey;
+use super::expiry::{ExpiryBuild, Filed};
+use super::purges::{PurgeProgress, PurgeStage};
 use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
@@ -254,6 +256,18 @@ declare! {
     [0x8a] RETIRED_KEYS: u32 => RetiredKey, Group, Plain, Always;
     [0x8b] FENCE: () => Fence, Group, Plain, UntilRestore;
     [0x8c] LEDGER: u64 => LedgerEntry, Group, Plain, Always;
+
+    // Purges by group. From feature level 13.
+    [0x23] EXPIRY: Filed => (), Leading, Plain, WithRecord;
+    [0x24] EXPIRY_BUILD: () => ExpiryBuild, Group, Plain, UntilRestore;
+    /// In the directory, by the number of a running purge.
+    [0x25] PURGE_STAGES: u64 => PurgeStage, Group, Plain, UntilRestore;
+    /// In a records group, by the number of a track.
+    [0x26] PURGE_PROGRESS: u16 => PurgeProgress, Group, Plain, UntilRestore;
+    /// The log index of the last deletion that this replica's files may not show yet. Not replicated.
+    [0x27] UNSCRUBBED: (Dataset, SlotId) => u64, Group, Plain, Pruned;
+    /// The log index at which the last purge that deleted something was closed.
+    [0x28] SCRUB_ORDER: () => u64, Group, Plain, Always;
 
     // Working state.
     [0xac] ENTRIES: EntryId => StoredEntry, Leading, Rotated(|it| vec![(Body::Entry(it.id), it.sealed)]), Pruned;

@@ -1,5 +1,6 @@
 //! The rows that each [`Write`] puts or deletes.
 
+use super::expiry::Filed;
 use super::tables::*;
 use super::{Overlay, Reader, RowChange, Slotted, Unterminated, Value};
 use crate::audit::found_by::FoundBy;
@@ -28,8 +29,12 @@ impl Overlay<'_> {
         {
             let before = StoredRecord::from_row(&key, &bytes).map_err(unreadable)?.header;
             self.touched.note(&before);
+            Filed::all_of(&before).try_for_each(|row| self.delete(EXPIRY, &row))?;
             self.changes
                 .insert(VERSIONS.key(&(dataset, id, before.version)), (before.version != version).then_some(bytes));
+        }
+        if level >= Level::REPAIR {
+            self.put(EXPIRY, &Filed::of(&record.header), &())?;
         }
         self.put_newest(record, level)
     }
@@ -142,7 +147,10 @@ impl Overlay<'_> {
             Write::PutReceipt(receipt, leaf) => self.put(LEAF_BY_HASH, &receipt, &leaf),
             Write::PutUnjudged(leaf, it) => self.put(UNJUDGED, &leaf, &it),
             Write::DeleteUnjudged(leaf) => self.delete(UNJUDGED, &leaf),
-            Write::PutLevel(it) => self.put(LEVEL, &(), &it),
+            Write::PutLevel(it) => {
+                self.mark_earlier_deletions(it, (index, level))?;
+                self.put(LEVEL, &(), &it)
+            }
             Write::PutPlacement(it) => self.put(PLACEMENT, &(), &it),
             Write::PutScale(it) => self.put(SCALE, &(), &it),
             Write::PutAuditGroups(it) => self.put(AUDIT_GROUPS, &(), &it),
@@ -151,7 +159,10 @@ impl Overlay<'_> {
                 self.put(HELD, &slot, &it)
             }
             Write::PutRow(row) => self.put_row(row, (index, fed)),
-            Write::DeleteRow(key) => self.delete_row(key, (index, fed)),
+            Write::DeleteRow(key) => {
+                self.mark_deletion(&key, (index, level))?;
+                self.delete_row(key, (index, fed))
+            }
             Write::PutAgency(it) => self.put(AGENCIES, &it.id, &it),
             Write::PutAgreement(it) => self.put(AGREEMENTS, &(it.agency.clone(), it.id.clone()), &it),
             Write::PutMemorandum(it) => {

@@ -9,14 +9,17 @@ use crate::command::remember::post_to_slots;
 use crate::records::link::Told;
 use crate::records::record::{RecordHeader, RecordKind};
 use crate::storage::Slotted;
+use crate::storage::expiry::Filed;
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{IMAGES, PENDING_EDITS, RECORDS, VERSIONS};
+use crate::storage::tables::{EXPIRY, EXPIRY_BUILD, IMAGES, PENDING_EDITS, RECORDS, VERSIONS};
 use crate::storage::view::{Read, View, Write};
 
 /// The writes that erase these records.
 pub(super) fn erase(view: &dyn View, records: &[RecordHeader]) -> Read<Vec<Write>> {
     let (mut writes, mut messages) = (Vec::new(), BTreeMap::<SlotId, Vec<_>>::new());
-    for &RecordHeader { dataset, id, kind, version, .. } in records {
+    for header in records {
+        let RecordHeader { dataset, id, kind, version, .. } = *header;
+        writes.extend(Filed::all_of(header).map(|row| EXPIRY.delete(&row)));
         // This also takes its tokens, deadlines, source marks and search entry, as when its slot leaves.
         writes.push(Write::DeleteRow(RECORDS.key(&(dataset, Slotted(id)))));
         writes.extend((1..=version).map(|version| VERSIONS.delete(&(dataset, Slotted(id), version))));
@@ -61,6 +64,8 @@ pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)>
         news.push(fact.clone());
     }
     writes.extend(erase(view, &purged)?);
+    // Their attachments may have left the expiry index. Checking it again puts them back, for the next purge.
+    writes.extend((!purged.is_empty()).then(|| EXPIRY_BUILD.delete(&())));
     writes.extend(ledger::record(view, news.clone())?);
     Ok((writes, news))
 }

@@ -71,17 +71,17 @@ pub fn of_account(
     })
 }
 
-/// A record or an account.
-struct Target<'a> {
-    id: RecordId,
+/// A record, an account or an item.
+pub(super) struct Target<'a> {
+    pub id: RecordId,
     /// None if it does not exist.
-    version: Option<u64>,
-    holds: Holds,
-    fact: &'a dyn Fn(Holds) -> Fact,
+    pub version: Option<u64>,
+    pub holds: Holds,
+    pub fact: &'a dyn Fn(Holds) -> Fact,
 }
 
 impl Target<'_> {
-    fn change(
+    pub fn change(
         self,
         view: &dyn View,
         context: Context,

@@ -5,7 +5,13 @@ pub mod account;
 pub mod erase;
 pub mod fence;
 pub mod hold;
+#[doc(hidden)]
+pub mod index;
+#[doc(hidden)]
+pub mod items;
 pub mod order;
+#[doc(hidden)]
+pub mod progress;
 pub mod purge;
 
 #[cfg(test)]

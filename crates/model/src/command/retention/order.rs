@@ -11,6 +11,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{RecordId, UserId};
 use crate::base::text::bounded;
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -23,7 +24,8 @@ use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::records::retention::{Class, Fence, ProposedTerm, Purge, PurgeScope, Rule};
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGE_TALLIES, PURGES, RETIRED_KEYS};
+use crate::storage::purges::{Pass, PurgeStage, Track};
+use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGE_STAGES, PURGE_TALLIES, PURGES, RETIRED_KEYS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 const TERMS_MAX: usize = 512;
@@ -119,20 +121,26 @@ fn second(first: &Stamp, by: &Stamp) -> Step<()> {
     if first.by == by.by { Err(unfit(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
 }
 
-/// The number of purges so far, unless one is running.
-fn finished_purges(view: &dyn View) -> Step<u64> {
-    match view.state().last_purge().map_err(unreadable)? {
+/// The newest purge of a track. Below feature level 13 all purges share one.
+fn newest_purge(view: &dyn View, track: Track) -> Read<Option<Purge>> {
+    let newest =
+        if view.level()? < Level::REPAIR { view.state().last_purge() } else { view.state().newest_purge(track) };
+    newest.map_err(unreadable)
+}
+
+fn refuse_running(view: &dyn View, track: Track) -> Step<()> {
+    match newest_purge(view, track)? {
         Some(Purge { number, finished: None, .. }) => {
             Err(unfit(RefusalCode::WrongState, format!("purge {number} is running: wait for it, or stop it")))
         }
-        last => Ok(last.map_or(0, |last| last.number)),
+        _ => Ok(()),
     }
 }
 
 fn set_term(view: &dyn View, expected: u64, rule: &Rule, by: Stamp) -> Ordered {
     let mut schedule = view.state().schedule().map_err(unreadable)?;
     version(schedule.version, expected)?;
-    finished_purges(view)?;
+    Track::ALL.iter().try_for_each(|track| refuse_running(view, *track))?;
     rule.validate()?;
     if let Some(owner) = &rule.owner
         && view.any_profile()?
@@ -170,12 +178,19 @@ fn start_purge(view: &dyn View, envelope: &Envelope, schedule: u64, scope: &Purg
     if scope.on > today {
         return Err(Invalid::new("on", format!("is in the future: for a majority of nodes it is {today}")).into());
     }
-    let (number, scope, request) = (finished_purges(view)? + 1, scope.clone(), envelope.request);
+    refuse_running(view, Track::of(scope))?;
+    let number = view.state().last_purge().map_err(unreadable)?.map_or(0, |last| last.number) + 1;
+    let (scope, request) = (scope.clone(), envelope.request);
     let purge = Purge { number, scope, schedule, request, ordered, stopped: false, finished: None, incomplete: false };
-    Ok((ledger::record(view, vec![Fact::Purge(purge)])?, number, ChangeKind::Created))
+    let mut writes = ledger::record(view, vec![Fact::Purge(purge)])?;
+    if view.level()? >= Level::REPAIR {
+        writes.push(PURGE_STAGES.put(&number, &PurgeStage::FIRST)?);
+    }
+    Ok((writes, number, ChangeKind::Created))
 }
 
-/// Starts the daily purge of manifests, unless the last purge covered them for that day, even if it was stopped.
+/// Starts the daily purge of manifests, unless the last purge covered them for that day, even if it was stopped. From
+/// feature level 13 it does not wait for an ordered purge to reach them.
 pub fn start_manifest_purge(
     view: &dyn View,
     context: Context,
@@ -183,9 +198,12 @@ pub fn start_manifest_purge(
     command: &StartManifestPurge,
 ) -> Read<Effects> {
     let StartManifestPurge { on, by, event } = command;
-    let last = view.state().last_purge().map_err(unreadable)?;
-    if last.is_some_and(|last| last.scope.on >= *on && last.scope.includes(Class::Manifest)) {
-        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    for &track in Track::ALL {
+        let overtakes = track == Track::Ordered && view.level()? >= Level::REPAIR;
+        let last = newest_purge(view, track)?.filter(|last| !overtakes || last.stopped || last.finished.is_some());
+        if last.is_some_and(|last| last.scope.on >= *on && last.scope.includes(Class::Manifest)) {
+            return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+        }
     }
     let schedule = view.state().schedule().map_err(unreadable)?.version;
     let scope = PurgeScope { on: *on, classes: [Class::Manifest].into() };
@@ -247,9 +265,15 @@ pub fn finish(view: &dyn View, context: Context, command: &FinishRetention) -> R
     match command.finished {
         Finished::Purge((number, incomplete)) => {
             if let Some(purge) = PURGES.read(view, &number)?.filter(|purge| purge.finished.is_none()) {
+                let by_groups = view.level()? >= Level::REPAIR;
+                if by_groups && view.state().purge_stage(number).map_err(unreadable)?.pass != Pass::Closed {
+                    let text = format!("the groups have taken over purge {number}, and have not finished it");
+                    return Ok(Effects::refused(RefusalCode::WrongState, text));
+                }
                 let purge = Purge { finished: now, incomplete, ..purge };
                 event.header.code = Some(purge.state().into());
                 writes = ledger::record(view, vec![Fact::Purge(purge)])?;
+                writes.extend(by_groups.then(|| PURGE_STAGES.delete(&number)));
                 if PURGE_TALLIES.under(view.state(), &(number,)).count(1).map_err(unreadable)? > 0 {
                     // Accounts were deleted, so the directory compacts its files too.
                     writes.extend(fence::raise(view, &Fence { purge: number, ..Fence::default() })?.writes);

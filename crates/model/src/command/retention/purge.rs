@@ -21,7 +21,7 @@ use crate::records::change::ChangeKind;
 use crate::records::record::{Dataset, RecordHeader, RecordKind, RecordState};
 use crate::records::retention::{Audience, Basis, Class, Schedule, Tally, Tombstone, is_lookout_in_force};
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{FENCE, PURGE_TALLIES};
+use crate::storage::tables::{FENCE, PURGE_PROGRESS, PURGE_TALLIES};
 use crate::storage::view::{Effects, Read, View, unreadable};
 
 /// Records in one batch.
@@ -56,15 +56,26 @@ crate::numbered! {
     }
 }
 
-/// Purges the candidates that still qualify, and counts the others as unchanged.
+/// A batch from the directory's leader, which purges all groups below feature level 13.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PurgeRecords) -> Read<Effects> {
+    let purges_itself = PURGE_PROGRESS.scan(view.state()).count(1).map_err(unreadable)? > 0;
+    if purges_itself || FENCE.read(view, &())?.is_some_and(|fence| fence.purge >= command.purge) {
+        // Not a refusal: a new leader must get through its passes to issue the certificate.
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
+    carry_out(view, context, envelope, command)
+}
+
+/// Purges the candidates that still qualify, and counts the others as unchanged.
+pub(super) fn carry_out(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    command: &PurgeRecords,
+) -> Read<Effects> {
     let PurgeRecords { purge, on, schedule, records, event } = command;
     if records.len() > BATCH_MAX {
         return Ok(Effects::refused(RefusalCode::Invalid, format!("records: at most {BATCH_MAX} are allowed")));
-    }
-    if FENCE.read(view, &())?.is_some_and(|fence| fence.purge >= *purge) {
-        // Not a refusal: a new leader must get through its passes to issue the certificate.
-        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
     }
     if let Some(refusal) = misplaced_among(view, context, records.keys().map(|id| id.slot()))? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });

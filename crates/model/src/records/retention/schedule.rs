@@ -94,6 +94,10 @@ impl Term {
     pub fn last_day(self, from: Day) -> Day {
         Day::of(from.start().years_later(self.years)).plus(self.days.into())
     }
+
+    fn due(self, from: Day) -> Day {
+        if planted(KnownBug::PurgeTooEarly) { self.last_day(from) } else { self.last_day(from).plus(1) }
+    }
 }
 
 impl fmt::Display for Term {
@@ -182,7 +186,18 @@ impl Schedule {
 
     /// The first day on which a record may be purged.
     pub fn due(&self, basis: Basis, owner: &AgencyId) -> Day {
-        let last = self.term(basis.class, Some(owner)).last_day(basis.from);
-        if planted(KnownBug::PurgeTooEarly) { last } else { last.plus(1) }
+        self.term(basis.class, Some(owner)).due(basis.from)
+    }
+
+    /// The first start of a term from which no agency's record of a class is due on a day.
+    pub(crate) fn first_start_not_due(&self, class: Class, on: Day) -> Day {
+        let terms = self.terms.iter().filter(|((of, _), _)| *of == class).map(|(_, term)| *term);
+        let shortest = terms.fold(self.term(class, None), Term::min);
+        let (mut low, mut high) = (0_u32, on.plus(1).0);
+        while low < high {
+            let middle = low.midpoint(high);
+            if shortest.due(Day(middle)) <= on { low = middle + 1 } else { high = middle }
+        }
+        Day(low)
     }
 }

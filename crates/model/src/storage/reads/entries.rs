@@ -1,11 +1,14 @@
 //! Reads of working state.
 
+use std::collections::BTreeSet;
+
 use crate::base::ids::{RecordId, SlotId};
 use crate::base::limits::PAGE_BYTES_MAX;
 use crate::base::time::UnixMillis;
 use crate::records::entry::{Collection, EntryId, Span, StoredEntry};
-use crate::storage::tables::{ENTRIES, ENTRY_EXPIRIES};
-use crate::storage::{Page, Result, State};
+use crate::storage::encoding::after_tag;
+use crate::storage::tables::{ENTRIES, ENTRY_EXPIRIES, LEGAL_HOLDS};
+use crate::storage::{Page, Result, Slotted, State};
 
 impl State<'_> {
     /// A page of the entries that have not expired.
@@ -29,6 +32,22 @@ impl State<'_> {
             !cut
         })?;
         Ok(Page { rows, cut })
+    }
+
+    /// The keys of a collection's entries that are under a legal hold.
+    #[doc(hidden)]
+    pub fn held_entries(&self, collection: Collection) -> Result<Vec<String>> {
+        let mut held = BTreeSet::new();
+        LEGAL_HOLDS.scan_bytes(self, after_tag(LEGAL_HOLDS.tag, &collection.id.slot())).each(|Slotted(id), row| {
+            held.extend((!row.holds.is_empty()).then_some(id));
+            true
+        })?;
+        if held.is_empty() {
+            return Ok(Vec::new());
+        }
+        let all =
+            ENTRIES.scan_bytes(self, after_tag(ENTRIES.tag, &Slotted(collection.id))).keys(usize::MAX, |id| id)?;
+        Ok(all.into_iter().filter(|id| held.contains(&id.hold_id())).map(|id| id.key).collect())
     }
 
     /// Expired entries of the first slot, from this one on, that has any.

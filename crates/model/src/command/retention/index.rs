@@ -1,0 +1,60 @@
+//! Completes the expiry index of a group's slots: after an upgrade or a restore, and when a slot arrives.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::cluster::slots::SlotSet;
+use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::remember::misplaced_among;
+use crate::records::record::Dataset;
+use crate::storage::expiry::{ExpiryBuild, Filed};
+use crate::storage::tables::{EXPIRY, EXPIRY_BUILD};
+use crate::storage::view::{Effects, Read, View, Write};
+
+/// Records in one command.
+pub const RECORDS_MAX: usize = 256;
+
+/// One page of the check, as the group's leader has read it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexExpiry {
+    /// The steps that the check had taken when the page was read.
+    pub follows: u64,
+    /// The records that had no row.
+    pub records: Vec<(Dataset, RecordId)>,
+    pub completes: SlotSet,
+    pub after: Option<(Dataset, RecordId)>,
+}
+
+/// Refused as a whole if the group cannot write one of the slots.
+pub fn decide(view: &dyn View, context: Context, command: &IndexExpiry) -> Read<Effects> {
+    let IndexExpiry { follows, records, completes, after } = command;
+    if records.len() > RECORDS_MAX {
+        return Ok(Effects::refused(RefusalCode::Invalid, format!("records: at most {RECORDS_MAX} are allowed")));
+    }
+    let build = EXPIRY_BUILD.read(view, &())?.unwrap_or_default();
+    if build.steps != *follows {
+        return Ok(Effects::refused(RefusalCode::StaleVersion, "the expiry index has changed; read it again"));
+    }
+    let slots: SlotSet = records.iter().chain(after).map(|(_, id)| id.slot()).chain(completes.iter()).collect();
+    if let Some(refusal) = misplaced_among(view, context, slots.iter())? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let complete = build.complete.iter().chain(completes.iter()).collect();
+    let mut writes = vec![EXPIRY_BUILD.put(&(), &ExpiryBuild { steps: follows + 1, complete, after: *after })?];
+    for (dataset, id) in records {
+        if let Some(record) = view.record(*dataset, *id)? {
+            writes.push(EXPIRY.put(&Filed::of(&record.header), &())?);
+        }
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+
+/// Has slots checked again that the group adopts. Their rows come with them, but their last owner may have lacked some.
+pub(crate) fn adopt(view: &dyn View, slots: SlotSet) -> Read<Option<Write>> {
+    let Some(build) = EXPIRY_BUILD.read(view, &())?.filter(|_| !slots.is_empty()) else { return Ok(None) };
+    let complete = build.complete.iter().filter(|slot| !slots.contains(*slot)).collect();
+    let after = build.after.filter(|(_, id)| !slots.contains(id.slot()));
+    EXPIRY_BUILD.put(&(), &ExpiryBuild { steps: build.steps + 1, complete, after }).map(Some)
+}

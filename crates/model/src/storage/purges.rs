@@ -1,0 +1,122 @@
+//! What the directory and each records group store about running purges, from feature level 13 (decision 107).
+
+use serde::{Deserialize, Serialize};
+
+use super::State;
+use super::expiry::Filed;
+use super::tables::{PURGE_PROGRESS, PURGE_STAGES, PURGES};
+use crate::base::codec::Stored;
+use crate::cluster::slots::SlotSet;
+use crate::records::retention::{Class, Purge, PurgeScope};
+
+crate::coded! {
+    /// Purges of one track run one after another, and independently of the other track.
+    pub enum Track {
+        1 "ordered" => Ordered,
+        /// Purges of manifests and nothing else.
+        2 "manifests" => Manifests,
+    }
+}
+
+impl Track {
+    /// The track of the purges of a scope.
+    pub fn of(scope: &PurgeScope) -> Self {
+        if scope.classes.len() == 1 && scope.includes(Class::Manifest) { Self::Manifests } else { Self::Ordered }
+    }
+}
+
+crate::coded! {
+    /// The passes of a purge. A link's ends are in other groups, so all groups end one pass before any begins the next.
+    pub enum Pass {
+        1 "records" => Records,
+        2 "dependents" => Dependents,
+        3 "closed" => Closed,
+    }
+}
+
+crate::coded! {
+    /// What a purge has deleted, and so which files must be rewritten.
+    pub enum Erased {
+        1 "nothing" => Nothing,
+        /// Records that only replicas have.
+        2 "unwatched" => Unwatched,
+        /// Also records that mirrors and search indexes may have.
+        3 "watched" => Watched,
+    }
+}
+
+/// The pass that a purge is in, and what it has met so far.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PurgeStage {
+    pub pass: Pass,
+    pub erased: Erased,
+    /// Whether a record could not be decrypted.
+    pub incomplete: bool,
+}
+
+impl Stored for PurgeStage {
+    const TAG: u16 = 571;
+    const VERSION: u8 = 1;
+}
+
+impl PurgeStage {
+    /// Of a new purge.
+    pub const FIRST: Self = Self { pass: Pass::Records, erased: Erased::Nothing, incomplete: false };
+
+    /// This pass, with what either has met.
+    pub fn with(self, other: Self) -> Self {
+        Self { erased: self.erased.max(other.erased), incomplete: self.incomplete || other.incomplete, ..self }
+    }
+}
+
+/// How far a records group has taken the newest purge of a track.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PurgeProgress {
+    pub purge: u64,
+    pub stage: PurgeStage,
+    /// Counts the commands of this pass, so that one from an outdated reading is refused.
+    pub steps: u64,
+    /// The slots that this group has taken through the pass. They stay done wherever they move.
+    pub done: SlotSet,
+    /// The last row that it has dealt with in a slot that is not done.
+    pub after: Option<Filed>,
+}
+
+impl Stored for PurgeProgress {
+    const TAG: u16 = 572;
+    const VERSION: u8 = 1;
+}
+
+impl State<'_> {
+    /// The newest purge of a track. No other of that track can be running.
+    pub fn newest_purge(&self, track: Track) -> super::Result<Option<Purge>> {
+        let mut newest = None;
+        PURGES.scan(self).reversed().each(|_, purge| {
+            newest = Some(purge).filter(|purge| Track::of(&purge.scope) == track);
+            newest.is_none()
+        })?;
+        Ok(newest)
+    }
+
+    /// The purge of a track that has no certificate yet.
+    pub fn running_purge(&self, track: Track) -> super::Result<Option<Purge>> {
+        Ok(self.newest_purge(track)?.filter(|purge| purge.finished.is_none()))
+    }
+
+    /// The stage of a running purge, in the directory. One from before the level or before a restore begins again, and
+    /// may have deleted anything.
+    pub fn purge_stage(&self, purge: u64) -> super::Result<PurgeStage> {
+        Ok(PURGE_STAGES.get(self, &purge)?.unwrap_or(PurgeStage { erased: Erased::Watched, ..PurgeStage::FIRST }))
+    }
+
+    /// Where a records group stands in a pass. None if it has gone on to a later pass or purge.
+    pub fn purge_progress(&self, track: Track, purge: u64, pass: Pass) -> super::Result<Option<PurgeProgress>> {
+        let stored = PURGE_PROGRESS.get(self, &track.number())?;
+        if let Some(stored) = stored.filter(|it| (it.purge, it.stage.pass) >= (purge, pass)) {
+            return Ok(((stored.purge, stored.stage.pass) == (purge, pass)).then_some(stored));
+        }
+        let met = stored.filter(|it| it.purge == purge).map_or(PurgeStage::FIRST, |it| it.stage);
+        let stage = PurgeStage { pass, ..met };
+        Ok(Some(PurgeProgress { purge, stage, steps: 0, done: SlotSet::default(), after: None }))
+    }
+}

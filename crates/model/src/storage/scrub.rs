@@ -1,0 +1,76 @@
+//! Where a replica's files may still hold the bytes of deleted records, so that a purge rewrites only those.
+//!
+//! From feature level 13 each deletion marks its dataset and slot. A slot that moves away counts too, because a purge
+//! in its new group must leave no copy here. The marks describe one replica's files: they travel with its snapshots, it
+//! deletes them itself, and no rule may read them.
+
+use std::collections::BTreeSet;
+
+use super::encoding::after_tag;
+use super::tables::{self, HELD, HISTORY, TIMED, TOMBSTONES, UNSCRUBBED};
+use super::view::{Read, unreadable};
+use super::{Key, Overlay, Result, Retention, Slot, State};
+use crate::base::ids::SlotId;
+use crate::base::limits::SLOTS;
+use crate::cluster::level::Level;
+use crate::records::record::Dataset;
+
+/// A dataset and a slot, with the log index of the last deletion there.
+pub type Mark = ((Dataset, SlotId), u64);
+
+/// Stands for the whole state.
+const EVERYWHERE: (Dataset, SlotId) = (Dataset::Tecs, SlotId(SLOTS));
+
+impl Overlay<'_> {
+    /// Marks the place of a row that an entry deletes.
+    pub(super) fn mark_deletion(&mut self, key: &[u8], (index, level): (u64, Level)) -> Read<()> {
+        let table = tables::of(key).filter(|table| level >= Level::REPAIR && table.retention == Retention::WithRecord);
+        let place = table.and_then(|table| match table.slot {
+            Slot::AfterDataset => <(Dataset, SlotId)>::read(&mut key.get(table.tag.len()..)?),
+            _ => Some((Dataset::Tecs, table.stored_under(key)?)),
+        });
+        place.map_or(Ok(()), |place| self.put(UNSCRUBBED, &place, &index))
+    }
+
+    /// Marks everything if a group that reaches level 13 has purged records or moved slots before.
+    pub(super) fn mark_earlier_deletions(&mut self, raised: Level, (index, level): (u64, Level)) -> Read<()> {
+        if level >= Level::REPAIR || raised < Level::REPAIR {
+            return Ok(());
+        }
+        let state: &State<'_> = &*self;
+        let rows =
+            TOMBSTONES.scan(state).count(1).map_err(unreadable)? + HELD.scan(state).count(1).map_err(unreadable)?;
+        if rows > 0 { self.put(UNSCRUBBED, &EVERYWHERE, &index) } else { Ok(()) }
+    }
+}
+
+impl State<'_> {
+    /// All marks. There is at most one for each dataset and slot.
+    pub fn unscrubbed(&self) -> Result<Vec<Mark>> {
+        UNSCRUBBED.scan(self).rows(usize::MAX, |place, index| (place, index))
+    }
+}
+
+/// The key prefixes that cover every row of the records in the marked places. An index that is not stored by slot counts
+/// whole, since any earlier version may have had rows anywhere in it.
+pub fn prefixes(marks: &[Mark]) -> BTreeSet<Vec<u8>> {
+    let mut prefixes = BTreeSet::new();
+    for &(place @ (dataset, slot), _) in marks {
+        if place == EVERYWHERE {
+            return [Vec::new()].into();
+        }
+        for table in tables::ALL.iter().filter(|table| table.retention == Retention::WithRecord) {
+            prefixes.extend(match table.slot {
+                Slot::AfterDataset => Some(after_tag(table.tag, &place)),
+                Slot::Leading => Some(after_tag(table.tag, &slot)),
+                _ => may_index(table.tag, dataset).then(|| table.tag.to_vec()),
+            });
+        }
+    }
+    prefixes
+}
+
+/// Only crossings have history rows, and manifests are found by time alone.
+fn may_index(tag: &[u8], dataset: Dataset) -> bool {
+    if tag == HISTORY.tag { dataset == Dataset::Bci } else { tag == TIMED.tag || dataset != Dataset::Apis }
+}

@@ -9,6 +9,7 @@ use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Subcomman
 use cli_base::output::Form;
 
 use crate::args::{Cli, Command};
+use crate::commands::cluster::repair;
 use crate::commands::cluster::status;
 use crate::commands::records::crossing::correct;
 use crate::commands::records::lookout::edits;
@@ -88,6 +89,7 @@ pub(crate) enum Action {
     Released(Box<Command>, AddedFlags),
     Correction(correct::Command),
     Edit(edits::Command),
+    Repair(repair::Command),
     Status,
 }
 
@@ -130,6 +132,7 @@ fn with_additions(command: clap::Command) -> clap::Command {
         }),
         "crossing" => insert_after::<correct::Command>(sub, "get"),
         "lookout" => insert_after::<edits::Command>(sub, "update"),
+        "placement" => insert_after::<repair::Command>(sub, "status"),
         _ => sub,
     })
 }
@@ -176,6 +179,8 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         Action::Correction(command)
     } else if let Some(command) = added_subcommand(&matches, "lookout")? {
         Action::Edit(command)
+    } else if let Some(command) = added_subcommand(&matches, "placement")? {
+        Action::Repair(command)
     } else if matches.subcommand_name() == Some(status::NAME) {
         Action::Status
     } else {

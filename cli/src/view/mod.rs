@@ -29,6 +29,7 @@ pub mod policy;
 pub mod primary;
 pub mod query;
 pub mod record;
+pub(crate) mod repair;
 pub mod replay;
 pub mod retention;
 pub mod shares;

@@ -11,7 +11,7 @@ use super::cluster::list;
 /// A cluster on its way to a placement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Placement {
-    /// `planned`, `under-way`, `reached`, or `none`.
+    /// `planned`, `under-way`, `reached`, `degraded`, or `none`.
     pub state: String,
     /// Of the placement that was applied.
     pub id: Option<String>,
@@ -126,6 +126,7 @@ impl Placement {
             "planned" => planned.as_str(),
             "under-way" => "The placement is under way.",
             "reached" => "The placement was reached.",
+            "degraded" => "A dead node still votes: see `portcullis placement repair status`.",
             _ => "No placement was ever applied: see `portcullis placement plan`.",
         });
         text

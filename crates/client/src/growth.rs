@@ -35,6 +35,22 @@ impl Client {
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::SharesRequest {}, rpc::placement::SHARES).await
     }
 
+    /// What automatic repair is doing or waiting for.
+    pub async fn repair_status(&self) -> Result<v1::RepairResponse, ClientError> {
+        let plan = self.look();
+        self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::RepairStatusRequest {}, rpc::repair::STATUS).await
+    }
+
+    /// Lets no further automatic move or split begin.
+    pub async fn pause_repair(&self) -> Result<v1::RepairResponse, ClientError> {
+        self.unary(self.change(), v1::PauseRepairRequest {}, rpc::repair::PAUSE).await
+    }
+
+    /// Ends a pause of automatic repair.
+    pub async fn resume_repair(&self) -> Result<v1::RepairResponse, ClientError> {
+        self.unary(self.change(), v1::ResumeRepairRequest {}, rpc::repair::RESUME).await
+    }
+
     /// Adds an audit group for a region.
     pub async fn add_audit_group(
         &self,

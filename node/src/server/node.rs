@@ -28,6 +28,7 @@ use node_core::audit::island::Island;
 use node_core::audit::started::Started;
 use node_core::backup::{Backups, Keeper};
 use node_core::cluster::placement::Reconciler;
+use node_core::cluster::repair::Controller;
 use node_core::cluster::retention::RetentionWorker;
 use node_core::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
 use node_core::cluster::{bootstrap, level};
@@ -239,7 +240,10 @@ impl Node {
             tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
             island = Some(own);
         }
+        let (settings, repair) = (options.repair(), metrics.repair.clone());
+        let controller = Controller { reconciler: reconciler.clone(), settings, metrics: repair };
         tasks.spawn(reconciler.keep(stopping.clone()).boxed());
+        tasks.spawn(controller.keep(stopping.clone()).boxed());
         let admission = Admission::new(config.capacity, metrics.admission.clone());
         let summaries = Summaries {
             pipeline: pipeline.clone(),

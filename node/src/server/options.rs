@@ -4,7 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::id_token::TokenVerifier;
+use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
+
+/// A balance waits for stable membership at most this long, unless [`Options::balance_after`] says otherwise.
+const BALANCE_AFTER_MAX: Duration = Duration::from_secs(60);
 
 /// What [`crate::Node::start_with`] takes besides the configuration and the environment.
 ///
@@ -20,10 +24,19 @@ pub struct Options {
     pub archive_copy: Option<Arc<dyn Vault>>,
     /// How long a node must be unreachable before its replicas are rebuilt on other nodes.
     pub repair_after: Duration,
+    /// How long the membership must be stable before a balance or a split. None: `repair_after`, up to a minute.
+    pub balance_after: Option<Duration>,
     /// The size in bytes above which a group of records is split.
     pub split_above: u64,
     /// The most bytes of recent changes that a core node keeps on disk per group, for mirrors that were away.
     pub journal_bytes: u64,
+}
+
+impl Options {
+    pub(super) fn repair(&self) -> Settings {
+        let stable_after = self.balance_after.unwrap_or(self.repair_after.min(BALANCE_AFTER_MAX));
+        Settings { grace: self.repair_after, stable_after, split_above: self.split_above }
+    }
 }
 
 impl Default for Options {
@@ -33,7 +46,8 @@ impl Default for Options {
             archive: None,
             archive_copy: None,
             repair_after: Duration::from_secs(600),
-            split_above: 16 << 30,
+            balance_after: None,
+            split_above: 64 << 30,
             journal_bytes: 256 << 20,
         }
     }

@@ -68,6 +68,7 @@ impl Services {
             redress: cases.cases.redress_server(),
             reference: core.reference.reference_server(),
             register: accounts.governance.register_server(),
+            repair: admin.placement.repair_server(),
             reports: retention.report_service.reports_server(),
             retention: retention.retention.retention_server(),
             roles: accounts.users.roles_server(),

@@ -308,6 +308,7 @@ impl PeerService {
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
+            crate::remote::INVENTORY => self.groups.answer_inventory(),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
         };

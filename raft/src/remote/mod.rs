@@ -4,6 +4,7 @@
 mod archive;
 mod backup_ages;
 mod call;
+mod inventory;
 mod probe;
 mod shard;
 
@@ -28,6 +29,9 @@ pub(crate) use backup_ages::BACKUP_AGES;
 #[doc(hidden)]
 pub use backup_ages::BackupAges;
 pub(crate) use call::{Call, Peer};
+pub(crate) use inventory::INVENTORY;
+#[doc(hidden)]
+pub use inventory::Inventory;
 pub(crate) use probe::PROBE;
 pub use probe::Probe;
 pub use shard::{Catalogue, LocalReplica, RemoteGroup, Shard};
@@ -110,6 +114,7 @@ pub(crate) struct Shared {
     pub host: OnceLock<Weak<dyn Host>>,
     pub heartbeat: Duration,
     backup_ages: OnceLock<backup_ages::Source>,
+    repair_waits: Mutex<String>,
     started: Instant,
     heavy: Semaphore,
     /// A moving average of the time that light queries take, in microseconds.
@@ -126,6 +131,7 @@ impl Shared {
             host,
             heartbeat,
             backup_ages: OnceLock::new(),
+            repair_waits: Mutex::default(),
             started: Instant::now(),
             heavy: Semaphore::new(HEAVY_MAX),
             query_micros,

@@ -80,7 +80,7 @@ Examples:
 /// The requested placement.
 #[derive(Debug, Default, clap::Args)]
 pub struct Wish {
-    /// Voters per group: 1, 3, 5 or 7 [default: last applied value, initially 3].
+    /// Voters per group, including the directory: 1, 3, 5 or 7 [default: last applied value, initially 3].
     #[arg(long, value_name = "N")]
     voters: Option<u32>,
     /// Keep audit-0's voters in this region to avoid cross-region latency there. If the region fails, every node
@@ -162,8 +162,9 @@ pub(super) async fn follow(
     while begun.elapsed().as_secs() < wait {
         let told = futures_util::future::join_all(nodes.iter().map(Client::placement_status)).await;
         let told = told.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
-        if let Some(now) = told.min_by_key(|now| (now.state != "reached", now.steps.len())) {
-            if now.state == "reached" {
+        let is_over = |now: &Placement| matches!(now.state.as_str(), "reached" | "degraded");
+        if let Some(now) = told.min_by_key(|now| (!is_over(now), now.steps.len())) {
+            if is_over(&now) {
                 return Ok(now);
             }
             left = now.waits.or_else(|| now.steps.first().map(|step| step.to_line())).unwrap_or_default();

@@ -37,8 +37,8 @@ pub struct Args {
 const HELP: &str = "\
 Each records and audit group keeps three replicas, spread by region, zone and load. Other nodes, and all ports, mirror
 only its watch set. An audit group is added for every three core nodes. The first rebalance ends full replication
-permanently and needs feature level 11. Omitted settings keep their values. The rebalance continues if this command
-stops, and is safe to repeat.
+permanently and needs feature level 11. Omitted settings keep their values. From level 13, a later rebalance that names
+only ports or settings moves no replica. The rebalance continues if this command stops, and is safe to repeat.
 
 Examples:
   portcullis cluster rebalance --add 4=10.0.0.4:7000 --add 5=10.0.0.5:7000 --dry-run
@@ -78,6 +78,11 @@ fn warnings(placement: &Placement, drained: &[u64]) -> Vec<String> {
         } else if !lost.is_empty() {
             lines.push(format!(
                 "Warning: node {node} does not answer, so other nodes replace it in {lost}. Rebalance again when it is back."
+            ));
+        } else if placement.groups.iter().any(|it| it.wanted.contains(&node)) {
+            lines.push(format!(
+                "Warning: node {node} does not answer. It keeps its replicas, and the rebalance may wait until it is back \
+                 or is replaced. If it is lost, use --drain {node}."
             ));
         }
     }

@@ -1,6 +1,7 @@
 //! Placement, as an operator plans, applies and watches it. The steps are taken by `node_core::cluster::placement`.
 
 pub(crate) mod rebalance;
+pub(crate) mod repair;
 pub(crate) mod slots;
 
 use std::collections::BTreeSet;
@@ -11,12 +12,16 @@ use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
 use model::audit::groups::Added;
 use model::base::error::Invalid;
-use model::base::ids::{GroupId, NodeId, RequestId};
+use model::base::ids::{GroupId, NodeId};
 use model::base::limits::AUDIT_GROUPS_MAX;
+use model::cluster::level::Level;
+use model::cluster::placement::repair::Repair;
 use model::cluster::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, holders_for};
 use model::command::Command;
 use model::command::place::PutPlacement;
+use model::command::repair::Change;
 use model::command::scale::AddAuditGroup;
+use model::storage::tables::REPAIR;
 use node_core::audit::Released;
 use node_core::cluster::placement::Survey;
 use node_core::gate::{Admitted, Need};
@@ -47,7 +52,15 @@ pub(crate) struct Proposal {
     pub wish: Wish,
     pub removed: BTreeSet<NodeId>,
     /// The placement that was applied before.
-    pub follows: Option<RequestId>,
+    pub before: Option<Applied>,
+    /// None below the feature level of repair.
+    pub repair: Option<Repair>,
+    /// Whether the request names a number of voters.
+    pub names_voters: bool,
+    /// Whether it names a port.
+    pub names_ports: bool,
+    /// Whether it names a core node, a number of voters or an audit region, so that replicas may have to move.
+    pub concerns_cores: bool,
 }
 
 /// Serves the placement of replicas and slots.
@@ -110,6 +123,7 @@ impl PlacementService {
         let unknown = |group| raft::error::GroupError::Unavailable { group, reason: "it is being started here".into() };
         added.into_keys().try_for_each(|group| self.groups.get(group).map(drop).map_err(|_| unknown(group)))?;
         let last = before.as_ref().map(|before| before.placement.wish.clone()).unwrap_or_default();
+        let (names_voters, names_region) = (voters != 0, audit_region.is_some());
         let wish = Wish {
             voters: if voters == 0 { last.voters } else { voters },
             audit_region: audit_region.map_or(last.audit_region, |region| Some(region).filter(|it| !it.is_empty())),
@@ -127,8 +141,8 @@ impl PlacementService {
         for node in &removed {
             self.cluster.refuse_stranger(remove_field, *node)?;
         }
-        let follows = before.as_ref().map(|before| before.id);
-        let open = before.filter(|before| !before.reached).map(|before| before.placement);
+        let named = Vec::from_iter(further.iter().map(|(node, _)| *node).chain(removed.iter().copied()));
+        let open = before.clone().filter(|before| !before.reached).map(|before| before.placement);
         let survey = match open {
             // An unfinished rebalance goes on: its drains, unless the node is added again, and its new nodes, if they
             // answer.
@@ -151,7 +165,26 @@ impl PlacementService {
                 survey
             }
         };
-        Ok(Proposal { survey, wish, removed, follows })
+        let votes = |node: &NodeId| survey.cluster.groups.values().any(|members| members.voters.contains(node));
+        let is_at_port = |node: &NodeId| survey.cluster.nodes.get(node).is_some_and(|found| found.site.port.is_some());
+        let ports = named.iter().filter(|node| is_at_port(node) && !votes(node)).count();
+        let (names_ports, concerns_cores) = (ports > 0, ports < named.len() || names_voters || names_region);
+        let repair =
+            self.repair_state()?.map(|it| Repair { has_chosen_voters: it.has_chosen_voters || names_voters, ..it });
+        Ok(Proposal { survey, wish, removed, before, repair, names_voters, names_ports, concerns_cores })
+    }
+
+    /// None below the feature level of repair.
+    fn repair_state(&self) -> Result<Option<Repair>, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let repair = directory.read(|state| REPAIR.get(state.0, &()))?.unwrap_or_default();
+        Ok((directory.machine().level() >= Level::REPAIR).then_some(repair))
+    }
+
+    /// Stores a placement, and then whether its number of voters holds for the directory too.
+    async fn store_placement(&self, admitted: &Admitted, command: Command, is_chosen: bool) -> Result<(), ApiError> {
+        self.operations.order(admitted, command).await?;
+        if is_chosen { self.operations.order(admitted, Change::ChooseVoters.into()).await } else { Ok(()) }
     }
 
     /// Keeps the cluster's kind of replication.
@@ -164,17 +197,18 @@ impl PlacementService {
         let call = if is_dry_run { PLAN } else { APPLY };
         let proposal = self.proposed_placement(admitted, request, "remove").await?;
         if let Some(layout) = proposal.survey.layout.as_deref().cloned() {
-            return self.place_partially(call, admitted, proposal, layout, is_dry_run).await;
+            return self.place_partially(call, admitted, proposal, (layout, false), is_dry_run).await;
         }
-        let Proposal { survey, wish, removed, follows } = proposal;
+        let Proposal { survey, wish, removed, before, repair, names_voters, .. } = proposal;
         let (id, placement) = (admitted.request, choose(&survey.cluster, &wish, &removed)?);
         let planned = Applied { id, placement: placement.clone(), reached: false };
         if is_dry_run {
             self.operations.note(call, admitted, (Verdict::Answered, None)).await?;
             return Ok(told(PLANNED, &survey, Some(&planned)));
         }
-        let command = Command::PutPlacement(PutPlacement { id, follows, placement });
-        self.operations.administer(call, admitted, self.operations.order(admitted, command)).await?;
+        let command = Command::PutPlacement(PutPlacement { id, follows: before.map(|it| it.id), placement });
+        let store = self.store_placement(admitted, command, names_voters && repair.is_some());
+        self.operations.administer(call, admitted, store).await?;
         Ok(told(UNDER_WAY, &survey, Some(&planned)))
     }
 
@@ -239,7 +273,13 @@ impl PlacementService {
             Some(_) => ("reached", Survey::of(&self.groups, &[], STATUS_WAIT).await?),
             None => ("none", Survey::of(&self.groups, &[], STATUS_WAIT).await?),
         };
-        Ok(told(state, &survey, applied.as_ref()))
+        let dead = self.repair_state()?.and_then(|repair| repair.dead_voter(&survey.cluster));
+        let Some((group, node)) = dead.filter(|_| state != UNDER_WAY) else {
+            return Ok(told(state, &survey, applied.as_ref()));
+        };
+        let waits = format!("{group}: node {node} is dead, and has not been replaced");
+        let body = described("degraded", &survey, applied.as_ref());
+        Ok(Released::without_record_data(message::PlacementResponse { waits, ..body }))
     }
 }
 
@@ -274,6 +314,10 @@ fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>)
 }
 
 fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<message::PlacementResponse> {
+    Released::without_record_data(described(state, survey, applied))
+}
+
+fn described(state: &str, survey: &Survey, applied: Option<&Applied>) -> message::PlacementResponse {
     let numbers = |nodes: &BTreeSet<NodeId>| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut body = message::PlacementResponse { state: state.to_string(), ..Default::default() };
     for (node, found) in survey.cluster.nodes.clone() {
@@ -315,5 +359,5 @@ fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<mes
             body.waits = format!("{group}: {why}");
         }
     }
-    Released::without_record_data(body)
+    body
 }

@@ -30,6 +30,7 @@ impl PlacementService {
         request: message::RebalanceRequest,
     ) -> Result<Released<message::PlacementResponse>, ApiError> {
         let message::RebalanceRequest { add, drain, require_issuer_record, documents_at, snapshot_mib, plan } = request;
+        let names_settings = require_issuer_record.is_some() || documents_at.is_some() || snapshot_mib.is_some();
         let nodes = message::PlacementRequest { add, remove: drain, ..Default::default() };
         let proposal = self.proposed_placement(admitted, nodes, "drain").await?;
         let mut layout = proposal.survey.layout.as_deref().cloned().unwrap_or_default();
@@ -41,21 +42,26 @@ impl PlacementService {
                 return Err(Invalid::new("documents_at", format!("node {node} is not a member")).into());
             }
         }
-        self.place_partially(REBALANCE, admitted, proposal, layout, plan).await
+        self.place_partially(REBALANCE, admitted, proposal, (layout, names_settings), plan).await
     }
 
-    /// Stores the placement and the layout in one command.
+    /// Stores the placement and the layout in one command. A request that names only ports or settings moves no replica.
     pub(super) async fn place_partially(
         &self,
         call: Call,
         admitted: &Admitted,
         proposal: Proposal,
-        layout: Layout,
+        (layout, names_settings): (Layout, bool),
         is_dry_run: bool,
     ) -> Result<Released<message::PlacementResponse>, ApiError> {
-        let Proposal { mut survey, wish, removed, follows } = proposal;
-        let mut former_ports = layout.ports.clone();
-        let plan = Plan::new(&mut survey.cluster, &wish, &removed, layout)?;
+        let Proposal { mut survey, wish, removed, before, repair, names_voters, names_ports, concerns_cores } =
+            proposal;
+        let (mut former_ports, follows) = (layout.ports.clone(), before.as_ref().map(|before| before.id));
+        let keeps = repair.is_some() && survey.layout.is_some() && !concerns_cores && (names_ports || names_settings);
+        let plan = match before.filter(|_| keeps) {
+            Some(before) => Plan::of_ports(&survey.cluster, &before, &removed, layout),
+            None => Plan::with_repair(&mut survey.cluster, &wish, &removed, layout, repair.as_ref())?,
+        };
         former_ports.retain(|node, _| !plan.layout.ports.contains_key(node));
         let applied = Applied { id: admitted.request, placement: plan.placement.clone(), reached: false };
         survey.layout = Some(plan.layout.clone().into());
@@ -69,7 +75,8 @@ impl PlacementService {
                 let directory = self.groups.get(GroupId::Directory)?;
                 directory.change(&Step::AddLearner(node, address), admitted.left()?).await?;
             }
-            self.operations.order(admitted, Command::Rebalance(Rebalance { id: admitted.request, follows, plan })).await
+            let command = Command::Rebalance(Rebalance { id: admitted.request, follows, plan });
+            self.store_placement(admitted, command, names_voters && repair.is_some()).await
         };
         self.operations.administer(call, admitted, store).await?;
         Ok(told(UNDER_WAY, &survey, Some(&applied)))

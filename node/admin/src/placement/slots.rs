@@ -9,6 +9,7 @@ use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, NodeId, SlotId};
+use model::cluster::placement::repair::split_order;
 use model::cluster::placement::{Cluster, holders_for};
 use model::cluster::scale::{Order, choose_founder};
 use model::cluster::slots::SlotSet;
@@ -30,8 +31,6 @@ use crate::placement::PlacementService;
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 /// The default rate in rows per second.
 const RATE_DEFAULT: u32 = 2_000;
-/// The same for the rows that change during a split.
-const SPLIT_RATE: u32 = 32_768;
 /// Slots that are shown as hot.
 const HOT: usize = 5;
 /// How long the status waits for the directory's leader before it answers without one.
@@ -202,12 +201,11 @@ impl PlacementService {
                 return Err(Invalid::new("group", "is not a group of this cluster".into()).into());
             }
             let owned = self.shards.current(admitted).await?.holdings().slots_of(parent);
-            let slots = owned.iter().skip(owned.len().div_ceil(2) as usize).collect();
             let survey = Survey::of(&self.groups, &[], STATUS_WAIT).await?;
             let founder = choose_founder(&survey.cluster, parent).ok_or_else(too_few_nodes)?;
             let to = GroupId::Records(cluster.map_or(0, |cluster| cluster.records_groups));
             let holders = self.first_holders(&survey.cluster, to, Some(founder))?;
-            let order = Order { id: admitted.request, slots, to, rate: SPLIT_RATE, stopped: false, settled: false };
+            let order = split_order(admitted.request, owned, to);
             let moving = OrderMove { order, follows: scale.order.map(|order| order.id) };
             self.operations.order(admitted, Command::SplitGroup(SplitGroup { parent, founder, holders, moving })).await
         };

@@ -3,5 +3,6 @@
 pub mod bootstrap;
 pub mod level;
 pub mod placement;
+pub mod repair;
 pub mod retention;
 pub mod scale;

@@ -15,6 +15,7 @@ use model::cluster::level::Level;
 use model::cluster::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
 use model::command::Command;
 use model::command::envelope::Caller;
+use model::command::repair::Change;
 use model::storage::tables::LAYOUT;
 use raft::error::GroupError;
 use raft::group::{self, Group};
@@ -140,6 +141,7 @@ pub fn report(said: &proto::peer::DescribeReply) -> Report {
 }
 
 /// Takes placement steps.
+#[derive(Clone)]
 pub struct Reconciler {
     pub groups: Groups,
     pub pipeline: Pipeline,
@@ -175,7 +177,12 @@ impl Reconciler {
             Next::Take(group, step) => (group, step),
             Next::Wait(..) => return Ok(false),
             Next::Reached => {
-                directory.propose(&of_the_cluster(Command::PlacementReached(applied.id)), DEADLINE).await?;
+                // Repair changes a placement without changing its id.
+                let reached = match directory.machine().level() >= Level::REPAIR {
+                    true => Change::Reached(applied).into(),
+                    false => Command::PlacementReached(applied.id),
+                };
+                directory.propose(&of_the_cluster(reached), DEADLINE).await?;
                 tracing::info!(event = "placement", "the placement is reached");
                 return Ok(false);
             }
@@ -222,11 +229,20 @@ impl Reconciler {
 
     /// Audits a step before it is taken.
     async fn record(&self, group: GroupId, step: &Step) -> Result<(), ApiError> {
-        let (now, kind) = (self.clock.now(), EventKind::Administration);
-        let mut header = EventHeader::new(kind, RequestId::new(now, self.entropy.sixteen()), &self.caller, now);
-        header.verdict = Verdict::Begun.number();
-        let terms = [("operation", "placement_step".into()), ("group", group.to_string()), ("step", step.to_string())];
-        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value }).into();
+        let (group, step) = (group.to_string(), step.to_string());
+        let terms = [("operation", "placement_step"), ("group", group.as_str()), ("step", step.as_str())];
+        self.audit(self.new_id(), Verdict::Begun, &terms).await
+    }
+
+    pub(super) fn new_id(&self) -> RequestId {
+        RequestId::new(self.clock.now(), self.entropy.sixteen())
+    }
+
+    /// Audits what this node does to the cluster by itself.
+    pub(super) async fn audit(&self, id: RequestId, verdict: Verdict, terms: &[(&str, &str)]) -> Result<(), ApiError> {
+        let mut header = EventHeader::new(EventKind::Administration, id, &self.caller, self.clock.now());
+        header.verdict = verdict.number();
+        let terms = terms.iter().map(|it| Term { field: it.0.to_string(), value: it.1.to_string() }).collect();
         self.pipeline.record(header, &EventPayload { terms, ..EventPayload::default() }).await?;
         Ok(())
     }

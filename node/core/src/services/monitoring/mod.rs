@@ -10,6 +10,7 @@ use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry, SECONDS};
 use crate::audit::island::IslandMetrics;
 use crate::audit::{AuditMetrics, PublishMetrics};
 use crate::backup::BackupMetrics;
+use crate::cluster::repair::RepairMetrics;
 use crate::cluster::retention::RetentionMetrics;
 use crate::config::Config;
 use crate::gate::{AccessMetrics, AdmissionMetrics, DenialMetrics, Seen, SpendingMetrics};
@@ -50,6 +51,8 @@ pub struct Metrics {
     pub hashing: Hashing,
     pub keys: KeyMetrics,
     pub retention: RetentionMetrics,
+    #[doc(hidden)]
+    pub repair: RepairMetrics,
     pub manifests: ManifestWork,
     pub vitals: Vitals,
     pub cluster: ClusterMetrics,
@@ -96,6 +99,7 @@ impl Metrics {
             hashing: Hashing::new(searches.div_ceil(2), &registry)?,
             keys: KeyMetrics::new(&registry)?,
             retention: RetentionMetrics::new(&registry)?,
+            repair: RepairMetrics::new(&registry)?,
             manifests: ManifestWork::new(&registry)?,
             vitals: Vitals::new(&registry)?,
             cluster: ClusterMetrics::new(&registry)?,

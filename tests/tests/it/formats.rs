@@ -46,6 +46,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::access::budget => BudgetsInForce, Shown;
         model::screening::calibration => ListSize;
         model::cluster::layout => Layout, WatchMarks;
+        model::cluster::recovery => Recovery;
         model::command => Outcome, Remembered;
         model::command::cluster => ClusterInfo, NodeInfo;
         model::command::import => ImportState;

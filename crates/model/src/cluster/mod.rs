@@ -10,6 +10,8 @@ pub mod outbox;
 #[doc(hidden)]
 pub mod overview;
 pub mod placement;
+#[doc(hidden)]
+pub mod recovery;
 pub mod scale;
 pub mod slot_move;
 pub mod slots;

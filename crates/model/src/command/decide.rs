@@ -11,7 +11,7 @@ use crate::command::interface::{declare, receive};
 use crate::command::retention::{self, fence};
 use crate::command::spec::Retry;
 use crate::command::{
-    Command, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link,
+    Command, acknowledge, advance, append, attach_image, cluster, create, create_link, disclosure, end_link,
     end_override, hold, import, island, job, load, make_key, matching, move_slots, notices, people, place, publish,
     put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
     update, write_records,
@@ -69,7 +69,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         }
         Command::PurgeRecords(command) => retention::purge::decide(view, context, envelope, command),
         Command::RaiseFence(more) => fence::raise(view, more),
-        Command::Deliver(command) => deliver::decide(view, context, command),
+        Command::Deliver(command) => super::recovery::deliver(view, context, envelope, command),
         Command::Acknowledge(command) => acknowledge::decide(view, command),
         Command::AcknowledgeEach(command) => Ok(acknowledge::each(command)),
         Command::Tick(()) => Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),

@@ -18,6 +18,10 @@ crate::numbered! {
         308 => EmergencyOffPrimary(advance::AdvanceLookout),
         325 => CorrectCrossing(correct_crossing::CorrectCrossing),
         400 => Repair(Box<super::repair::Change>),
+        450 => BeginRecovery(Box<super::recovery::BeginRecovery>),
+        451 => AdvanceRecovery(super::recovery::AdvanceRecovery),
+        /// A recovered group, and the start of its new log.
+        452 => RaiseSenderFloor((crate::base::ids::GroupId, u64)),
         /// As `HandOver`, for the spools of a node from before a restore.
         460 => HandOverAfterRestore(super::island::hand_over::HandOver),
         470 => IndexExpiry(Box<super::retention::index::IndexExpiry>),
@@ -43,6 +47,9 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::DecideEdit(command) => edit_lookout::decide(view, context, envelope, command),
         Later::EmergencyOffPrimary(command) => advance::decide(view, context, envelope, command),
         Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
+        Later::BeginRecovery(command) => super::recovery::begin(view, context, command),
+        Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
+        Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
         Later::IndexExpiry(command) => super::retention::index::decide(view, context, command),

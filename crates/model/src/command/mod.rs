@@ -41,6 +41,8 @@ pub mod publish;
 pub mod put_table;
 pub mod record_crossings;
 pub mod record_override;
+#[doc(hidden)]
+pub mod recovery;
 pub mod remember;
 pub mod removal;
 pub mod remove;

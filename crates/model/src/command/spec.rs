@@ -226,6 +226,10 @@ specify! { Later, it;
     DecideEdit: Level::VERDICT, Remembered, Small, [], unsigned;
     EmergencyOffPrimary: Level::VERDICT, Remembered, Small, [], unsigned;
     CorrectCrossing: Level::VERDICT, Remembered, Small, [], unsigned;
+    // Its plan has signatures of its own.
+    BeginRecovery: Level::REPAIR, Reapplied, Small, [], unsigned;
+    AdvanceRecovery: Level::REPAIR, Reapplied, Small, [], unsigned;
+    RaiseSenderFloor: Level::REPAIR, Reapplied, Small, [], unsigned;
     Repair: Level::REPAIR, Reapplied, Small, [], unsigned;
     HandOverAfterRestore: Level::REPAIR, Reapplied, Small, [], unsigned;
     IndexExpiry: Level::REPAIR, Reapplied, if it.records.is_empty() { Small } else { Bulk }, [], unsigned;

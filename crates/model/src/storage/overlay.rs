@@ -25,6 +25,7 @@ const CACHED: &[&[u8]] = &[
     tables::SCALE.tag,
     tables::LAYOUT.tag,
     tables::AUDIT_GROUPS.tag,
+    tables::RECOVERIES.tag,
 ];
 
 /// Uncommitted changes over a store.

@@ -43,6 +43,7 @@ use crate::cluster::level::Level;
 use crate::cluster::outbox::{Destination, Lane, Posted};
 use crate::cluster::placement::Applied;
 use crate::cluster::placement::repair::Repair;
+use crate::cluster::recovery::Recovery;
 use crate::cluster::scale::{Held, RemovedGroups, Scale, Split};
 use crate::cluster::slots::SlotMap;
 use crate::crypto::merkle::{Frontier, Hash, Node};
@@ -191,6 +192,11 @@ declare! {
     [0xe5] REMOVED_GROUPS: () => RemovedGroups, Group, Plain, Always;
     /// How many entries of another group's retention ledger were appended to this one's.
     [0xe6] CARRIED: GroupId => u64, Group, Plain, UntilRestore;
+
+    // The recovery of groups. From feature level 13.
+    [0x3b] RECOVERIES: GroupId => Recovery, Group, Plain, UntilRestore;
+    /// The log index that a group must have reached for its messages to be taken.
+    [0x3c] SENDER_FLOORS: GroupId => u64, Group, Plain, UntilRestore;
 
     // Islands.
     [0x56] AUTHORISATIONS: PortId => Authorisation, Group, Plain, Always;

@@ -1,0 +1,96 @@
+//! What the nodes still have of a group, and whether that agrees with the other groups about slots.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::{Source, Watch};
+use crate::base::ids::{GroupId, NodeId, SlotId};
+use crate::base::time::UnixMillis;
+use crate::cluster::backup::{Mark, Moment};
+use crate::cluster::scale::{Held, Holdings, Moved};
+use crate::cluster::slot_move::{Answer, Holding, Role};
+use crate::cluster::slots::SlotSet;
+
+/// The copy of a group that one node reads.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CopyReport {
+    pub applied: Option<Mark>,
+    /// Its log time.
+    pub time: UnixMillis,
+    /// The end of a replica's log. None for a mirror.
+    pub last_in_log: Option<Mark>,
+    pub has_all_documents: bool,
+    pub is_port: bool,
+    /// One set, or two during a change.
+    pub voters: Vec<BTreeSet<NodeId>>,
+}
+
+/// The reports of the nodes that answered.
+#[derive(Debug, Clone, Default)]
+pub struct Survey(pub BTreeMap<NodeId, CopyReport>);
+
+impl Survey {
+    fn newest(&self) -> Option<&CopyReport> {
+        self.0.values().max_by_key(|copy| copy.last_in_log.max(copy.applied))
+    }
+
+    /// The voters that did not answer.
+    pub fn lost_nodes(&self) -> BTreeSet<NodeId> {
+        let voters = self.newest().into_iter().flat_map(|copy| &copy.voters).flatten();
+        voters.copied().filter(|node| !self.0.contains_key(node)).collect()
+    }
+
+    /// Whether enough voters answered to elect a leader. Those of a log before `first` may not.
+    pub fn has_majority(&self, first: u64) -> bool {
+        let is_majority =
+            |voters: &BTreeSet<NodeId>| voters.iter().filter(|it| self.0.contains_key(it)).count() * 2 > voters.len();
+        let current = self.newest().filter(|copy| copy.applied.is_some_and(|applied| applied.index >= first));
+        current.is_some_and(|copy| copy.voters.iter().all(is_majority))
+    }
+
+    /// The replica with the most complete log.
+    pub fn best_replica(&self) -> Option<Source> {
+        let replicas = self.0.iter().filter_map(|(node, copy)| Some((copy.last_in_log?, *node, copy)));
+        let (last, node, copy) = replicas.max_by_key(|(last, node, copy)| (*last, !copy.is_port, Reverse(*node)))?;
+        let committed = copy.applied.map_or(0, |applied| applied.index);
+        Some(Source { node, last, committed, complete_until: Moment(copy.time), backup: None })
+    }
+
+    /// The most advanced watch set: its node and its last entry.
+    pub fn best_watch_set(&self) -> Option<(NodeId, Mark)> {
+        let copies = self.0.iter().filter_map(|(node, copy)| Some((copy.applied?, *node, copy)));
+        let best = copies.max_by_key(|(at, node, copy)| (*at, copy.has_all_documents, !copy.is_port, Reverse(*node)));
+        best.map(|(applied, node, _)| (node, applied))
+    }
+
+    /// What a recovery from a source would have of the watch set. Only entries that are known to be committed count: the
+    /// end of a log may be that of a leader who was replaced.
+    pub fn watch(&self, source: &Source, mark: Option<u64>) -> Option<Watch> {
+        let (node, last) = self.best_watch_set()?;
+        let is_mark_reached = mark.is_some_and(|mark| last.index.max(source.committed) >= mark);
+        Some(Watch { mark, node, last, is_mark_reached })
+    }
+}
+
+/// The slots that came to a group or left it after its source ends, at entry `last`. `holdings` has the source's word for
+/// the group, and `newest` is that of its most advanced copy.
+pub fn disputed_slots(holdings: &Holdings, (group, last): (GroupId, u64), newest: &Moved) -> SlotSet {
+    let owns = |holding: Holding| matches!(holding.role, Role::Owner { .. });
+    let is_disputed = |slot: &SlotId| {
+        let own = holdings.of(group, *slot);
+        let later = newest.get(slot).copied().unwrap_or_else(|| Held::at_first(Some(&holdings.first), group, *slot));
+        if later.since > last || (later.holding.epoch, owns(later.holding)) != (own.epoch, owns(own)) {
+            return true;
+        }
+        let others = holdings.groups.keys().map(|other| holdings.of(*other, *slot));
+        let Some(other) = others.filter(|other| other.epoch > own.epoch).max_by_key(|other| other.epoch) else {
+            return false;
+        };
+        let can_adopt = matches!(other.role, Role::Keeper { .. })
+            && matches!(own.role, Role::Taker { id, sealed: Some(_) } if id.epoch == other.epoch);
+        owns(own) || (other.answer() == Answer::Elsewhere(group) && !can_adopt)
+    };
+    SlotSet::all().iter().filter(is_disputed).collect()
+}

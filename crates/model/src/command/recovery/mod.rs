@@ -1,0 +1,204 @@
+//! The commands that recover a records group: the directory's record of it, and the other groups' refusal of messages
+//! from its old log.
+
+pub mod rebuild;
+#[cfg(test)]
+mod rebuild_test;
+#[cfg(test)]
+mod recovery_test;
+#[cfg(test)]
+pub(crate) mod testing;
+
+use serde::{Deserialize, Serialize};
+
+use super::deliver::{self, Deliver};
+use super::growth::{is_removed, place};
+use super::people::ground::at_home;
+use super::remember::{AUDIT, post_here, told};
+use super::scale::{done, unfit};
+use crate::audit::event::{EventDraft, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{ClusterId, GroupId, RequestId, SlotId};
+use crate::base::time::UnixMillis;
+use crate::cluster::backup::may_approve;
+use crate::cluster::info::ClusterInfo;
+use crate::cluster::outbox::Message;
+use crate::cluster::recovery::{PLAN_VALID_MS, Plan, Recovery, SignedPlan};
+use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::crypto::certificate::{Bearer, CertificateName};
+use crate::records::retention::Purge;
+use crate::storage::ledger::{self, Fact};
+use crate::storage::tables::{RECOVERIES, SENDER_FLOORS, WATCH_MARKS};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
+use crate::storage::{Result, State};
+
+/// Orders a recovery. From this entry on, the group's old log counts for nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginRecovery {
+    pub signed: SignedPlan,
+    pub event: EventDraft,
+}
+
+/// Lets a recovered group change its watch set again, and notes whether it has all its voters.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AdvanceRecovery {
+    pub group: GroupId,
+    pub first: u64,
+    pub is_done: bool,
+}
+
+/// The last recovery of each group that had one.
+pub fn recoveries(directory: &State<'_>) -> Result<Vec<Recovery>> {
+    RECOVERIES.scan(directory).values(usize::MAX)
+}
+
+/// A plan that is in force already changes nothing.
+pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }: &BeginRecovery) -> Read<Effects> {
+    let cluster = match at_home(view, context)? {
+        Ok(cluster) => cluster,
+        Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
+    };
+    let (plan, group) = (&signed.plan, signed.plan.group);
+    if RECOVERIES.read(view, &group)?.is_some_and(|last| last.plan == *plan) {
+        return done(Vec::new());
+    }
+    if let Some(reason) = hindrance(view, &cluster, context.time, plan)? {
+        return unfit(reason);
+    }
+    if let Some(refusal) = unapproved(view, cluster.cluster, context.time, signed)? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let highest = recoveries(view.state()).map_err(unreadable)?.iter().map(|it| it.first).max();
+    let Some(first) = plan.first(highest.unwrap_or(0)) else { return unfit("the plan's log positions are too high") };
+    let recovery = Recovery { plan: plan.clone(), first, ordered: context.time, is_open: false, is_done: false };
+    let mut writes = vec![RECOVERIES.put(&group, &recovery)?];
+    writes.extend(place(view, group, plan.holders.clone())?);
+    if let Some(mut applied) = view.placement()? {
+        applied.placement.voters.insert(group.number(), plan.holders.clone());
+        writes.push(Write::PutPlacement(applied));
+    }
+    // The last holds before the loss may be missing, so a person must order the purge again.
+    let running = view.state().last_purge().map_err(unreadable)?.filter(|it| it.finished.is_none() && !it.stopped);
+    if let Some(purge) = running {
+        writes.extend(ledger::record(view, vec![Fact::Purge(Purge { stopped: true, ..purge })])?);
+    }
+    let event = Message::Audit(told(event, Verdict::Changed, None, Vec::new()));
+    writes.extend(post_here(view, context, SlotId(0), vec![(AUDIT, event)])?);
+    done(writes)
+}
+
+/// Why a group of this cluster cannot be recovered, whatever the plan.
+pub fn refuse_group(view: &dyn View, group: GroupId) -> Read<Option<String>> {
+    let count = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
+    let split = view.state().open_split().map_err(unreadable)?;
+    Ok(Some(match group {
+        GroupId::Directory => "a lost directory needs a whole restore (`portcullis-node restore`)".into(),
+        GroupId::Audit(_) => format!(
+            "{group} cannot be recovered alone, because its signed log would fork; it needs a whole restore \
+             (`portcullis-node restore`)"
+        ),
+        GroupId::Records(number) if number >= count || is_removed(view, group)? => {
+            format!("{group} is not a group of this cluster")
+        }
+        _ if split.is_some_and(|(split, order)| !split.is_ready && order.to == group) => {
+            format!("{group} has no slots yet; stop its split instead (`portcullis slots stop`)")
+        }
+        _ => return Ok(None),
+    }))
+}
+
+/// The group's watch mark.
+pub fn watch_mark(directory: &State<'_>, group: GroupId) -> Result<Option<u64>> {
+    Ok(WATCH_MARKS.get(directory, &())?.and_then(|marks| marks.0.get(&group).copied()))
+}
+
+fn hindrance(view: &dyn View, cluster: &ClusterInfo, now: UnixMillis, plan: &Plan) -> Read<Option<String>> {
+    if let Some(reason) = refuse_group(view, plan.group)? {
+        return Ok(Some(reason));
+    }
+    let reason = if plan.cluster != cluster.cluster {
+        "the plan is for another cluster"
+    } else if !plan.is_well_formed() || !plan.holders.contains(&plan.source.node) {
+        "the plan is malformed"
+    } else if now.since(plan.planned.0).max(plan.planned.0.since(now)) > PLAN_VALID_MS {
+        "the plan is more than three days old"
+    } else if RECOVERIES.read(view, &plan.group)?.map_or(0, |last| last.first) != plan.follows {
+        "another recovery of the group was ordered since the plan"
+    } else if watch_mark(view.state(), plan.group).map_err(unreadable)? != plan.watch.mark {
+        "the group has changed its lookouts since the plan"
+    } else {
+        return Ok(None);
+    };
+    Ok(Some(format!("{reason}; make a new one")))
+}
+
+/// Checks the signatures as a restore does. A cluster without accounts needs none.
+fn unapproved(view: &dyn View, cluster: ClusterId, now: UnixMillis, signed: &SignedPlan) -> Read<Option<Refusal>> {
+    let refuse = |text: String| Ok(Some(Refusal::new(RefusalCode::NotEntitled, text)));
+    let note = match signed.note() {
+        Ok(note) => note,
+        Err(error) => return refuse(error.to_string()),
+    };
+    let mut signers = Vec::new();
+    for signature in &note.signatures {
+        let name = signature.name.replace("%2B", "+").parse::<CertificateName>();
+        let (key, profile) = match name.map(|name| name.bearer) {
+            Ok(Bearer::User(user)) => (view.signing_key(&user)?, view.profile(&user)?),
+            _ => (None, None),
+        };
+        let has_signed = key.and_then(|key| key.verifier(cluster)).is_some_and(|key| key.verify(&note).is_ok());
+        let Some(profile) = profile.filter(|_| has_signed) else {
+            return refuse(format!(
+                "the signature of {} does not match their registered key or this plan",
+                signature.name
+            ));
+        };
+        signers.extend(view.state().facts_of(&profile, now).map_err(unreadable)?.map(|facts| facts.principal));
+    }
+    if view.any_profile()? && !may_approve(&signers, now) {
+        return refuse(
+            "two eligible users must sign the plan (`portcullis recover-group approve`): one with \
+             cluster-administration, and another with that or audit-read"
+                .into(),
+        );
+    }
+    Ok(None)
+}
+
+/// It says nothing of a recovery that a later one has replaced.
+pub fn advance(view: &dyn View, AdvanceRecovery { group, first, is_done }: &AdvanceRecovery) -> Read<Effects> {
+    let Some(last) = RECOVERIES.read(view, group)?.filter(|last| last.first == *first) else {
+        return unfit("another recovery of the group was ordered");
+    };
+    done(vec![RECOVERIES.put(group, &Recovery { is_open: true, is_done: last.is_done || *is_done, ..last })?])
+}
+
+/// Whether the directory refuses a watch mark: one of the old log, or one that would outdate its mirrors too early.
+pub(super) fn refuses_mark(view: &dyn View, group: GroupId, index: u64) -> Read<bool> {
+    Ok(RECOVERIES.read(view, &group)?.is_some_and(|last| !last.is_open || index < last.first))
+}
+
+/// From this entry on, the group takes no message from a copy of the sender that has not reached an index.
+pub fn raise_sender_floor(view: &dyn View, (sender, first): (GroupId, u64)) -> Read<Effects> {
+    let floor = SENDER_FLOORS.read(view, &sender)?.unwrap_or(0).max(first);
+    done(vec![SENDER_FLOORS.put(&sender, &floor)?])
+}
+
+/// The request id of a delivery: the group that sends it, and how far that has applied its log.
+pub fn delivery_id(sender: GroupId, applied: u64) -> RequestId {
+    RequestId(((u128::from(sender.number()) << 64) | u128::from(applied)).to_be_bytes())
+}
+
+/// [`deliver::decide`], unless the messages come from a log that a recovery has replaced. They would use up sequence
+/// numbers that the new log gives to other messages.
+pub(super) fn deliver(view: &dyn View, context: Context, envelope: &Envelope, command: &Deliver) -> Read<Effects> {
+    let id = u128::from_be_bytes(envelope.request.0);
+    if let Some(sender) = u32::try_from(id >> 64).ok().and_then(GroupId::from_number)
+        && SENDER_FLOORS.read(view, &sender)?.is_some_and(|floor| (id as u64) < floor)
+    {
+        return unfit(format!("{sender} was recovered, and these messages are of its old log"));
+    }
+    deliver::decide(view, context, command)
+}

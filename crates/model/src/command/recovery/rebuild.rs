@@ -1,0 +1,235 @@
+//! Turns the source of a recovery into the group's first state. The node that rebuilds the group applies these writes
+//! outside the log. All but those of [`resume`] may be repeated.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::people::Party;
+use crate::base::ids::{GroupId, ImportId, SlotId};
+use crate::base::limits::SLOTS;
+use crate::cluster::backup::mend_lane;
+use crate::cluster::level::Level;
+use crate::cluster::outbox::{Destination, Lane};
+use crate::cluster::scale::{Held, Holdings, Row};
+use crate::cluster::slot_move::Role;
+use crate::cluster::slots::SlotSet;
+use crate::command::remember::put;
+use crate::command::retention::erase::replay;
+use crate::records::record::{RecordState, StoredRecord};
+use crate::storage::ledger::{Fact, LedgerEntry};
+use crate::storage::tables::{
+    CHANGE_HEADS, ENTRY_VERSIONS, FENCE, IMPORTS, LEDGER, LOOKOUT_CHANGES, OUTBOX, OVERRIDES, PENDING_EDITS, POSTED,
+    RECORDS, SENDER_FLOORS, SOURCE_MARKS, VERSIONS,
+};
+use crate::storage::view::{Read, View, Write, unreadable};
+use crate::storage::watch::Changes;
+use crate::storage::{Result, Slotted, State, Value, keys};
+
+/// Empty entries that are added to the ledger. A lost node's backups may have a few entries more than any that were
+/// found, and it would not copy later entries with the same numbers.
+const LEDGER_MARGIN: u64 = 256;
+
+/// The slots that a group owns.
+pub fn owned(holdings: &Holdings, group: GroupId) -> SlotSet {
+    SlotSet::all().iter().filter(|slot| matches!(holdings.of(group, *slot).role, Role::Owner { .. })).collect()
+}
+
+/// Takes over a page of a watch set that is ahead of the source. Nothing is deleted for being absent there.
+pub fn carry(view: &dyn View, slots: &SlotSet, page: Changes) -> Read<Vec<Write>> {
+    let (mut records, mut rows) = (Vec::new(), Vec::new());
+    for (key, value) in page {
+        let Some(value) = value.filter(|_| keys::slot_of(&key).is_none_or(|slot| slots.contains(slot))) else {
+            continue;
+        };
+        let is_copied =
+            [VERSIONS.tag, OVERRIDES.tag, LOOKOUT_CHANGES.tag, FENCE.tag].iter().any(|it| key.starts_with(it));
+        if key.starts_with(RECORDS.tag) {
+            records.extend(carry_record(view, StoredRecord::from_row(&key, &value).map_err(unreadable)?)?);
+        } else if is_copied {
+            rows.push(Write::PutRow(Row { key, value, beside: Vec::new() }));
+        }
+    }
+    records.extend(rows);
+    Ok(records)
+}
+
+/// The record with its tokens, its deadlines and what else follows from it.
+fn carry_record(view: &dyn View, record: StoredRecord) -> Read<Vec<Write>> {
+    let header = record.header.clone();
+    let (dataset, id) = (header.dataset, header.id);
+    let before = view.record(dataset, id)?;
+    if before.as_ref() == Some(&record) {
+        return Ok(Vec::new());
+    }
+    let mut writes = put(before.as_ref(), record);
+    // The search index is built again, and the log index of the change is copied.
+    writes.retain(|write| !matches!(write, Write::Feed(_)));
+    // The source may end with versions that were never acknowledged.
+    let outdated = header.version..=before.map_or(0, |before| before.header.version);
+    writes.extend(outdated.map(|version| VERSIONS.delete(&(dataset, Slotted(id), version))));
+    if let Some(edit) = PENDING_EDITS.read(view, &Slotted(id))? {
+        writes.push(match edit.remaining(&header) {
+            Some(edit) => PENDING_EDITS.put(&Slotted(id), &edit)?,
+            None => PENDING_EDITS.delete(&Slotted(id)),
+        });
+    }
+    // Without a mark, no later import would remove it.
+    if let Some(list) = header.source.map(|source| source.list) {
+        if header.state != RecordState::Active {
+            writes.push(Write::DeleteSourceMark(list, id));
+        } else if SOURCE_MARKS.read(view, &(list.clone(), id))?.is_none() {
+            writes.push(Write::PutSourceMark(list, id, ImportId::default()));
+        }
+    }
+    Ok(writes)
+}
+
+/// Applies the next entry of the group's retention ledger. It keeps its number, by which backups copy the ledger.
+pub fn replay_ledger(view: &dyn View, (group, slots): (GroupId, &SlotSet), entry: &LedgerEntry) -> Read<Vec<Write>> {
+    // The ledger of `records-0` also has the facts of removed groups.
+    let is_own = |fact: &&Fact| match fact {
+        Fact::Purged((id, _)) | Fact::Holds((id, _)) => slots.contains(id.slot()),
+        Fact::Tally(((_, counted_by, _), _)) => *counted_by == group,
+        _ => false,
+    };
+    let (mut writes, _) = replay(view, &Vec::from_iter(entry.0.iter().filter(is_own)))?;
+    writes.push(LEDGER.put(&(view.state().ledger_length().map_err(unreadable)? + 1), entry)?);
+    Ok(writes)
+}
+
+/// How far a group has come with a lane that begins there.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sent {
+    /// The last message that it will not send again.
+    pub settled: u64,
+    pub has_more: bool,
+}
+
+impl Sent {
+    /// Reads it, given the lane's last sequence number.
+    pub fn of(state: &State<'_>, lane: Lane, posted: u64) -> Result<Self> {
+        let oldest = OUTBOX.under(state, &(lane.from, lane.to)).keys(1, |key| key.2)?.pop();
+        Ok(Self { settled: oldest.map_or(posted, |oldest| oldest.saturating_sub(1)), has_more: oldest.is_some() })
+    }
+
+    /// Of two groups that both have the lane, as they do while its slot moves.
+    pub fn and(self, other: Self) -> Self {
+        match (self.has_more, other.has_more) {
+            (true, true) => Self { settled: self.settled.min(other.settled), has_more: true },
+            (true, false) => self,
+            (false, true) => other,
+            (false, false) => Self { settled: self.settled.max(other.settled), has_more: false },
+        }
+    }
+}
+
+/// What the rest of the cluster says, after it has stopped listening to the group's old log.
+#[derive(Debug, Clone)]
+pub struct Surroundings {
+    pub level: Level,
+    /// With the source's word for the group.
+    pub holdings: Holdings,
+    pub floors: Vec<(Party, u64)>,
+    /// Each recovered group, with the start of its log.
+    pub recovered: Vec<(GroupId, u64)>,
+    /// The groups whose lanes were read. Any other is recovered later, and then adapts to this one.
+    pub asked: BTreeSet<GroupId>,
+    /// Their cursors of the lanes from the group.
+    pub cursors: BTreeMap<Lane, u64>,
+    /// Their lanes to the group.
+    pub sent: BTreeMap<Lane, Sent>,
+}
+
+impl Surroundings {
+    /// Whether one end of a lane is in a group that was asked. The directory's lanes begin beyond all slots.
+    fn has_asked(&self, end: Destination) -> bool {
+        match end {
+            Destination::Group(group) => self.asked.contains(&group),
+            Destination::Slot(slot) if slot.0 >= SLOTS => self.asked.contains(&GroupId::Directory),
+            Destination::Slot(slot) => self.holdings.answers(slot).is_some_and(|group| self.asked.contains(&group)),
+        }
+    }
+}
+
+/// The last writes, which must be stored together with the first position of the new log.
+pub fn resume(view: &dyn View, (group, first): (GroupId, u64), around: &Surroundings) -> Read<Vec<Write>> {
+    let (state, slots) = (view.state(), owned(&around.holdings, group));
+    let mut writes = vec![Write::PutLevel(around.level.max(view.level()?))];
+    writes.extend(view.slot_map()?.is_none().then(|| Write::PutSlotMap(around.holdings.first.clone())));
+    for (party, epoch) in &around.floors {
+        writes.push(Write::PutFloor(party.clone(), view.floor(party)?.max(*epoch)));
+    }
+    for (sender, floor) in &around.recovered {
+        writes.push(SENDER_FLOORS.put(sender, floor)?);
+    }
+    for slot in slots.iter() {
+        // No number is given twice, and every reader of the change log finds a gap.
+        for counter in [CHANGE_HEADS, ENTRY_VERSIONS] {
+            writes.push(counter.put(&slot, &counter.read(view, &slot)?.unwrap_or(0).saturating_add(first))?);
+        }
+        writes.extend(end_moves(&around.holdings, group, slot));
+    }
+    // An import that went on would remove the entries whose marks are lost.
+    let imports = IMPORTS.scan(state).rows(usize::MAX, |list, import| (list, import)).map_err(unreadable)?;
+    writes.extend(imports.iter().filter(|(_, import)| import.ended.is_none()).map(|(list, _)| IMPORTS.delete(list)));
+    let length = state.ledger_length().map_err(unreadable)?;
+    for number in length + 1..=length + LEDGER_MARGIN {
+        writes.push(LEDGER.put(&number, &LedgerEntry(Vec::new()))?);
+    }
+    writes.extend(mend_outgoing(view, &slots, around)?);
+    writes.extend(mend_incoming(view, (group, &slots), around)?);
+    Ok(writes)
+}
+
+/// Calls off every move of an owned slot that any group knows of. An open order then begins it again.
+fn end_moves(holdings: &Holdings, group: GroupId, slot: SlotId) -> Option<Write> {
+    let held = holdings.held(group, slot);
+    let Role::Owner { attempts, .. } = held.holding.role else { return None };
+    let known = holdings.groups.keys().map(|other| holdings.of(*other, slot)).flat_map(|other| {
+        let taken = if let Role::Taker { id, .. } = other.role { Some(id) } else { None };
+        taken.into_iter().chain(other.over)
+    });
+    let attempts = known.filter(|id| id.epoch == held.holding.epoch).map(|id| id.attempt).fold(attempts, u64::max);
+    let mut holding = held.holding;
+    holding.role = Role::Owner { attempts, leaving: None };
+    (holding != held.holding).then_some(Write::PutHeld(slot, Held { holding, ..held }))
+}
+
+/// Each lane continues where its receiver stands.
+fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
+    let (state, mut writes) = (view.state(), Vec::new());
+    let mut lanes = BTreeMap::from_iter(around.cursors.keys().map(|lane| (*lane, 0)));
+    lanes.extend(state.all_posted().map_err(unreadable)?);
+    for (lane, posted) in lanes.into_iter().filter(|(lane, _)| slots.contains(lane.from) && around.has_asked(lane.to)) {
+        let cursor = around.cursors.get(&lane).copied().unwrap_or(0);
+        if (Sent::of(state, lane, posted).map_err(unreadable)?.settled..=posted).contains(&cursor) {
+            continue;
+        }
+        let waiting = state.posted_between(lane, 0..=posted, usize::MAX).map_err(unreadable)?;
+        writes.extend(waiting.iter().map(|message| Write::DeletePosted(lane, message.sequence)));
+        let mended = mend_lane(cursor, posted, waiting.into_iter().map(|it| (it.sequence, it)).collect());
+        writes.extend(mended.outbox.into_iter().map(Write::Post));
+        writes.push(POSTED.put(&lane, &mended.posted)?);
+    }
+    Ok(writes)
+}
+
+/// Each lane continues with the oldest message that its sender still has. Floors and links may be told twice.
+fn mend_incoming(view: &dyn View, (group, slots): (GroupId, &SlotSet), around: &Surroundings) -> Read<Vec<Write>> {
+    let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
+    let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));
+    lanes.retain(|lane| leads_to(*lane, (group, slots)) && around.has_asked(Destination::Slot(lane.from)));
+    Ok(lanes
+        .into_iter()
+        .map(|lane| Write::PutCursor(lane, around.sent.get(&lane).map_or(0, |it| it.settled)))
+        .collect())
+}
+
+/// Whether a lane ends in a group that owns these slots.
+pub fn leads_to(lane: Lane, (group, slots): (GroupId, &SlotSet)) -> bool {
+    match lane.to {
+        Destination::Group(to) => to == group,
+        Destination::Slot(slot) => slots.contains(slot),
+    }
+}

@@ -3,6 +3,7 @@
 use std::io::{Read, Write};
 use std::num::NonZeroU64;
 use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
 use std::time::Duration;
@@ -100,6 +101,12 @@ struct Flags {
     /// Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX
     #[arg(long, env = "PORTCULLIS_ARCHIVE", hide_env_values = true, value_name = "PLACE")]
     archive: Option<String>,
+    /// Restore this node from a signed plan before it starts, unless that was done; see `portcullis-node restore --help`
+    #[arg(long, value_name = "PLAN", requires = "restore_from")]
+    restore: Option<PathBuf>,
+    /// With --restore: the backups, as for --from of `restore plan` (repeatable)
+    #[arg(long, value_name = "DIR", requires = "restore")]
+    restore_from: Vec<PathBuf>,
     /// Second place for closed audit years, independent of --archive; without it they stay on the replicas
     #[arg(long, env = "PORTCULLIS_ARCHIVE_COPY", hide_env_values = true, value_name = "PLACE", requires = "archive")]
     archive_copy: Option<String>,
@@ -217,6 +224,13 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
+    if let Some(plan) = &flags.restore {
+        let key = (arguments.key_file.as_path(), arguments.key_service.as_deref());
+        let node = (arguments.node_id, arguments.data_dir.as_path());
+        if let code @ 1.. = backup::command::before_start((plan.as_path(), &flags.restore_from[..]), key, node) {
+            return ExitCode::from(code);
+        }
+    }
     match runtime.block_on(run(arguments, config, journal, vault, options)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

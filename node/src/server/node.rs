@@ -337,7 +337,8 @@ impl Node {
         };
         let Services { core, admin, routes } = Services::start(&parts, &tasks, &node_caller);
         let (parts, health) = (Arc::new(parts), core.health);
-        if let Start::First { members, .. } = &config.start {
+        // A restored node has no replica of other nodes' groups, and must not found them again.
+        if let (Start::First { members, .. }, true) = (&config.start, identity.epoch.is_founded()) {
             groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
         }
         let info = ClusterInfo {

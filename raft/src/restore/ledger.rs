@@ -7,9 +7,11 @@ use model::cluster::backup::Digest;
 use model::cluster::level::Level;
 use model::command::retention::erase::replay;
 use model::storage::ledger::{Fact, LedgerEntry};
+use model::storage::purges::Track;
 use model::storage::view::Write;
 use sha2::{Digest as _, Sha256};
 
+use super::repairs::Whole;
 use super::{Restoring, Result, encoded, unfit};
 use crate::machine::Overlay;
 
@@ -19,19 +21,20 @@ impl Restoring {
     /// Applies facts, at most one per row, to the restored groups. Returns the digest of those that the backups
     /// lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
-        let (owners, entry) = (self.mend_slots()?, (self.first_entry()?.index, Level::CASES));
+        let Whole { first, groups, owners } = self.whole()?;
+        let entry = (first.index, Level::CASES);
         let mut shares = BTreeMap::<GroupId, Vec<&Fact>>::new();
         for fact in facts {
             let group = match fact {
                 Fact::Purged((id, _)) | Fact::Holds((id, _)) => owners.get(&id.slot()),
-                Fact::Tally(((_, group, _), _)) => Some(group).filter(|group| self.groups.contains_key(*group)),
+                Fact::Tally(((_, group, _), _)) => Some(group).filter(|group| groups.contains(*group)),
                 Fact::Schedule(_) | Fact::Purge(_) | Fact::Key(_) | Fact::Account(_) => None,
             };
             shares.entry(group.copied().unwrap_or(GroupId::Directory)).or_default().push(fact);
         }
         let mut digest: Option<Sha256> = None;
         for (&group, machine) in &self.groups {
-            let (store, mut has_changed) = (machine.store(), false);
+            let (store, mut own) = (machine.store(), None::<Sha256>);
             let write = |writes| -> Result<()> {
                 let mut overlay = Overlay::new(&**store);
                 overlay.write(entry, writes).map_err(|error| unfit(group, error))?;
@@ -45,16 +48,19 @@ impl Restoring {
                 let (writes, news) = replay(&Overlay::new(&**store), facts).map_err(|error| unfit(group, error))?;
                 if !news.is_empty() {
                     write(writes)?;
-                    digest.get_or_insert_default().update(encoded(&LedgerEntry(news))?);
-                    has_changed = true;
+                    let news = encoded(&LedgerEntry(news))?;
+                    digest.get_or_insert_default().update(&news);
+                    own.get_or_insert_default().update(&news);
                 }
             }
             // The last holds before the loss may be missing, so a person must order the purge again.
-            if let Some(mut purge) = machine.read(|state| state.last_purge())?.filter(|it| it.finished.is_none()) {
+            for track in Track::ALL {
+                let Some(mut purge) = machine.read(|state| state.running_purge(*track))? else { continue };
                 purge.stopped = true;
                 write(replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unfit(group, error))?.0)?;
             }
-            if has_changed {
+            if let Some(own) = own {
+                self.record().ledgers.insert(group, Digest(own.finalize().into()));
                 store.compact().await?;
             }
         }

@@ -73,7 +73,7 @@ impl Restoring {
             }
             for group in waiting.into_iter().map(|(group, _)| group).collect::<BTreeSet<_>>() {
                 let all = keys::outbox_lane(lane);
-                self.machine(group)?.store().write(vec![Op::DeleteRange(all.clone(), after_prefix(&all))])?;
+                self.repair(group, vec![Op::DeleteRange(all.clone(), after_prefix(&all))])?;
             }
             self.write_lane(owner(lane.from), lane, &mended)?;
         }
@@ -85,7 +85,7 @@ impl Restoring {
         for posted in &mended.outbox {
             batch.push(Op::Put(keys::outbox(lane, posted.sequence), encoded(posted)?));
         }
-        Ok(self.machine(sender)?.store().write(batch)?)
+        self.repair(sender, batch)
     }
 
     /// Returns the group that each slot has then.
@@ -102,7 +102,7 @@ impl Restoring {
                 holdings.groups.keys().map(|group| (*group, holdings.held(*group, slot))).collect();
             owners.extend(mend_slot(&mut held, index).map(|owner| (slot, owner)));
             for (group, held) in held.into_iter().filter(|(group, held)| *held != holdings.held(*group, slot)) {
-                self.machine(group)?.store().write(vec![Op::Put(keys::held(slot), encoded(&held)?)])?;
+                self.repair(group, vec![Op::Put(keys::held(slot), encoded(&held)?)])?;
             }
         }
         let without: SlotSet = SlotSet::all().iter().filter(|slot| !owners.contains_key(slot)).collect();

@@ -3,11 +3,12 @@
 
 mod ledger;
 mod mend;
+mod repairs;
 #[doc(hidden)]
 pub mod upload;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use model::audit::event::EventDraft;
 use model::base::codec::{self, Stored};
@@ -15,11 +16,14 @@ use model::base::ids::{GroupId, NodeId};
 use model::base::limits::OUTBOX_BATCH_MAX;
 use model::base::time::UnixMillis;
 use model::cluster::backup::{Chain, Digest, Mark, Tree};
+use model::cluster::layout::Layout;
 use model::cluster::outbox::{Destination, Lane, Posted};
+use model::cluster::placement::Applied;
 use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::append::AppendEvents;
 use model::command::envelope::Envelope;
+use model::storage::tables::{LAYOUT, PLACEMENT};
 use openraft::EntryPayload;
 use openraft::storage::RaftStateMachine;
 
@@ -70,13 +74,24 @@ pub struct Restoring {
     /// Messages that left an outbox while entries were applied again: their receiver may be of a moment before.
     forgotten: VecDeque<(usize, Posted)>,
     forgotten_bytes: usize,
+    record: Mutex<repairs::Record>,
+    /// Set if only some groups are here.
+    given: Option<repairs::Whole>,
 }
 
 impl Restoring {
     /// Over an engine that holds nothing.
     pub fn new(engine: Arc<dyn Engine>) -> Result<Self> {
-        let log = engine.log()?;
-        Ok(Self { engine, log, groups: BTreeMap::new(), forgotten: VecDeque::new(), forgotten_bytes: 0 })
+        let (log, record) = (engine.log()?, Mutex::default());
+        Ok(Self {
+            engine,
+            log,
+            groups: BTreeMap::new(),
+            forgotten: VecDeque::new(),
+            forgotten_bytes: 0,
+            record,
+            given: None,
+        })
     }
 
     /// The groups that are there so far.
@@ -205,6 +220,9 @@ impl Restoring {
 
     /// The entry that all groups begin the new epoch with.
     fn first_entry(&self) -> Result<StoredLogId> {
+        if let Some(given) = &self.given {
+            return Ok(given.first);
+        }
         let (mut term, mut index) = (0, 0);
         for machine in self.groups.values() {
             let applied = machine.read(|state| state.position())?.applied;
@@ -220,15 +238,49 @@ impl Restoring {
         members: &BTreeMap<NodeId, String>,
         (time, events): (UnixMillis, Vec<EventDraft>),
     ) -> Result<()> {
-        let first = self.first_entry()?;
         let addresses: BTreeMap<u64, String> =
             members.iter().map(|(node, address)| (node.0, address.clone())).collect();
         let members = Members { voters: vec![addresses.keys().copied().collect()], addresses };
+        let of_groups = self.groups().map(|group| (group, members.clone())).collect();
+        self.begin_with(of_groups, Vec::new(), (time, events)).await
+    }
+
+    /// The same under a layout, with the voters of its placement. The other members are learners of the directory.
+    #[doc(hidden)]
+    pub async fn begin_sharded(
+        self,
+        (layout, applied): (&Layout, &Applied),
+        (time, events): (UnixMillis, Vec<EventDraft>),
+    ) -> Result<()> {
+        let mut of_groups = BTreeMap::new();
+        for group in self.groups() {
+            let Some(voters) = applied.placement.voters.get(&group.number()) else { continue };
+            let members = applied.placement.members.iter();
+            let members = members.filter(|(node, _)| group == GroupId::Directory || voters.contains(*node));
+            let addresses = members.map(|(node, address)| (node.0, address.clone())).collect();
+            of_groups.insert(group, Members { voters: vec![voters.iter().map(|node| node.0).collect()], addresses });
+        }
+        let rows = vec![Op::Put(LAYOUT.key(&()), encoded(layout)?), Op::Put(PLACEMENT.key(&()), encoded(applied)?)];
+        self.begin_with(of_groups, rows, (time, events)).await
+    }
+
+    /// `rows` are for the directory.
+    async fn begin_with(
+        self,
+        mut members: BTreeMap<GroupId, Members>,
+        mut rows: Vec<Op>,
+        (time, events): (UnixMillis, Vec<EventDraft>),
+    ) -> Result<()> {
+        let first = self.first_entry()?;
         for (group, mut machine) in self.groups {
+            let members = members.remove(&group).ok_or_else(|| unfit(group, "the plan gives it no members"))?;
             let of_the_old = model::storage::tables::dropped_by_restore(group);
             machine
                 .store()
                 .write(of_the_old.map(|prefix| Op::DeleteRange(prefix.to_vec(), after_prefix(prefix))).collect())?;
+            if group == GroupId::Directory && !rows.is_empty() {
+                machine.store().write(std::mem::take(&mut rows))?;
+            }
             if group == GroupId::Audit(0) {
                 let envelope =
                     Envelope { time, ..of_the_cluster(Command::AppendEvents(AppendEvents { events: events.clone() })) };
@@ -236,8 +288,7 @@ impl Restoring {
                 apply(&mut machine, vec![Entry { log_id: first.into(), payload }]).await?;
             }
             let mut position = machine.read(|state| state.position())?;
-            (position.applied, position.members, position.members_at) =
-                (Some(first), Some(members.clone()), Some(first));
+            (position.applied, position.members, position.members_at) = (Some(first), Some(members), Some(first));
             machine.store().write(vec![Op::Put(keys::APPLIED.to_vec(), encoded(&position)?)])?;
             machine.flush().await?;
             let vote = StoredVote { term: first.term + 1, node: 0, committed: false };

@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::note::Note;
 use model::base::limits::DEADLINE_MAX_MS;
-use model::cluster::backup::Plan;
+use model::cluster::backup::sharded::{Assignment, PlanText, split_file};
 
 use crate::context::Globals;
 use crate::view::backup::{Approved, Coverage};
@@ -113,17 +113,43 @@ async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
 
 fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {
     let text = cli_base::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
-    let mut note =
-        Note::signed_or_not(text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
-    let plan: Plan = serde_json::from_str(&note.text)
-        .map_err(|error| CliError::Usage(format!("{} is not a restore plan: {error}", path.display())))?;
+    let (signed, repairs) = split_file(&text);
+    let mut note = Note::signed_or_not(signed.to_string())
+        .map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
+    let (plan, layout) = serde_json::from_str::<PlanText>(&note.text)
+        .map_err(|error| CliError::Usage(format!("{} is not a restore plan: {error}", path.display())))?
+        .into_parts();
+    if layout.as_ref().is_some_and(|layout| layout.repairs_in(repairs).is_none()) {
+        return Err(CliError::Usage(format!("the last line of {} is missing or was changed", path.display())));
+    }
     if is_accepted {
         let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
         let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);
         note = note.with(signature);
         note.signatures.sort_by(|one, other| one.name.cmp(&other.name));
-        write_atomically(path, note.to_string().as_bytes())?;
+        write_atomically(path, format!("{note}{repairs}").as_bytes())?;
     }
     let signed_by = note.signatures.into_iter().map(|signature| signature.name).collect();
-    globals.output.show(&Approved { plan, signed_by }, Approved::to_text)
+    globals.output.show(&Reviewed { approved: Approved { plan, signed_by }, layout }, Reviewed::to_text)
+}
+
+/// A plan with its layout, if it has one.
+#[derive(serde::Serialize)]
+struct Reviewed {
+    #[serde(flatten)]
+    approved: Approved,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    layout: Option<Assignment>,
+}
+
+impl Reviewed {
+    fn to_text(&self) -> String {
+        let mut lines = Vec::new();
+        for (group, nodes) in self.layout.iter().flat_map(|layout| &layout.voters) {
+            let nodes = Vec::from_iter(nodes.iter().map(ToString::to_string)).join(", ");
+            lines.push(format!("{group} will vote on nodes {nodes}."));
+        }
+        lines.push(self.approved.to_text());
+        lines.join("\n")
+    }
 }

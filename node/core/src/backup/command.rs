@@ -11,19 +11,21 @@ use model::audit::note::Note;
 use model::base::ids::{GroupId, NodeId};
 use model::base::limits::CLOCK_AHEAD_MAX_MS;
 use model::base::time::{Clock, UnixMillis};
+use model::cluster::backup::sharded::{Assignment, PlanText, split_file};
 use model::cluster::backup::{FORMAT, Manifest, Plan, Wish};
+use model::cluster::placement::Site;
 use model::keys::seal::Keyring;
 use raft::backup::Replica;
-use raft::restore::RestoreError;
+use raft::restore::{RestoreError, Restoring};
 use raft::storage::Engine;
 use raft::storage::rocks::{Limits, RocksEngine};
 use serde_json::json;
 
-use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, refuse_uncovered, rehearse_with};
+use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, epoch_of, refuse_uncovered, rehearse_with};
 use super::take::Writer;
-use super::{Archive, BackupError, Directory, Found, Result, pick, places, refused};
+use super::{Archive, BackupError, Directory, Found, Result, pick, places, refused, sharded};
 use crate::runtime::env::{SystemClock, Work};
-use crate::runtime::identity::Identity;
+use crate::runtime::identity::{self, Identity};
 use crate::runtime::topology::members_of;
 use crate::runtime::vault::as_url;
 
@@ -40,9 +42,9 @@ const RESTORE: &str = "A restore creates a new cluster with new nodes. Stop the 
   portcullis-node restore plan --from /backup/1 --key-file cluster.key --scratch /srv/trial \\
       --members 11=10.0.0.1:7000,12=10.0.0.2:7000,13=10.0.0.3:7000 --reason 'the site is lost' > plan.txt
   portcullis backup approve plan.txt --accept-the-loss      # by two persons, one after the other
-  portcullis-node restore apply plan.txt --from /backup/1 --key-file cluster.key --node-id 11 --data-dir /srv/node
+  portcullis-node --restore plan.txt --restore-from /backup/1 --node-id 11 --data-dir /srv/node ...   # on each machine
 
-Then start each node on its directory, without --cluster-id and --join.";
+The last command restores the node and starts it. `restore apply` does only the first.";
 
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-node", after_help = EXIT_CODES)]
@@ -119,6 +121,13 @@ enum Restore {
         /// Ignore everything written after this time, to avoid a damaged backup object
         #[arg(long, value_name = "TIME", value_parser = time)]
         ignore_after: Option<UnixMillis>,
+        /// A member's region and zone, as 11=REGION or 11=REGION/ZONE, by which the groups of a sharded backup are
+        /// spread (repeatable)
+        #[arg(long, value_name = "ID=REGION[/ZONE]", value_parser = site_of)]
+        site: Vec<(NodeId, Site)>,
+        /// Give every member every group, even if the backup is of a sharded cluster
+        #[arg(long, conflicts_with = "site")]
+        full_replication: bool,
     },
     /// Create one node's data directory from a plan. Use the same plan file on every node.
     ///
@@ -162,6 +171,13 @@ fn time(text: &str) -> std::result::Result<UnixMillis, String> {
     UnixMillis::read("time", text).map_err(|error| error.reason)
 }
 
+fn site_of(text: &str) -> std::result::Result<(NodeId, Site), String> {
+    let parts = text.split_once('=').and_then(|(node, place)| Some((node.parse().ok()?, place)));
+    let (node, place) = parts.filter(|(_, place)| !place.is_empty()).ok_or("expected ID=REGION or ID=REGION/ZONE")?;
+    let (region, zone) = place.split_once('/').unwrap_or((place, ""));
+    Ok((NodeId(node), Site { region: region.into(), zone: zone.into(), port: None }))
+}
+
 /// Prints a message for the operator, ignoring a closed stream.
 fn say(text: impl std::fmt::Display) {
     let _ = writeln!(std::io::stderr(), "{text}");
@@ -185,14 +201,38 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
             return Some(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
+    Some(exit_code_of(run(command)))
+}
+
+/// For `portcullis-node --restore`: applies a plan, unless the data directory is already of that plan. Returns the exit
+/// code, which is 0 if the node can start.
+#[doc(hidden)]
+pub fn before_start(
+    (plan, from): (&Path, &[PathBuf]),
+    (key_file, key_service): (&Path, Option<&Path>),
+    (node_id, data_dir): (u64, &Path),
+) -> u8 {
+    let key = Key { key_file: key_file.into(), key_service: key_service.map(Path::to_path_buf) };
+    exit_code_of(async {
+        if !data_dir.join(identity::FILE).exists() {
+            return apply(plan, From { from: from.to_vec(), key }, node_id, data_dir.into()).await;
+        }
+        if Identity::of_directory(data_dir).map_err(refused)?.epoch == epoch_of(&read_note(plan)?.0) {
+            return Ok(());
+        }
+        Err(refused(format!("{} holds a node that this plan did not restore; nothing was changed", data_dir.display())))
+    })
+}
+
+fn exit_code_of(work: impl Future<Output = Result<()>>) -> u8 {
     let runtime = at(Path::new("runtime"), tokio::runtime::Builder::new_current_thread().enable_all().build());
-    let Err(error) = runtime.and_then(|runtime| runtime.block_on(run(command))) else { return Some(0) };
+    let Err(error) = runtime.and_then(|runtime| runtime.block_on(work)) else { return 0 };
     say(format!("error: {error}"));
-    Some(match error {
+    match error {
         BackupError::Io { .. } | BackupError::Group(_) => 1,
         BackupError::Refused(_) | BackupError::Restore(RestoreError::Slots(_)) => 2,
         BackupError::Damaged { .. } | BackupError::Storage(_) | BackupError::Restore(_) => 3,
-    })
+    }
 }
 
 async fn run(command: Command) -> Result<()> {
@@ -206,7 +246,21 @@ async fn run(command: Command) -> Result<()> {
         Command::Backup(Backup::Salvage { data_dir, to, without, key }) => {
             salvage(&data_dir, to, &without, key.ring().await?).await
         }
-        Command::Restore(Restore::Plan { from, scratch, members, reason, until, group, ignore_after }) => {
+        Command::Restore(Restore::Plan {
+            from,
+            scratch,
+            members,
+            reason,
+            until,
+            group,
+            ignore_after,
+            site,
+            full_replication,
+        }) => {
+            let sites = BTreeMap::from_iter(site);
+            if let Some(node) = sites.keys().find(|node| !members.contains_key(*node)) {
+                return Err(refused(format!("--site names node {node}, which is not among the --members")));
+            }
             let archives = from.archives().await?;
             let found = gather(&archives, ignore_after)?;
             say("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
@@ -217,31 +271,56 @@ async fn run(command: Command) -> Result<()> {
             }
             let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
             let rehearsed = rehearse_with(place.engine()?, (&picks, &Vec::from_iter(&archives)), wish, &begins).await;
-            let plan =
-                rehearsed.and_then(|(restoring, plan)| match restoring.read(GroupId::Directory, can_be_approved)? {
-                    true => Ok(plan),
-                    false => Err(refused(format!("the backup is intact, but {NO_SIGNERS}"))),
-                });
+            let sites = (!full_replication).then_some(&sites);
+            let text = rehearsed.and_then(|(restoring, plan)| plan_file(&restoring, plan, sites, &archives));
             place.clear()?;
-            print(serde_json::to_string_pretty(&plan?).map_err(refused)?)
+            print(text?)
         }
         Command::Restore(Restore::Apply { plan, from, node_id, data_dir }) => {
-            let (note, ring) = (read_plan(&plan)?, from.key.ring().await?);
-            let archives = from.archives().await?;
-            let ledgers = Vec::from_iter(&archives);
-            let (found, place) = (gather(&archives, None)?, Empty::at(data_dir)?);
-            let done =
-                carry_out_with((place.engine()?, NodeId(node_id)), (&found, &ledgers, &ring), &note, &begins).await;
-            let (plan, epoch) = done.or_else(|error| place.clear().and(Err(error)))?;
-            let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
-            let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
-            let added = added.map(key).collect::<std::result::Result<Vec<_>, _>>().map_err(refused)?;
-            let first = key(FIRST).map_err(refused)?;
-            print(
-                json!({ "cluster": plan.cluster, "epoch": epoch, "node": node_id, "log_key": first, "added_log_keys": added }),
-            )
+            apply(&plan, from, node_id, data_dir).await
         }
     }
+}
+
+/// The text of a plan after its trial. With `sites`, a sharded backup is restored onto a layout if there are enough
+/// members.
+fn plan_file(
+    restoring: &Restoring,
+    plan: Plan,
+    sites: Option<&BTreeMap<NodeId, Site>>,
+    archives: &[Archive],
+) -> Result<String> {
+    if !restoring.read(GroupId::Directory, can_be_approved)? {
+        return Err(refused(format!("the backup is intact, but {NO_SIGNERS}")));
+    }
+    if let (Some(before), Some(sites), [archive, ..]) = (sharded::placement_before(restoring)?, sites, archives) {
+        if plan.wish.members.len() >= before.placement.voters as usize {
+            return sharded::plan_file((restoring, plan), (&before, sites), &archive.ring);
+        }
+        say(format!("note: the layout needs {} members, so every member gets every group", before.placement.voters));
+    }
+    serde_json::to_string_pretty(&plan).map_err(refused)
+}
+
+async fn apply(path: &Path, from: From, node_id: u64, data_dir: PathBuf) -> Result<()> {
+    let (note, repairs) = read_note(path)?;
+    let ((plan, layout), ring) = (plan_in(&note, path)?, from.key.ring().await?);
+    let archives = from.archives().await?;
+    let ledgers = Vec::from_iter(&archives);
+    let (found, place) = (gather(&archives, None)?, Empty::at(data_dir)?);
+    let (node, backups) = ((place.engine()?, NodeId(node_id)), (&found[..], &ledgers[..], &ring));
+    let done = match &layout {
+        Some(layout) => sharded::carry_out(node, backups, (&note, &plan, layout, repairs.as_str()), &begins).await,
+        None => carry_out_with(node, backups, &note, &begins).await.map(|(_, epoch)| epoch),
+    };
+    let epoch = done.or_else(|error| place.clear().and(Err(error)))?;
+    let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
+    let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
+    let added = added.map(key).collect::<std::result::Result<Vec<_>, _>>().map_err(refused)?;
+    let first = key(FIRST).map_err(refused)?;
+    print(
+        json!({ "cluster": plan.cluster, "epoch": epoch, "node": node_id, "log_key": first, "added_log_keys": added }),
+    )
 }
 
 fn begins(group: GroupId, found: &Found) {
@@ -305,11 +384,18 @@ impl Empty {
     }
 }
 
-fn read_plan(path: &Path) -> Result<Note> {
+/// The note in a plan file, and its line of repairs.
+fn read_note(path: &Path) -> Result<(Note, String)> {
     let text = at(path, std::fs::read_to_string(path))?;
-    let note = Note::signed_or_not(text).map_err(refused)?;
-    let plan: Plan = serde_json::from_str(&note.text)
-        .map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?;
+    let (note, repairs) = split_file(&text);
+    Ok((Note::signed_or_not(note.to_string()).map_err(refused)?, repairs.to_string()))
+}
+
+/// The plan in a note, unless it has expired.
+fn plan_in(note: &Note, path: &Path) -> Result<(Plan, Option<Assignment>)> {
+    let (plan, layout) = serde_json::from_str::<PlanText>(&note.text)
+        .map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?
+        .into_parts();
     // The audit log's time continues from the plan's, and can never go back.
     if plan.wish.planned > SystemClock.now().after(CLOCK_AHEAD_MAX_MS) {
         return Err(refused(format!(
@@ -323,7 +409,7 @@ fn read_plan(path: &Path) -> Result<Note> {
             plan.wish.planned
         )));
     }
-    Ok(note)
+    Ok((plan, layout))
 }
 
 /// The intact part of every backup, ignoring what was written after a time.

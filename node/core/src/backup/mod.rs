@@ -14,6 +14,8 @@ mod logs;
 mod places;
 mod prune;
 mod restore;
+#[cfg(feature = "rocksdb")]
+mod sharded;
 pub mod shards;
 mod states;
 mod take;

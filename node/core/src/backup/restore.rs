@@ -11,6 +11,8 @@ use model::audit::note::Note;
 use model::base::ids::{Epoch, GroupId, NodeId, RequestId};
 use model::base::limits::PAGE_MAX;
 use model::cluster::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
+use model::cluster::info::NodeInfo;
+use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use model::crypto::certificate::{Bearer, CertificateName};
 use model::keys::data_key::DATA_KEY_FIRST;
@@ -28,6 +30,12 @@ use crate::runtime::identity::Identity;
 pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with \
      registered signing keys (`portcullis signing-key`), \
      one with cluster-administration and another with that or audit-read";
+
+/// Part of the plan of a sharded backup under full replication. Released programs wrote it, so it must not change.
+pub(super) const NO_LAYOUT: &str =
+    "The layout is not restored: every node holds every group until `portcullis cluster rebalance`.";
+pub(super) const MISMATCH: &str =
+    "the backups do not match the plan: use the same --from, or create a new plan with this version";
 
 /// The backup that each group is restored from.
 pub type Picks = BTreeMap<GroupId, Found>;
@@ -81,7 +89,7 @@ pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
 }
 
 /// The backups that a plan names, each up to its manifest, whatever was added since.
-fn picks_of(found: &[Found], plan: &Plan) -> Result<Picks> {
+pub(super) fn picks_of(found: &[Found], plan: &Plan) -> Result<Picks> {
     let named = |(group, source): (&GroupId, &Source)| {
         let upto = |found: &Found| {
             let (at, mut found) =
@@ -167,20 +175,14 @@ pub(super) async fn rehearse_with(
             "{group} is not a records group of this cluster; only records groups can be rolled back"
         )));
     }
-    if let Some(old) = nodes.iter().find(|old| wish.members.contains_key(&old.node)) {
-        let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
-        return Err(refused(format!("node {} belonged to the old cluster: use node IDs above {above}", old.node)));
-    }
+    refuse_old_ids(&nodes, &wish)?;
     let losses = restoring.mend()?;
     let replayed =
         restoring.replay_ledger(&Vec::from_iter(ledger::merge(ledgers, last.cluster)?.into_values())).await?;
     refuse_lost_keys(&restoring, &sources)?;
     let (audit, mut may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
     if let Some(common) = sources.values().map(|source| source.complete_until.0).min().filter(|_| is_sharded) {
-        may_be_lost.push(format!(
-            "All groups are complete until {common}. The layout is not restored: every node holds every group until \
-             `portcullis cluster rebalance`."
-        ));
+        may_be_lost.push(format!("All groups are complete until {common}. {NO_LAYOUT}"));
     }
     // The digest binds the signatures, and so every node, to the same ledger.
     may_be_lost.extend(
@@ -192,6 +194,12 @@ pub(super) async fn rehearse_with(
         restoring,
         Plan { restore: FORMAT, cluster: last.cluster, epoch: last.epoch, wish, sources, audit, may_be_lost },
     ))
+}
+
+pub(super) fn refuse_old_ids(nodes: &[NodeInfo], wish: &Wish) -> Result<()> {
+    let Some(old) = nodes.iter().find(|old| wish.members.contains_key(&old.node)) else { return Ok(()) };
+    let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
+    Err(refused(format!("node {} belonged to the old cluster: use node IDs above {above}", old.node)))
 }
 
 /// A directory restored to another time than a group may lack a key that the group's records need.
@@ -286,6 +294,29 @@ pub(super) async fn carry_out_with(
 ) -> Result<(Plan, Epoch)> {
     let plan: Plan =
         serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
+    check_note(note, &plan, node)?;
+    let (restoring, again) =
+        rehearse_with(engine.clone(), (&picks_of(found, &plan)?, ledgers), plan.wish.clone(), begins).await?;
+    if again != plan {
+        return Err(refused(MISMATCH));
+    }
+    let (events, format) = (approval(&restoring, ring, (&plan, note))?, highest_level(&restoring)?);
+    let (groups, epoch) = (restoring.groups().collect(), epoch_of(note));
+    restoring.begin(&plan.wish.members, (plan.wish.planned, events)).await?;
+    // Write this last, so that no node can start on an interrupted restore.
+    Identity { format, cluster: plan.cluster, epoch, node, key_check: ring.check(), groups }
+        .write(&*engine)
+        .map_err(refused)?;
+    Ok((plan, epoch))
+}
+
+/// The epoch that a signed plan begins.
+pub(super) fn epoch_of(note: &Note) -> Epoch {
+    Epoch(Digest::of(note.to_string().as_bytes()).sixteen())
+}
+
+/// The checks that need no backup.
+pub(super) fn check_note(note: &Note, plan: &Plan, node: NodeId) -> Result<()> {
     // The epoch is the note's digest, and one approval must give only one epoch.
     if !note.signatures.is_sorted_by(|one, next| one.name < next.name) {
         return Err(refused("the plan's signatures must be unique and sorted by name"));
@@ -293,36 +324,31 @@ pub(super) async fn carry_out_with(
     if !plan.wish.members.contains_key(&node) {
         return Err(refused(format!("node {node} is not among the members of the plan")));
     }
-    let (restoring, again) =
-        rehearse_with(engine.clone(), (&picks_of(found, &plan)?, ledgers), plan.wish.clone(), begins).await?;
-    if again != plan {
-        return Err(refused(
-            "the backups do not match the plan: use the same --from, or create a new plan with this version",
-        ));
+    Ok(())
+}
+
+pub(super) fn highest_level(restoring: &Restoring) -> Result<Level> {
+    let mut highest = Level::default();
+    for group in restoring.groups() {
+        highest = restoring.read(group, |state| state.level())?.max(highest);
     }
+    Ok(highest)
+}
+
+/// Checks the root keys and the signatures against the restored directory, and returns the new epoch's first events.
+pub(super) fn approval(restoring: &Restoring, ring: &Keyring, (plan, note): (&Plan, &Note)) -> Result<Vec<EventDraft>> {
     let (register, mut ring) = (restoring.read(GroupId::Directory, |state| state.root_register())?, ring.clone());
     register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;
     ring.put_in_force(register.in_force);
-    let first = plan.wish.members.keys().next().copied().unwrap_or(node);
+    let first = plan.wish.members.keys().next().copied().ok_or_else(|| refused("the plan has no members"))?;
     let mut callers =
         vec![crate::runtime::topology::of_the_node(first, crate::runtime::topology::NO_PORT).map_err(refused)?];
-    let signers = approved_by(&restoring, &plan, note)?;
+    let signers = approved_by(restoring, plan, note)?;
     if !signers.is_empty() {
         callers =
             signers.into_iter().map(|it| Caller { user: it.user, agency: it.agency, ..callers[0].clone() }).collect();
     }
-    let events = callers.iter().map(|caller| event(&ring, (&plan, note), caller)).collect::<Result<_>>()?;
-    let (groups, mut format): (Vec<GroupId>, _) = (restoring.groups().collect(), Default::default());
-    for group in &groups {
-        format = restoring.read(*group, |state| state.level())?.max(format);
-    }
-    restoring.begin(&plan.wish.members, (plan.wish.planned, events)).await?;
-    let epoch = Epoch(Digest::of(note.to_string().as_bytes()).sixteen());
-    // Write this last, so that no node can start on an interrupted restore.
-    Identity { format, cluster: plan.cluster, epoch, node, key_check: ring.check(), groups }
-        .write(&*engine)
-        .map_err(refused)?;
-    Ok((plan, epoch))
+    callers.iter().map(|caller| event(&ring, (plan, note), caller)).collect()
 }
 
 /// The signers, verified against the restored directory's keys and privileges. Empty if it has no accounts.

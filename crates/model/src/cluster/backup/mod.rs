@@ -8,6 +8,8 @@
 mod backup_test;
 mod mend;
 mod plan;
+#[doc(hidden)]
+pub mod sharded;
 
 use std::collections::BTreeMap;
 use std::fmt;

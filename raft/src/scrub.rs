@@ -1,10 +1,13 @@
 //! Removes purged records and destroyed keys from a replica's files: its tables, its snapshots and its log.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::codec;
 use model::base::ids::NodeId;
-use model::storage::tables::FENCE;
+use model::records::retention::Fence;
+use model::storage::tables::{FENCE, SCRUB_ORDER};
 use tokio::time::sleep;
 
 use crate::error::GroupError;
@@ -16,7 +19,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 const TURNS: u64 = 5;
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
 
-/// Scrubs whenever the group's fence has changed, which marks a finished purge or a key's destruction.
+/// Scrubs whenever a purge that deleted something has ended, or a key was destroyed.
 pub(crate) async fn keep(group: Group, node: NodeId, engine: Arc<dyn Engine>, log: Arc<dyn Store>) {
     loop {
         sleep(INTERVAL).await;
@@ -27,19 +30,46 @@ pub(crate) async fn keep(group: Group, node: NodeId, engine: Arc<dyn Engine>, lo
 }
 
 async fn scrub(group: &Group, node: NodeId, engine: &dyn Engine, log: &dyn Store) -> Result<(), GroupError> {
-    let Some(fence) = group.read(|state| state.0.get(FENCE.tag))? else { return Ok(()) };
     let mirror = group.machine().serving_mirror();
     let suffix = if mirror.is_some() { "-mirror" } else { "" };
-    let (marker, applied) = (format!("scrubbed-{}{suffix}", group.id()), group.status().applied);
-    if engine.read_file(&marker)?.as_ref() == Some(&fence) {
+    let (marker, turn) = (format!("scrubbed-{}{suffix}", group.id()), INTERVAL * (node.0 % TURNS) as u32);
+    let scrubbed = engine.read_file(&marker)?;
+    let fence = group.read(|state| state.0.get(FENCE.tag))?.filter(|fence| scrubbed.as_ref() != Some(fence));
+    if let Some(mirror) = mirror {
+        if let Some(fence) = fence {
+            sleep(turn).await;
+            mirror.store.compact().await?;
+            engine.write_file(&marker, &fence)?;
+        }
         return Ok(());
     }
-    sleep(INTERVAL * (node.0 % TURNS) as u32).await;
-    if let Some(mirror) = mirror {
-        mirror.store.compact().await?;
-        return Ok(engine.write_file(&marker, &fence)?);
+    let (order, marks) = group.read(|state| Ok((SCRUB_ORDER.get(state.0, &())?, state.unscrubbed()?)))?;
+    let (order_marker, order_bytes) = (format!("{marker}-order"), order.map(|index| index.to_be_bytes().to_vec()));
+    // A snapshot can bring the marks of an order that this node has already carried out.
+    let is_ordered = order.is_some_and(|order| marks.iter().any(|(_, index)| *index <= order))
+        || (order.is_some() && engine.read_file(&order_marker)? != order_bytes);
+    if fence.is_none() && !is_ordered {
+        return Ok(());
     }
-    group.machine().store().compact().await?;
+    // Nothing marks where a key was used, or what the directory or a purge below feature level 13 has deleted.
+    let is_whole =
+        fence.is_some() && (order.is_none() || fenced_keys(fence.as_deref()) != fenced_keys(scrubbed.as_deref()));
+    sleep(turn).await;
+    let applied = group.status().applied;
+    group.machine().compact_marked(is_whole).await?;
+    drop_history(group, applied, log).await?;
+    fence.iter().try_for_each(|fence| engine.write_file(&marker, fence))?;
+    order_bytes.iter().try_for_each(|order| engine.write_file(&order_marker, order))?;
+    tracing::info!(event = "retention", group = %group.id(), is_whole, "purged data was removed from disk");
+    Ok(())
+}
+
+fn fenced_keys(row: Option<&[u8]>) -> BTreeSet<u32> {
+    row.and_then(|row| codec::decode::<Fence>(row).ok()).unwrap_or_default().keys
+}
+
+/// Replaces the snapshots, and drops the log up to an index.
+async fn drop_history(group: &Group, applied: u64, log: &dyn Store) -> Result<(), GroupError> {
     if group.status().snapshot >= group.status().applied {
         // A snapshot of this very entry would be reused, with the files from before the compaction.
         group.propose(&crate::outbox::of_the_cluster(model::command::Command::Tick(())), INTERVAL).await?;
@@ -51,8 +81,5 @@ async fn scrub(group: &Group, node: NodeId, engine: &dyn Engine, log: &dyn Store
         group.purge(applied).await?;
         sleep(Duration::from_secs(1)).await;
     }
-    log.compact().await?;
-    engine.write_file(&marker, &fence)?;
-    tracing::info!(event = "retention", group = %group.id(), "purged data was removed from disk");
-    Ok(())
+    Ok(log.compact().await?)
 }

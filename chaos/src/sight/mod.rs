@@ -57,9 +57,10 @@ fn hash_of(parts: [&[u8]; 2]) -> u64 {
     hasher.finish()
 }
 
-/// Rows that are a replica's own: how far its search index has come.
+/// Rows that are a replica's own: how far its search index has come, and what it still has to compact.
 fn is_local(key: &[u8]) -> bool {
-    key.starts_with(keys::FEED) || key.starts_with(keys::FEED_TRIMMED) || key == model::storage::tables::WATCH_HEAD.tag
+    use model::storage::tables::{UNSCRUBBED, WATCH_HEAD};
+    [keys::FEED, keys::FEED_TRIMMED, WATCH_HEAD.tag, UNSCRUBBED.tag].iter().any(|tag| key.starts_with(tag))
 }
 
 impl Sight {

@@ -84,9 +84,9 @@ impl Seed {
     }
 
     fn write(&self, writes: Vec<Write>) -> Result<(), GroupError> {
-        let store = self.child.machine().store();
+        let (store, level) = (self.child.machine().store(), self.parent.machine().level().max(Level::SHARDS));
         let mut overlay = Overlay::new(&**store);
-        overlay.write((SEED_INDEX, Level::SHARDS), writes).map_err(|error| self.child.unavailable(error.0))?;
+        overlay.write((SEED_INDEX, level), writes).map_err(|error| self.child.unavailable(error.0))?;
         let mut batch = overlay.into_batch();
         // Search rebuilds its index from the rows.
         batch.retain(|op| !matches!(op, Op::Put(key, _) if key.starts_with(keys::FEED)));

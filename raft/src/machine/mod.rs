@@ -4,6 +4,7 @@
 mod copies;
 mod hot;
 mod reached;
+mod scrubbed;
 mod state;
 
 pub(crate) use model::storage::{Among, Overlay};

@@ -46,6 +46,11 @@ pub trait Store: Reader + 'static {
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(std::future::ready(Ok(())))
     }
+    /// The same for the files that can hold keys with these prefixes, which are in order.
+    #[doc(hidden)]
+    fn compact_prefixes(&self, _prefixes: Vec<Vec<u8>>) -> BoxFuture<'_, Result<()>> {
+        self.compact()
+    }
     /// The approximate size of its live files and write buffers. 0 for a store without files.
     fn live_bytes(&self) -> u64 {
         0

@@ -423,12 +423,37 @@ fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> 
 fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
     blocking(move || {
         db.flush().map_err(|error| broken("flushing", db.path(), error))?;
-        let mut options = rocksdb::CompactOptions::default();
-        options.set_exclusive_manual_compaction(false);
-        options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::Force);
-        db.compact_range_opt(None::<&[u8]>, None::<&[u8]>, &options);
+        compact_range(&db, None, None);
         Ok(())
     })
+}
+
+fn compact_range(db: &DB, from: Option<&[u8]>, to: Option<&[u8]>) {
+    let mut options = rocksdb::CompactOptions::default();
+    options.set_exclusive_manual_compaction(false);
+    options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::Force);
+    db.compact_range_opt(from, to, &options);
+}
+
+fn compact_prefixes(db: &DB, prefixes: Vec<Vec<u8>>) -> Result<()> {
+    db.flush().map_err(|error| broken("flushing", db.path(), error))?;
+    let files = db.live_files().map_err(|error| broken("listing table files", db.path(), error))?;
+    let files = Vec::from_iter(files.into_iter().filter_map(|file| file.start_key.zip(file.end_key)));
+    // Each range rewrites the files that it overlaps, so two stay apart only if that spares a file between them.
+    let mut ranges = Vec::<(Vec<u8>, Vec<u8>)>::new();
+    for from in prefixes {
+        let to = after_prefix(&from);
+        match ranges.last_mut() {
+            Some((_, end)) if !files.iter().any(|(first, last)| *first > *end && *last < from) => {
+                *end = to.max(end.clone());
+            }
+            _ => ranges.push((from, to)),
+        }
+    }
+    for (from, to) in &ranges {
+        compact_range(db, Some(from.as_slice()).filter(|from| !from.is_empty()), Some(to.as_slice()));
+    }
+    Ok(())
 }
 
 fn live_bytes(db: &DB) -> u64 {
@@ -475,6 +500,11 @@ impl Store for RocksState {
 
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         compact(self.db())
+    }
+
+    fn compact_prefixes(&self, prefixes: Vec<Vec<u8>>) -> BoxFuture<'_, Result<()>> {
+        let db = self.db();
+        blocking(move || compact_prefixes(&db, prefixes))
     }
 
     fn write(&self, batch: Batch) -> Result<()> {
@@ -704,6 +734,40 @@ mod tests {
         assert!(stored() > 200_000, "{} bytes after two flushes", stored());
         db.compact_range(Some(b"a"), Some(b"z"));
         assert!((100_000..200_000).contains(&stored()), "{} bytes after compaction", stored());
+    }
+
+    #[test]
+    fn compacting_prefixes_removes_their_deleted_rows_and_leaves_other_files_alone() {
+        const CANARY: &[u8] = b"canary of a purged record";
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let (mut options, path) = (engine.options(16 << 20).expect("options"), home.path().join("store"));
+        options.set_target_file_size_base(16 << 10);
+        let db = DB::open(&options, &path).expect("opens");
+        for (tag, row) in (1..=5_u8).flat_map(|tag| (0..100_u8).map(move |row| (tag, row))) {
+            let value = if tag == 3 && row == 50 { CANARY.to_vec() } else { vec![row; 1_000] };
+            db.put([tag, row], value).expect("writes");
+        }
+        db.flush().expect("flushes");
+        compact_range(&db, None, None);
+        let files_of = |tag: u8| {
+            let is_of = |key: &Option<Vec<u8>>| key.as_ref().is_some_and(|key| key[0] == tag);
+            let files = db.live_files().expect("lists").into_iter();
+            Vec::from_iter(files.filter(|file| is_of(&file.start_key) && is_of(&file.end_key)).map(|file| file.name))
+        };
+        let is_on_disk = || {
+            let read = |file: rocksdb::LiveFile| fs::read(path.join(file.name.trim_start_matches('/'))).expect("reads");
+            let mut files = db.live_files().expect("lists").into_iter().map(read);
+            files.any(|bytes| bytes.windows(CANARY.len()).any(|part| part == CANARY))
+        };
+        let before = [1, 2, 3, 4, 5].map(files_of);
+        assert!(is_on_disk() && before.iter().all(|files| !files.is_empty()), "{before:?}");
+
+        db.delete([3, 50]).expect("deletes");
+        compact_prefixes(&db, vec![vec![1], vec![3]]).expect("compacts");
+        let is_kept =
+            [1_u8, 2, 3, 4, 5].map(|tag| files_of(tag).iter().any(|it| before[usize::from(tag) - 1].contains(it)));
+        assert_eq!((is_on_disk(), is_kept), (false, [false, true, false, true, true]));
     }
 
     #[test]

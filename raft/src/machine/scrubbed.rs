@@ -1,0 +1,32 @@
+//! Compacts the places of a replica's store in which records were deleted.
+
+use model::storage::scrub::prefixes;
+use model::storage::tables::UNSCRUBBED;
+
+use super::{Machine, State};
+use crate::storage::{Op, Result};
+
+impl Machine {
+    /// Rewrites the files of the marked places, or all files, and then deletes the marks.
+    pub(crate) async fn compact_marked(&self, is_whole: bool) -> Result<()> {
+        let (store, installs) = (&self.0.store, self.0.progress.borrow().installs);
+        let marks = State(&**store).unscrubbed()?;
+        if is_whole {
+            store.compact().await?;
+        } else if !marks.is_empty() {
+            store.compact_prefixes(Vec::from_iter(prefixes(&marks))).await?;
+        }
+        // A mark that an entry or a snapshot has written meanwhile is for the next time.
+        let _unchanged = self.0.position.lock().await;
+        if self.0.progress.borrow().installs != installs {
+            return Ok(());
+        }
+        let mut batch = Vec::new();
+        for (place, index) in marks {
+            if UNSCRUBBED.get(State(&**store).0, &place)? == Some(index) {
+                batch.push(Op::Delete(UNSCRUBBED.key(&place)));
+            }
+        }
+        if batch.is_empty() { Ok(()) } else { store.write(batch) }
+    }
+}

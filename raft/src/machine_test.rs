@@ -645,6 +645,63 @@ async fn a_new_copy_continues_the_search_feed_unless_there_is_a_gap() {
         mirror.write(at(change), [row].into()).expect("writes");
         machine.adopt_mirror(mirror).await.expect("adopts");
         machine.switch_copy(model::base::ids::NodeId(1)).await.expect("switches");
+        if let Some(next) = machine.next_copy() {
+            assert!(machine.serving_mirror().is_none(), "the first copy waits for the search index");
+            next.note_indexed(change);
+            machine.switch_copy(model::base::ids::NodeId(1)).await.expect("switches");
+        }
         assert_eq!(feed_of(&machine), (Vec::from_iter(indexes.into_iter().map(fed)), trimmed));
     }
+}
+
+#[tokio::test]
+async fn a_copy_serves_only_once_the_search_index_has_reached_it() {
+    let (me, engine) = (model::base::ids::NodeId(1), MemoryEngine::default());
+    let at = |index| crate::Position {
+        applied: Some(crate::StoredLogId { term: 1, node: 1, index }),
+        ..crate::Position::start()
+    };
+    let copy = async |machine: &Machine, index| {
+        let mirror = machine.empty_mirror(false).await.expect("opens");
+        mirror.write(at(index), Default::default()).expect("writes");
+        assert!(!machine.prepare_mirror(&mirror, true).await.expect("stages"));
+        mirror
+    };
+    let restart = || {
+        engine.crash();
+        let machine = open(Arc::new(engine.clone())).1.0;
+        machine.open_mirror().expect("opens");
+        machine
+    };
+    let (serving, staged) =
+        (|it: &Machine| it.progress().borrow().applied, |it: &Machine| it.staged_mirror().map(|it| it.index()));
+
+    copy(&restart(), 5).await;
+    let machine = restart();
+    assert_eq!((serving(&machine), staged(&machine)), (0, Some(5)));
+    let mirror = machine.staged_mirror().expect("waits");
+    machine.next_copy().expect("waits").note_indexed(5);
+    assert!(machine.prepare_mirror(&mirror, true).await.expect("looks"));
+    machine.adopt_mirror(mirror).await.expect("adopts");
+    assert_eq!((serving(&machine), staged(&machine)), (5, None));
+
+    // A copy that is given up is neither read nor found again, whatever is built in its place.
+    copy(&machine, 9).await;
+    let next = machine.next_copy().expect("waits");
+    machine.empty_mirror(false).await.expect("opens").write(at(9), Default::default()).expect("writes");
+    engine.process_ends();
+    assert_eq!(machine.read_next(&next, |state| state.feed_trimmed()).expect("reads"), None);
+    let machine = restart();
+    assert_eq!((serving(&machine), staged(&machine)), (5, None));
+
+    // This node joins the group, and its replica starts from a snapshot that the mirror's feed does not reach.
+    let members = crate::types::Members { voters: vec![[1].into()], addresses: [(1, "here".into())].into() };
+    let position = codec::encode(&crate::Position { members: Some(members), ..at(20) }).expect("encodes");
+    let trimmed = Op::Put(keys::FEED_TRIMMED.to_vec(), 20u64.to_be_bytes().to_vec());
+    machine.finish_seed(vec![Op::Put(keys::APPLIED.to_vec(), position), trimmed]).await.expect("writes");
+    machine.switch_copy(me).await.expect("stages");
+    assert_eq!(serving(&machine), 5);
+    machine.next_copy().expect("waits").note_indexed(20);
+    machine.switch_copy(me).await.expect("switches");
+    assert_eq!(serving(&machine), 20);
 }

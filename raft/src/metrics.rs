@@ -124,6 +124,7 @@ pub struct GroupMetrics {
     pub(crate) delivered: IntCounterVec,
     pub(crate) undelivered: IntCounterVec,
     pub(crate) snapshots: IntCounterVec,
+    repairs: IntCounterVec,
     pub(crate) unsigned: IntCounter,
     pub(crate) event_entries: IntCounter,
     leader: IntGaugeVec,
@@ -155,6 +156,13 @@ impl GroupMetrics {
                 "Deliveries that failed and are tried again.",
             )?,
             snapshots: counter("portcullis_group_snapshots_total", "Snapshots taken.")?,
+            repairs: IntCounterVec::new(
+                Opts::new(
+                    "portcullis_store_repairs_total",
+                    "Damaged stores that this node began to rebuild: `state`, `mirror` or `index`.",
+                ),
+                &["group", "store"],
+            )?,
             unsigned: IntCounter::new(
                 "portcullis_signatures_refused_total",
                 "Privilege-granting entries rejected for lacking the grantor's signature; must stay 0.",
@@ -206,11 +214,16 @@ impl GroupMetrics {
         for vec in [&metrics.applied_entries, &metrics.delivered, &metrics.undelivered, &metrics.snapshots] {
             registry.register(Box::new(vec.clone()))?;
         }
+        registry.register(Box::new(metrics.repairs.clone()))?;
         registry.register(Box::new(metrics.unsigned.clone()))?;
         registry.register(Box::new(metrics.event_entries.clone()))?;
         registry.register(Box::new(metrics.age.clone()))?;
         registry.register(Box::new(metrics.apply_seconds.clone()))?;
         Ok(metrics)
+    }
+
+    pub(crate) fn count_repair(&self, group: model::base::ids::GroupId, store: &str) {
+        self.repairs.with_label_values(&[group.to_string().as_str(), store]).inc();
     }
 
     /// Takes over how a group stands.

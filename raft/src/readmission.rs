@@ -26,6 +26,9 @@ pub const FLOORS_FILE: &str = "FLOORS";
 pub const RESET_FILE: &str = "RESET";
 /// The file that marks a data directory as damaged.
 pub const DAMAGED_FILE: &str = "DAMAGED";
+/// The file with the addresses of the directory's voters, one a line, for when the stores cannot be read.
+#[doc(hidden)]
+pub const PEERS_FILE: &str = "PEERS";
 /// How long the leaders may take to confirm that a node is no member.
 const DEADLINE: Duration = Duration::from_secs(3);
 

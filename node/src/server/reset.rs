@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use model::base::ids::GroupId;
 use raft::groups::Groups;
 use raft::incarnation::OUTDATED_FILE;
-use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, RESET_FILE};
+use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, PEERS_FILE, RESET_FILE};
 use raft::storage::rocks::lock_file;
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use rustix::process::{FlockType, fcntl_getlk};
@@ -24,13 +24,22 @@ use node_core::runtime::identity::{self, Identity, IdentityError};
 use node_core::runtime::node_error::NodeError;
 use node_core::services::monitoring::Metrics;
 
-/// The addresses of the directory's voters, one a line, for when the stores cannot be read.
-const PEERS_FILE: &str = "PEERS";
 const PEERS_LOOK: Duration = Duration::from_secs(1);
 const ASK_DEADLINE: Duration = Duration::from_secs(5);
 /// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot
 /// start.
-const MOVED: [&str; 7] = ["raft-log", "mirror-", "mirrors", "snapshot-", "scrubbed-", "indexes", "groups"];
+const MOVED: [&str; 10] = [
+    "raft-log",
+    "mirror-",
+    "mirrors",
+    "snapshot-",
+    "scrubbed-",
+    "repair-",
+    "REPAIRS",
+    "set-aside",
+    "indexes",
+    "groups",
+];
 
 /// Before the start: resets a damaged or emptied data directory, if a member confirms that this node is in no group.
 pub async fn if_taken_out(data_dir: &Path, config: &Config, env: &Env) -> Result<(), NodeError> {
@@ -111,7 +120,8 @@ fn move_aside(data_dir: &Path, aside: &Path, prefixes: &[&str]) -> io::Result<()
     Ok(())
 }
 
-/// Marks the data directory if the node stops because of damage. Errors that pass through Raft keep only their text.
+/// Marks the data directory if the node stops because of damage that it cannot repair at its next start. Errors that
+/// pass through Raft keep only their text.
 pub fn mark_if_damaged(engine: &dyn Engine, error: &NodeError) {
     let reason = error.to_string();
     if reason.contains(REMEDY_DAMAGED)

@@ -38,9 +38,9 @@ impl Group {
         self.running().raft.clone()
     }
 
-    /// Whether this node's data directory is confirmed, and its log is past its floor.
+    /// Whether this node's data directory is confirmed, its stores are whole, and its log is past its floor.
     pub(crate) fn may_stand(&self) -> bool {
-        self.0.router.incarnations().is_confirmed() && self.is_past_floor()
+        self.0.router.incarnations().is_confirmed() && !self.0.machine.is_under_repair() && self.is_past_floor()
     }
 
     /// Lets this node stand for election only while it may. Raft is woken only if that changes.

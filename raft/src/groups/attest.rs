@@ -18,7 +18,7 @@ use super::witness::{Attestation, Electorate, Testimony};
 use crate::incarnation::{Clearance, Incarnation};
 use crate::network::Router;
 use crate::remote::{decode, encode};
-use crate::storage::{Engine, ORIGIN_FILE, Result};
+use crate::storage::{Engine, ORIGIN_FILE, Part, Result};
 use crate::types::{Members, Vote};
 
 /// Between two incarnations of a node whose log grows. A copy that misses less than this may go unnoticed.
@@ -28,7 +28,7 @@ const DEADLINE: Duration = Duration::from_secs(1);
 /// How long the other witnesses may take to object once a majority has agreed.
 const GRACE: Duration = Duration::from_millis(500);
 /// The addresses that the node was last started with, one per line.
-const CONTACTS_FILE: &str = "CONTACTS";
+pub(super) const CONTACTS_FILE: &str = "CONTACTS";
 
 /// Saves the addresses of this start, or returns those of an earlier one if it has none. A node that restarts before the
 /// directory group has reached it knows no other witness.
@@ -89,6 +89,10 @@ impl Groups {
             );
         }
         if let Ok(directory) = self.get(GroupId::Directory) {
+            // The witnesses are its voters.
+            while directory.machine().is_rebuilding(Part::State) {
+                sleep_until(self.0.shared.next_beat(self.0.shared.heartbeat)).await;
+            }
             // Once Raft answers, its metrics show the members in its log. A group that has stopped reports that itself.
             drop(directory.raft().with_raft_state(|_| ()).await);
         }

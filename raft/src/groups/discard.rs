@@ -34,7 +34,7 @@ impl Groups {
         let (machine, me) = (group.machine(), self.router().me());
         let Some(mirrored) = machine.serving_mirror().map(|mirror| mirror.journal.position()) else { return Ok(false) };
         let is_unplaced = self.layout().ok().flatten().is_some_and(|layout| layout.holds(me, group.id()) != Some(true));
-        if !is_unplaced || mirrored.has_member(me) {
+        if !is_unplaced || mirrored.has_member(me) || machine.is_under_repair() {
             return Ok(false);
         }
         let log = self.0.logs.group(group.id()).get_log_state().await.map_err(|error| failed(group, error))?;

@@ -4,11 +4,14 @@ mod attest;
 mod discard;
 mod heartbeats;
 mod journals;
+mod refill;
 mod remove;
+mod repair;
 mod seed;
 mod throttle;
 mod witness;
 
+pub(crate) use refill::OFFER;
 pub use seed::{SEED_INDEX, Seed};
 pub(crate) use witness::Attestation;
 
@@ -22,6 +25,7 @@ use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use model::cluster::layout::Layout;
+use model::cluster::level::Level;
 use model::storage::tables::LAYOUT;
 use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
@@ -39,7 +43,7 @@ use crate::network::{CONNECT_TIMEOUT, GroupNetworks, Router};
 use crate::readmission::Past;
 use crate::remote::{Host, Shared};
 use crate::routing::Routing;
-use crate::storage::{Engine, REMEDY_DAMAGED, StorageError};
+use crate::storage::{Engine, Part, REMEDY_DAMAGED, StorageError};
 use crate::types::{Member, Members, Raft};
 use crate::{mirror, outbox, succession};
 
@@ -126,6 +130,8 @@ struct Inner {
     /// A place for every group that there may be: one is added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
+    repairs: repair::Repairs,
+    offers: refill::Offers,
     journals: journals::Journals,
     /// The highest number of a records group here. Every request walks these groups, and most places are empty.
     last_records: AtomicU16,
@@ -147,6 +153,20 @@ impl Groups {
     /// Opens and starts these replicas, and those of the groups that the directory has added. `members` are addresses of nodes that may know this one. Must run inside
     /// `Seeded::scope`, which gives the election timeouts their seed.
     pub async fn start(
+        ids: &[GroupId],
+        engine: Arc<dyn Engine>,
+        router: Router,
+        members: BTreeSet<String>,
+        timings: Timings,
+        metrics: (LogMetrics, GroupMetrics),
+    ) -> Result<Self, StartError> {
+        Self::start_at(Level(1), ids, engine, router, members, timings, metrics).await
+    }
+
+    /// The same for a data directory whose feature level is known. From level 13, stores that do not open are rebuilt.
+    #[doc(hidden)]
+    pub async fn start_at(
+        stored: Level,
         ids: &[GroupId],
         engine: Arc<dyn Engine>,
         router: Router,
@@ -192,6 +212,8 @@ impl Groups {
             founders: OnceLock::new(),
             groups: places.map(|id| (id, Place::default())).collect(),
             throttle: Default::default(),
+            repairs: repair::Repairs::new(stored),
+            offers: Default::default(),
             journals: Default::default(),
             last_records: AtomicU16::new(0),
             routing: Mutex::default(),
@@ -213,6 +235,7 @@ impl Groups {
             let (machine, mut log) = groups.open(id).await?;
             if id == GroupId::Directory {
                 is_blank = last_index(id, &machine, &mut log).await? == 0 && !groups.router().past().has_floors();
+                is_blank &= !machine.is_under_repair();
                 ids.extend(machine.read(|state| state.added())?.into_keys());
                 let removed = machine.read(|state| state.removed_groups())?;
                 for id in removed {
@@ -235,6 +258,8 @@ impl Groups {
         groups.iter().for_each(|group| groups.look_after(group));
         let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?, saved_contacts);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(attesting));
+        let forgetting = groups.clone().keep_forgetting_repairs();
+        groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(forgetting));
         let succession = succession::keep(groups.clone(), timings);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().keep_beating()));
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(succession));
@@ -253,11 +278,8 @@ impl Groups {
     }
 
     async fn open(&self, id: GroupId) -> Result<(Machine, LogStore), StartError> {
-        let Inner { engine, metrics, router, logs, .. } = &*self.0;
-        let machine = Machine::open(id, engine.clone(), metrics.clone())?.knowing(router.level())?;
-        let mut log = logs.group(id);
+        let (machine, mut log) = (self.open_machine(id).await?, self.0.logs.group(id));
         refuse_lost_log(id, &machine, &mut log).await?;
-        machine.open_mirror()?;
         Ok((machine, log))
     }
 
@@ -267,10 +289,15 @@ impl Groups {
             let Inner { router, groups, shared, .. } = &*self.0;
             let failed = |reason: String| StartError::Group { group: machine.group(), reason };
             let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
-            let own = Arc::new(OnceLock::new());
+            let (own, lacks_state) = (Arc::new(OnceLock::new()), machine.is_rebuilding(Part::State));
+            let log = if lacks_state { refill::blank_log(machine.group())? } else { log };
             let raft = self.start_raft(&machine, log, own.clone()).await.map_err(failed)?;
             let group = Group::new(raft, machine, router.clone(), shared.clone());
             own.get_or_init(|| group.downgrade());
+            if lacks_state {
+                // Before any peer can reach it: it knows nothing of this node's vote.
+                group.stop_raft().await;
+            }
             if let GroupId::Records(number) = group.id() {
                 self.0.last_records.fetch_max(number, Ordering::SeqCst);
             }
@@ -318,7 +345,7 @@ impl Groups {
     /// The nodes at those start-up addresses that this node's copy of the directory does not list.
     pub(crate) async fn unlisted_contacts(&self, deadline: Duration) -> Vec<(NodeId, String)> {
         let (listed, mut found) = (BTreeSet::from_iter(self.members().unwrap_or_default().into_values()), Vec::new());
-        for address in &self.0.contacts - &listed {
+        for address in &(&self.0.contacts | &self.saved_peers()) - &listed {
             let said = self.router().describe(&address, deadline).await;
             let said = said.ok().filter(|said| self.router().is_of_this_cluster(said));
             found.extend(said.map(|said| (NodeId(said.node), address)));
@@ -338,6 +365,7 @@ impl Groups {
         let spawn = |task: BoxFuture<'static, ()>| drop(tasks.spawn(stopping.clone().run_until_cancelled_owned(task)));
         spawn(Box::pin(mirror::follow(self.clone(), group.clone())));
         spawn(Box::pin(mirror::keep_marking(self.clone(), group.clone())));
+        spawn(Box::pin(self.clone().rebuild(group.clone())));
         spawn(Box::pin(self.clone().keep_discarding(group.clone())));
         spawn(Box::pin(self.clone().keep_journal(group.clone())));
         spawn(Box::pin(mirror::compact_after_raise(group.clone())));
@@ -416,7 +444,8 @@ impl Groups {
     /// Makes these nodes the first members of a group, if it is new here. Whoever else does so must name the same.
     pub async fn found(group: &Group, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
         let failed = |reason: String| StartError::Group { group: group.id(), reason };
-        let exists = group.is_mirror() || group.router().past().floor(group.id()).is_some();
+        let exists =
+            group.is_mirror() || group.machine().is_under_repair() || group.router().past().floor(group.id()).is_some();
         if exists || group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
             return Ok(());
         }
@@ -463,7 +492,7 @@ impl Groups {
 /// Before anything is applied a vote is saved. A state that applied something beside a log without a vote has lost its log,
 /// and a replica that forgot how it voted could elect a second leader.
 async fn refuse_lost_log(group: GroupId, machine: &Machine, log: &mut LogStore) -> Result<(), StartError> {
-    let applied = machine.progress().borrow().applied;
+    let applied = machine.replica_position().index();
     let vote = log.read_vote().await.map_err(|error| StartError::Group { group, reason: error.to_string() })?;
     if vote.is_none() && applied > 0 {
         let reason = format!("its state has applied {applied} entries and its log holds no vote: the log was lost");

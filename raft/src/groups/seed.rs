@@ -53,6 +53,9 @@ impl Seed {
         if self.child.router().past().floor(self.child.id()).is_some() {
             return Err(self.child.unavailable("it existed before this node was readmitted"));
         }
+        if self.child.machine().is_under_repair() {
+            return Err(self.child.unavailable("its damaged state is being rebuilt"));
+        }
         let Some((slot, id)) = self.moves.last().copied() else { return Ok((self, 0)) };
         if self.child.router().past().floor(self.child.id()).is_some() || self.child.knows_members() {
             return Err(self.child.unavailable("it was started before this node lost its data; stop the split"));

@@ -1,19 +1,24 @@
 //! Which copy of a group this node reads: its replica, or a mirror of the watch set. Only the group's follower task changes
 //! that, and it holds the replica's position lock meanwhile.
 
+mod next;
+
+pub use next::NextCopy;
+pub(crate) use next::has_backlog;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use model::base::ids::NodeId;
+use model::base::ids::{GroupId, NodeId};
 use model::storage::watch::{Changes, Guarded};
 use tokio::time::Instant;
 
 use super::{Machine, Overlay, State};
 use crate::mirror::{Journal, Mirror};
-use crate::storage::{Op, Result, StorageError, Store, keys};
+use crate::storage::{Engine, Op, Part, Result, StorageError, Store, keys};
 use crate::types::Position;
 
-/// A search index that is further behind than this many changes is rebuilt when reads turn to another copy.
+/// The longest search feed that is carried over to another copy.
 const CARRIED_FEED_MAX: usize = 50_000;
 
 /// The content of the mirror's file while the search index still has the rows of a discarded mirror.
@@ -22,6 +27,8 @@ const DISCARDED: u8 = 2;
 #[derive(Default)]
 pub(super) struct Copies {
     has_stale_index: AtomicBool,
+    /// Whether the state and the mirror are being rebuilt after damage.
+    pub(super) rebuilding: [AtomicBool; 2],
     current: RwLock<Current>,
     /// The group was removed. Its empty stores must not answer a reader that still has a route to it.
     is_erased: AtomicBool,
@@ -36,6 +43,7 @@ struct Current {
     /// The complete mirror, if there is one.
     mirror: Option<Arc<Mirror>>,
     reads_mirror: bool,
+    next: Option<NextCopy>,
 }
 
 impl Current {
@@ -73,7 +81,9 @@ impl Machine {
         self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub(crate) fn copy_number(&self) -> u64 {
+    /// Changes whenever reads turn to another copy.
+    #[doc(hidden)]
+    pub fn copy_number(&self) -> u64 {
         self.current().number
     }
 
@@ -133,6 +143,12 @@ impl Machine {
         format!("mirror-{}", self.0.group)
     }
 
+    /// Notes that a group has no mirror any more. Nothing may be open.
+    pub(crate) fn forget_mirror(engine: &dyn Engine, group: GroupId) -> Result<()> {
+        let content: &[u8] = if group.is_records() { &[DISCARDED] } else { &[] };
+        engine.write_file(&format!("mirror-{group}"), content)
+    }
+
     fn side(&self, side: u8) -> Result<Arc<dyn Store>> {
         let mut stores = self.0.copies.stores.lock().unwrap_or_else(PoisonError::into_inner);
         match &mut stores[usize::from(side)] {
@@ -144,7 +160,7 @@ impl Machine {
     /// Opens the stored mirror, if there is one, and reads it if it is ahead of the replica.
     pub(crate) fn open_mirror(&self) -> Result<()> {
         let mirror = match self.0.engine.read_file(&self.mirror_file())?.as_deref() {
-            None | Some([]) => return Ok(()),
+            None | Some([]) => return self.open_staged(),
             Some([DISCARDED]) => {
                 self.0.copies.has_stale_index.store(true, Ordering::SeqCst);
                 return Ok(());
@@ -157,7 +173,8 @@ impl Machine {
         }
         self.must_know(State(&*mirror.store).level()?)?;
         let is_ahead = mirror.index() > self.replica_position().index();
-        self.serve(Some(Arc::new(mirror)), is_ahead)
+        self.serve(Some(Arc::new(mirror)), is_ahead)?;
+        self.open_staged()
     }
 
     fn serve(&self, mirror: Option<Arc<Mirror>>, reads_mirror: bool) -> Result<()> {
@@ -168,7 +185,7 @@ impl Machine {
         let mut current = self.0.copies.current.write().unwrap_or_else(PoisonError::into_inner);
         let is_another = reads_mirror || current.reads_mirror;
         self.0.moves.fetch_add(is_another.into(), Ordering::SeqCst);
-        *current = Current { number: current.number + u64::from(is_another), mirror, reads_mirror };
+        *current = Current { number: current.number + u64::from(is_another), mirror, reads_mirror, next: None };
         drop(current);
         if is_another { self.announce_replaced() } else { Ok(()) }
     }
@@ -191,17 +208,40 @@ impl Machine {
         });
     }
 
-    /// Turns to the mirror once this node has left the group, and to the replica once it has joined and caught up.
+    /// Whether the node has no replica to read, by what a mirror says.
+    fn lacks_replica(&self, mirrored: &Position, me: NodeId) -> bool {
+        !mirrored.has_member(me) || self.is_rebuilding(Part::State)
+    }
+
+    /// Whether reads would go to a new mirror as soon as it is adopted.
+    pub(crate) fn would_read(&self, mirror: &Mirror, me: NodeId) -> bool {
+        let mirrored = mirror.journal.position();
+        self.current().reads_mirror
+            || (self.lacks_replica(&mirrored, me) && mirrored.index() >= self.replica_position().index())
+    }
+
+    /// Turns to the mirror once this node has left the group, and to the replica once it has joined and caught up. Either
+    /// waits for the search index.
     pub(crate) async fn switch_copy(&self, me: NodeId) -> Result<()> {
         let Current { mirror: Some(mirror), reads_mirror, .. } = self.current() else { return Ok(()) };
+        if self.staged_mirror().is_some() {
+            return Ok(());
+        }
         let mirrored = mirror.journal.position();
-        let is_due = |replica: &Position| match reads_mirror {
-            true => replica.has_member(me) && replica.index() >= mirrored.index(),
-            false => !mirrored.has_member(me) && mirrored.index() >= replica.index(),
+        let is_wanted = |replica: &Position| match reads_mirror {
+            true => replica.has_member(me),
+            false => self.lacks_replica(&mirrored, me),
         };
+        let is_due = |replica: &Position| match reads_mirror {
+            true => is_wanted(replica) && replica.index() >= mirrored.index(),
+            false => is_wanted(replica) && mirrored.index() >= replica.index(),
+        };
+        if !is_wanted(&self.replica_position()) {
+            self.set_next(None);
+        }
         if is_due(&self.replica_position()) {
             let replica = self.0.position.lock().await;
-            if is_due(&replica) {
+            if is_due(&replica) && self.prepare(Some(&mirror).filter(|_| !reads_mirror))? {
                 let copy = if reads_mirror { "replica" } else { "mirror" };
                 tracing::info!(event = "placement", group = %self.0.group, copy, "reads turn to another copy");
                 self.serve(Some(mirror), !reads_mirror)?;
@@ -213,12 +253,13 @@ impl Machine {
     /// An empty mirror beside the complete one.
     pub(crate) async fn empty_mirror(&self, has_all_documents: bool) -> Result<Arc<Mirror>> {
         let side = self.mirror().map_or(0, |mirror| 1 - mirror.side);
+        self.unstage()?;
         let store = self.side(side)?;
         wipe(&*store).await?;
         Ok(Arc::new(Mirror::open(store, side, has_all_documents)?))
     }
 
-    /// Replaces the complete mirror by one that is no older.
+    /// Replaces the complete mirror by one that is no older. One that was staged serves at once.
     pub(crate) async fn adopt_mirror(&self, mirror: Arc<Mirror>) -> Result<()> {
         // Its journal holds pages, which are no changes.
         mirror.store.write(vec![Journal::head_row(&mirror.journal.position())])?;
@@ -226,8 +267,10 @@ impl Machine {
         mirror.store.sync().await?;
         self.0.engine.write_file(&self.mirror_file(), &[mirror.side, mirror.has_all_documents.into()])?;
         let (locked, old) = (self.0.position.lock().await, self.current());
-        self.serve(Some(mirror), old.reads_mirror)?;
+        let is_due = self.next_as(Some(&mirror)).is_some() && mirror.index() >= locked.index();
+        self.serve(Some(mirror), old.reads_mirror || is_due)?;
         drop(locked);
+        self.unstage()?;
         match old.mirror {
             Some(old) => wipe(&*old.store).await,
             None => Ok(()),
@@ -237,6 +280,7 @@ impl Machine {
     /// Deletes the mirrors of a group whose replica serves.
     pub(crate) async fn drop_mirrors(&self) -> Result<()> {
         self.flush().await?;
+        self.unstage()?;
         self.0.engine.write_file(&self.mirror_file(), &[])?;
         self.serve(None, false)?;
         self.wipe_mirrors().await
@@ -244,7 +288,8 @@ impl Machine {
 
     /// Deletes the mirrors of a records group that are of another log. No new one is built until the search index is empty.
     pub(crate) async fn discard_mirrors(&self) -> Result<()> {
-        self.0.engine.write_file(&self.mirror_file(), &[DISCARDED])?;
+        self.unstage()?;
+        Self::forget_mirror(&*self.0.engine, self.0.group)?;
         let locked = self.0.position.lock().await;
         self.serve(None, false)?;
         drop(locked);

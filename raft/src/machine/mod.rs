@@ -2,11 +2,15 @@
 //! and only then the answers.
 
 mod copies;
+mod damage;
 mod hot;
 mod reached;
 mod scrubbed;
 mod state;
 
+pub use copies::NextCopy;
+pub(crate) use copies::has_backlog;
+pub(crate) use damage::Phase;
 pub(crate) use model::storage::{Among, Overlay};
 pub use model::storage::{BodyRow, Facts, Fed, Page};
 pub use reached::Reached;
@@ -200,7 +204,7 @@ impl Machine {
             Ok(())
         });
         if let Err(error @ (StorageError::Broken { .. } | StorageError::Damaged { .. })) = &viewed {
-            self.0.damage.get_or_init(|| error.to_string());
+            self.fail_in_read(error);
         }
         viewed?;
         result.ok_or_else(|| self.damaged("a view was not read".into()))
@@ -500,7 +504,7 @@ impl RaftStateMachine<Config> for Machine {
         while more {
             let begun = Instant::now();
             let mut next = position.clone();
-            let slot_map = self.0.hot.slot_map().map_err(io::Error::other)?;
+            let slot_map = self.0.hot.slot_map().map_err(|error| self.state_failed(error))?;
             let mut overlay = Overlay::new(&self.0.hot).with_slot_map(slot_map.as_deref());
             let (mut answers, mut count) = (Vec::new(), 0u64);
             let mut room = if self.watch_head().is_some() { MIRRORED_BATCH } else { (usize::MAX, usize::MAX) };
@@ -544,13 +548,15 @@ impl RaftStateMachine<Config> for Machine {
                         self.must_know(Level::to_apply(&envelope.command)).map_err(io::Error::other)?;
                         let level = match planted(KnownBug::NewRowsBeforeTheirLevel) {
                             true => self.known(),
-                            false => overlay.level().map_err(io::Error::other)?,
+                            false => overlay.level().map_err(|error| self.state_failed(error))?,
                         };
                         let context = Context { group: self.0.group, index: entry.log_id.index, time: next.time };
-                        let effects = decide(&overlay, context, &envelope).map_err(io::Error::other)?;
+                        let effects = decide(&overlay, context, &envelope).map_err(|error| self.state_failed(error))?;
                         self.count(&effects.writes);
                         room = (room.0.saturating_sub(effects.writes.len()), room.1.saturating_sub(proposal.0.len()));
-                        overlay.write((entry.log_id.index, level), effects.writes).map_err(io::Error::other)?;
+                        overlay
+                            .write((entry.log_id.index, level), effects.writes)
+                            .map_err(|error| self.state_failed(error))?;
                         self.alarm(entry.log_id.index, &effects.outcome);
                         Some(effects.outcome)
                     }
@@ -561,7 +567,7 @@ impl RaftStateMachine<Config> for Machine {
             if count == 0 {
                 break;
             }
-            self.commit(overlay, &next)?;
+            self.commit(overlay, &next).map_err(|error| self.state_failed(error))?;
             *position = next;
             answers.into_iter().for_each(|(responder, applied)| responder.send(applied));
             self.0.metrics.applied_entries.with_label_values(&[&label]).inc_by(count);
@@ -610,6 +616,6 @@ impl RaftSnapshotBuilder<Config> for Machine {
     type SnapshotData = SnapshotFiles;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        self.take_snapshot().await.map_err(io::Error::other)
+        self.take_snapshot().await.map_err(|error| self.state_failed(error))
     }
 }

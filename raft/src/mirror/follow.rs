@@ -1,8 +1,8 @@
 //! Keeps this node's copy of a group in line with the layout: builds and updates its mirror, switches between mirror and
 //! replica without going back in time, and deletes the one that is no longer needed.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -15,11 +15,14 @@ use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::Mirror;
+use super::hold::{Hold, moved_after};
 use super::pull::{CHECKED_PULL, Checked, PULL, Pull, Update};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
+use crate::machine::{State, has_backlog};
 use crate::remote::{Call, decode, encode};
+use crate::storage::Part;
 
 /// A port polls a records group once in this many heartbeats. The watch mark tells it of a change at once.
 const PORT_BEATS: u32 = 4;
@@ -31,6 +34,8 @@ const HEDGE_AFTER: Duration = Duration::from_millis(150);
 const DEADLINE: Duration = Duration::from_secs(2);
 const DEADLINE_MAX: Duration = Duration::from_secs(16);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// The pause while a copy waits for the search index or for another group.
+const WAIT_PAUSE: Duration = Duration::from_millis(20);
 /// While the directory is out of reach, one in this many pulls also tries the addresses from the command line.
 const CONTACTS_EVERY: u64 = 16;
 
@@ -51,6 +56,8 @@ pub(crate) struct Upstream {
     pub written: AtomicU64,
     /// Whether the complete mirror is of another log, and waits to be replaced.
     pub has_diverged: AtomicBool,
+    /// The group for whose copy this one is held back.
+    pub(super) awaited_group: Mutex<Option<GroupId>>,
 }
 
 impl Upstream {
@@ -91,6 +98,16 @@ struct Building {
     page_from: Option<Vec<u8>>,
     /// The index of its newest page. It is consistent from there on.
     complete_at: u64,
+    /// When the last pull was sent that a leader confirmed it by, and the index.
+    confirmed: Option<(Instant, u64)>,
+    /// Since when it lacks nothing but that confirmation.
+    ready_at: Option<Instant>,
+}
+
+impl Building {
+    fn new(mirror: Arc<Mirror>, page_from: Option<Vec<u8>>) -> Self {
+        Self { mirror, page_from, complete_at: 0, confirmed: None, ready_at: None }
+    }
 }
 
 struct Pulled {
@@ -115,17 +132,27 @@ struct Follower {
     /// What the last two pulls took.
     took: [Duration; 2],
     deadline: Duration,
+    is_port: bool,
+    hold: Hold,
 }
 
 /// Runs until it is dropped, or storage fails.
 pub(crate) async fn follow(groups: Groups, group: Group) {
-    let (building, paused, pulls, took) = Default::default();
+    let (paused, pulls, took, is_port, hold) = Default::default();
+    let (building, due) = (group.machine().staged_mirror().map(|mirror| Building::new(mirror, None)), Instant::now());
     let mut follower =
-        Follower { groups, group, building, paused, pulls, took, due: Instant::now(), deadline: DEADLINE };
+        Follower { groups, group, building, paused, pulls, took, due, deadline: DEADLINE, is_port, hold };
     loop {
         match follower.step().await {
             Ok(()) => {}
-            Err(GroupError::Storage(error)) => return follower.group.machine().fail(&error),
+            Err(GroupError::Storage(error)) => {
+                // A failed read of the directory has been noted there, and says nothing about this mirror.
+                let directory = follower.groups.get(GroupId::Directory).ok();
+                return match directory.and_then(|directory| directory.machine().damage()) {
+                    Some(_) => follower.group.machine().fail(&error),
+                    None => follower.group.machine().fail_in(Part::Mirror, &error),
+                };
+            }
             Err(error) => {
                 tracing::debug!(group = %follower.group.id(), %error, "the mirror was not updated");
                 sleep(follower.group.shared().heartbeat).await;
@@ -143,11 +170,12 @@ impl Follower {
             return Ok(());
         }
         machine.switch_copy(me).await?;
-        // After a crash the directory may not have the layout yet.
-        let layout = self.groups.layout()?.or_else(|| group.is_mirror().then(Arc::default));
+        // After a crash the directory may not have the layout yet, and a port's only copy of it may have been damaged.
+        let needs_mirror = group.is_mirror() || (machine.is_rebuilding(Part::Mirror) && !group.knows_members());
+        let layout = self.groups.layout()?.or_else(|| needs_mirror.then(Arc::default));
         let is_member = || group.id() == GroupId::Directory || machine.replica_position().has_member(me);
         let is_wanted =
-            |layout: &&Arc<Layout>| group.is_mirror() || layout.holds(me, group.id()) == Some(false) || !is_member();
+            |layout: &&Arc<Layout>| needs_mirror || layout.holds(me, group.id()) == Some(false) || !is_member();
         let Some(layout) = layout.as_ref().filter(is_wanted) else {
             self.pulls.clear();
             self.paused = None;
@@ -163,6 +191,13 @@ impl Follower {
             return self.rebuild(wants_documents).await;
         };
         let is_port = layout.ports.contains_key(&me);
+        self.is_port = is_port;
+        self.adopt_if_ready().await?;
+        if self.pulls.is_empty() && self.awaits_index(&target)? {
+            self.alternate();
+            sleep(WAIT_PAUSE).await;
+            return Ok(());
+        }
         // A records group sends large updates, and its freshness comes from the directory.
         let is_serial = self.building.is_some() || group.id().is_records();
         let overlap = if is_serial { 0 } else { self.round_trip().as_millis() / shared.heartbeat.as_millis().max(1) };
@@ -190,6 +225,73 @@ impl Follower {
         Ok(())
     }
 
+    /// Whether the next pull must wait for the search index. Lanes do better with an old copy, as an island, than with
+    /// more unindexed changes than a query can score.
+    fn awaits_index(&self, target: &Arc<Mirror>) -> Result<bool, GroupError> {
+        let (group, store) = (&self.group, &*target.store);
+        let indexed = match group.machine().next_as(Some(target)) {
+            Some(next) => next.indexed(),
+            None if self.is_port && group.id().is_records() && group.is_mirror() && self.building.is_none() => {
+                Some(group.host().map_or(u64::MAX, |host| host.indexed(group.id())))
+            }
+            None => return Ok(false),
+        };
+        let Some(indexed) = indexed else { return Ok(self.building.is_some()) };
+        // An index that the feed does not continue is being rebuilt, whatever is pulled.
+        Ok(State(store).feed_trimmed()? <= indexed && has_backlog(store, indexed)?)
+    }
+
+    /// Adopts the new mirror once it is complete, and no answer would suffer.
+    async fn adopt_if_ready(&mut self) -> Result<(), GroupError> {
+        let group = self.group.clone();
+        let machine = group.machine();
+        let old = machine.mirror().filter(|_| !group.has_diverged()).map_or(0, |old| old.index());
+        let is_complete = |it: &&Building| it.page_from.is_none() && it.mirror.index() >= it.complete_at.max(old);
+        let Some(mirror) = self.building.as_ref().filter(is_complete).map(|it| it.mirror.clone()) else {
+            return Ok(());
+        };
+        if !group.id().is_records() || !machine.would_read(&mirror, group.router().me()) {
+            machine.unstage()?;
+        } else if !self.may_serve(&mirror).await? {
+            return Ok(());
+        }
+        self.building = None;
+        machine.adopt_mirror(mirror).await?;
+        group.upstream().has_diverged.store(false, Ordering::SeqCst);
+        Ok(())
+    }
+
+    /// Whether reads may turn to a complete new mirror of a records group.
+    async fn may_serve(&mut self, mirror: &Arc<Mirror>) -> Result<bool, GroupError> {
+        let (groups, group, round_trip) = (self.groups.clone(), self.group.clone(), self.round_trip());
+        let (machine, directory) = (group.machine(), groups.get(GroupId::Directory)?);
+        let is_held = self.is_port && self.hold.applies(&groups, &group, State(&*mirror.store).moved()?);
+        if is_held && machine.next_as(Some(mirror)).is_none() {
+            return Ok(false);
+        }
+        // An older program could build another mirror on that side, which the mark would then pass off as complete.
+        let is_indexed = machine.prepare_mirror(mirror, directory.machine().level() >= Level::REPAIR).await?;
+        let Some(building) = self.building.as_mut() else { return Ok(false) };
+        if is_held || !is_indexed {
+            (building.confirmed, building.ready_at) = (None, None);
+            return Ok(false);
+        }
+        let is_asked = !groups.routing().is_ok_and(|routing| routing.share(group.id()).is_none());
+        if !self.is_port || group.is_mirror() || is_asked {
+            return Ok(true);
+        }
+        // Queries may turn to this group at once, and need the age of its copy. If it has no leader, the directory vouches.
+        if let Some((sent, index)) = building.confirmed {
+            group.pulled(sent, index, round_trip);
+            return Ok(true);
+        }
+        if building.ready_at.is_none() {
+            group.upstream().hurry();
+        }
+        let is_overdue = building.ready_at.get_or_insert_with(Instant::now).elapsed() >= DEADLINE;
+        Ok(is_overdue && directory.silence().is_some_and(|silence| silence < DEADLINE / 2))
+    }
+
     /// A mirror that is replaced only to gain or lose documents gets every other pull, so that it stays fresh.
     fn alternate(&mut self) {
         let both = self.building.as_ref().zip(self.group.machine().serving_mirror());
@@ -214,7 +316,7 @@ impl Follower {
         tracing::info!(group = %self.group.id(), "copying the watch set");
         self.pulls.clear();
         let mirror = self.group.machine().empty_mirror(has_all_documents).await?;
-        self.building = Some(Building { mirror, page_from: Some(Vec::new()), complete_at: 0 });
+        self.building = Some(Building::new(mirror, Some(Vec::new())));
         self.due = Instant::now();
         Ok(())
     }
@@ -319,8 +421,13 @@ impl Follower {
         self.deadline = (sent.elapsed() * 2).clamp(DEADLINE, DEADLINE_MAX);
         upstream.leader.store(update.leader.map_or(0, |leader| leader.0), Ordering::Relaxed);
         let changes = update.take_changes();
-        let needs_sync = !changes.is_empty() && self.building.is_none();
+        let needs_sync = !changes.is_empty() && (self.building.is_none() || machine.staged_mirror().is_some());
         if update.position.index() > target.index() || update.page.is_some() {
+            let may_be_held = self.is_port && group.id().is_records() && group.is_mirror() && self.building.is_none();
+            let moved = if may_be_held { moved_after(&machine.moved().1, &changes)? } else { None };
+            while moved.clone().is_some_and(|moved| self.hold.applies(&self.groups, &group, moved)) {
+                sleep(WAIT_PAUSE).await;
+            }
             machine.write_mirror(target, update.position, changes)?;
         }
         if update.has_more || update.page.is_some() {
@@ -329,12 +436,10 @@ impl Follower {
         if let Some((building, (index, next))) = self.building.as_mut().zip(update.page) {
             (building.complete_at, building.page_from) = (building.complete_at.max(index), next);
         }
-        let old = machine.mirror().filter(|_| !group.has_diverged()).map_or(0, |old| old.index());
-        let is_complete = |it: &mut Building| it.page_from.is_none() && target.index() >= it.complete_at.max(old);
-        if let Some(built) = self.building.take_if(is_complete) {
-            machine.adopt_mirror(built.mirror).await?;
-            upstream.has_diverged.store(false, Ordering::SeqCst);
+        if let Some(building) = &mut self.building {
+            building.confirmed = update.confirmed.filter(|index| *index <= target.index()).map(|index| (sent, index));
         }
+        self.adopt_if_ready().await?;
         machine.switch_copy(group.router().me()).await?;
         if let Some(index) = update.confirmed.filter(|_| group.is_mirror() && self.building.is_none()) {
             group.pulled(sent, index, self.round_trip());

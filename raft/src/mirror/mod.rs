@@ -9,6 +9,7 @@ mod disk;
 mod disk_test;
 mod follow;
 mod history;
+mod hold;
 mod journal;
 mod marks;
 mod pull;

@@ -27,7 +27,7 @@ pub(super) async fn turn(groups: &Groups, group: &Group) -> Result<OwnedMutexGua
 }
 
 /// Fetches what of a snapshot is not here yet.
-pub(super) async fn fetch(
+pub(crate) async fn fetch(
     groups: &Groups,
     group: &Group,
     from: NodeId,

@@ -13,6 +13,7 @@ mod stamps;
 mod window;
 
 pub use client::{GroupNetwork, GroupNetworks};
+pub(crate) use fetch::fetch;
 use link::Link;
 pub(crate) use pipe::PIPED_BYTES_MAX;
 use pipe::Pipe;

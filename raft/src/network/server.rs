@@ -309,6 +309,7 @@ impl PeerService {
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::INVENTORY => self.groups.answer_inventory(),
+            crate::groups::OFFER => self.groups.answer_offer(&group, &request.body),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
         };
@@ -346,6 +347,9 @@ impl Peer for PeerService {
             self.groups.check_incarnation(from, Some(recorded));
         }
         self.groups.router().incarnations().confirmed_within(group.shared().heartbeat).await?;
+        if group.machine().is_under_repair() {
+            return Err(Status::unavailable("this node's copy of the group is being rebuilt"));
+        }
         let mut rpc = VoteRequest::new(required_vote(request.vote)?, request.last_log.map(log_id_from));
         // A node that has deleted its replica has no log to compare, but its mirror knows what was committed.
         let committed = group.machine().mirror().and_then(|mirror| mirror.journal.position().applied);

@@ -13,8 +13,8 @@ use proto::transport::BoxFuture;
 use sha2::{Digest, Sha256};
 
 use super::{
-    Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Reader, Result, SnapshotFile, StateStore, StorageError, Store,
-    Visit,
+    Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore, StorageError,
+    Store, Visit,
 };
 
 type Table = BTreeMap<Bytes, Bytes>;
@@ -161,6 +161,15 @@ impl Engine for MemoryEngine {
 
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         Ok(lock(&self.disk).mirrors.entry((group, side)).or_default().clone())
+    }
+
+    fn set_aside(&self, group: GroupId, part: Part) -> Result<()> {
+        let mut disk = lock(&self.disk);
+        match part {
+            Part::State => drop(disk.states.remove(&group)),
+            Part::Mirror => disk.mirrors.retain(|(of, side), _| *of != group || *side > 1),
+        }
+        Ok(())
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -20,6 +20,31 @@ use model::base::ids::GroupId;
 pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use proto::transport::BoxFuture;
 
+/// What to do about a damaged store that the node rebuilds by itself.
+#[doc(hidden)]
+pub const REMEDY_RESTART: &str = "restart the node, which then rebuilds this store";
+
+/// A store of one group that can be rebuilt alone.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Part {
+    State,
+    /// Both sides.
+    Mirror,
+}
+
+impl Part {
+    pub const ALL: [Self; 2] = [Self::State, Self::Mirror];
+
+    /// Its name in files, logs and metrics.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::State => "state",
+            Self::Mirror => "mirror",
+        }
+    }
+}
+
 /// The file by which a data directory knows that it is a copy.
 pub(crate) const ORIGIN_FILE: &str = "ORIGIN";
 /// Rows that a [`deletion`] names one by one at most.
@@ -158,6 +183,17 @@ pub trait Engine: Send + Sync + 'static {
     }
     /// Deletes the folders of a removed group, none of whose stores is open.
     fn remove_group(&self, _group: GroupId) -> Result<()> {
+        Ok(())
+    }
+    /// Durably moves a store that is not open out of the way, in place of the last one. It opens empty afterwards.
+    #[doc(hidden)]
+    fn set_aside(&self, group: GroupId, part: Part) -> Result<()> {
+        let (place, reason) = (self.place(), format!("this engine cannot replace the {} of {group}", part.name()));
+        Err(StorageError::Broken { what: "setting a store aside", place, reason, remedy: REMEDY_DAMAGED })
+    }
+    /// Deletes what was set aside of a store.
+    #[doc(hidden)]
+    fn delete_aside(&self, _group: GroupId, _part: Part) -> Result<()> {
         Ok(())
     }
     /// A small file of the node, such as its identity.

@@ -24,8 +24,8 @@ use super::files::{
     take_over, verify, write_whole,
 };
 use super::{
-    Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Reader, Result, SnapshotFile, StateStore, StorageError, Store,
-    Visit, after_prefix, origin,
+    Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore, StorageError,
+    Store, Visit, after_prefix, origin,
 };
 
 /// Memory that all stores of a node share.
@@ -65,6 +65,17 @@ const ROW_FRAME_BYTES: usize = 16;
 
 /// Where the checkpoints of a replaced state go until they are removed.
 const GONE: &str = "checkpoints.gone";
+
+/// Where damaged stores go.
+const ASIDE: &str = "set-aside";
+
+/// The parent and the name of each of a store's folders.
+fn folders(group: GroupId, part: Part) -> Vec<(&'static str, String)> {
+    match part {
+        Part::State => vec![("groups", group.to_string())],
+        Part::Mirror => vec![("mirrors", format!("{group}.0")), ("mirrors", format!("{group}.1"))],
+    }
+}
 
 /// The stores of one node on disk.
 pub struct RocksEngine {
@@ -239,6 +250,27 @@ impl Engine for RocksEngine {
     fn remove_group(&self, group: GroupId) -> Result<()> {
         remove_dir(&self.root.join(format!("groups/{group}")))?;
         (0..=2).try_for_each(|side| remove_dir(&self.root.join(format!("mirrors/{group}.{side}"))))
+    }
+
+    fn set_aside(&self, group: GroupId, part: Part) -> Result<()> {
+        let aside = self.root.join(ASIDE);
+        make_dir(&aside)?;
+        for (parent, name) in folders(group, part) {
+            let (home, target) = (self.root.join(parent), aside.join(&name));
+            // It is gone if an earlier attempt has moved it.
+            if home.join(&name).exists() {
+                remove_dir(&target)?;
+                let moved = fs::rename(home.join(&name), &target);
+                moved.map_err(|error| broken("setting a store aside", &target, error))?;
+                sync_dir(&aside)?;
+                sync_dir(&home)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn delete_aside(&self, group: GroupId, part: Part) -> Result<()> {
+        folders(group, part).iter().try_for_each(|(_, name)| remove_dir(&self.root.join(ASIDE).join(name)))
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -109,6 +109,12 @@ impl Compartments {
         Ok(Self { open, named })
     }
 
+    /// The damage for which one of the two was emptied when it was opened.
+    #[doc(hidden)]
+    pub fn damage(&self) -> Option<&str> {
+        self.open.damage().or_else(|| self.named.damage())
+    }
+
     /// The applied index that both cover.
     pub fn covered(&self) -> u64 {
         self.open.covered().min(self.named.covered())

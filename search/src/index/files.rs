@@ -20,6 +20,7 @@ use crate::tables::frozen::Tables;
 
 /// Files of another layout are emptied, and the index is rebuilt.
 const LAYOUT_VERSION: u32 = 11;
+const OTHER_LAYOUT: &str = "another layout";
 const ID: Field = Field::from_field_id(0);
 const ROW: Field = Field::from_field_id(1);
 /// Rows that are loaded at a time.
@@ -44,6 +45,8 @@ pub struct PendingRow {
 pub struct Files {
     index: tantivy::Index,
     writer: Mutex<IndexWriter>,
+    /// Why the files were emptied when they were opened, unless they only had another layout.
+    pub damage: Option<String>,
 }
 
 impl Files {
@@ -62,7 +65,12 @@ impl Files {
                 let lock = lock(path).map_err(map_lock_error)?;
                 empty(path).map_err(failed)?;
                 drop(lock);
-                Self::verified(path).and_then(load).map_err(map_lock_error)
+                let damage = match error {
+                    IndexError::Engine(TantivyError::SchemaError(_)) => None,
+                    IndexError::Engine(error) => Some(error.to_string()).filter(|text| !text.contains(OTHER_LAYOUT)),
+                    _ => None,
+                };
+                Self::verified(path).and_then(|files| load(Self { damage, ..files })).map_err(map_lock_error)
             }
             opened => opened.map_err(map_lock_error),
         }
@@ -81,7 +89,7 @@ impl Files {
         }
         let writer = index.writer_with_options(IndexWriterOptions::builder().num_merge_threads(1).build())?;
         writer.set_merge_policy(Box::new(NoMergePolicy));
-        Ok(Self { index, writer: Mutex::new(writer) })
+        Ok(Self { index, writer: Mutex::new(writer), damage: None })
     }
 
     /// Passes all rows to `take` in batches, and returns the payload of their commit.
@@ -91,7 +99,7 @@ impl Files {
     ) -> Result<Payload, IndexError> {
         let (meta, mut batch) = (self.index.load_metas()?, Vec::new());
         let Some(payload) = meta.payload.as_deref().and_then(Payload::read) else {
-            return if meta.segments.is_empty() { Ok(Payload::default()) } else { Err(corrupt("another layout")) };
+            return if meta.segments.is_empty() { Ok(Payload::default()) } else { Err(corrupt(OTHER_LAYOUT)) };
         };
         for segment in self.index.searchable_segments()? {
             let reader = SegmentReader::open(&segment)?;

@@ -113,6 +113,11 @@ impl Index {
         })
     }
 
+    /// The damage for which the index was emptied when it was opened.
+    pub(crate) fn damage(&self) -> Option<&str> {
+        self.files.as_ref()?.damage.as_deref()
+    }
+
     /// The applied index that searches cover.
     pub fn covered(&self) -> u64 {
         self.view.read().unwrap_or_else(PoisonError::into_inner).covered

@@ -15,9 +15,10 @@ mod late;
 mod marks;
 mod merging;
 mod selection;
+mod switching;
 
-use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use model::access::admit::Hidden;
@@ -26,7 +27,7 @@ use model::records::record::{RecordKind, RecordState};
 use model::screening::screen::Score;
 use raft::group::Group;
 use raft::routing::Share;
-use search::{Compartments, Explained, Tables};
+use search::{Compartments, Explained, Tables, Views};
 
 use crate::records::{DATASET, Records};
 use crate::runtime::env::Work;
@@ -74,6 +75,8 @@ struct Inner {
     changed: Notify,
     /// The last purge whose deletions are committed to the index.
     purged: AtomicU64,
+    /// While the index moves on to another copy: the number of the copy that serves, and the view that fits it.
+    pinned: RwLock<Option<(u64, Views)>>,
 }
 
 impl Replica {
@@ -87,8 +90,8 @@ impl Replica {
         (work, linger): (Work, Duration),
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
-        let (hurry, stepped, changed, purged) = Default::default();
-        Self(Arc::new(Inner { group, index, judge, metrics, work, linger, hurry, stepped, changed, purged }))
+        let (hurry, stepped, changed, purged, pinned) = Default::default();
+        Self(Arc::new(Inner { group, index, judge, metrics, work, linger, hurry, stepped, changed, purged, pinned }))
     }
 
     /// The log index that the search index covers.
@@ -98,7 +101,7 @@ impl Replica {
 
     /// The log index that the state must reach before it continues the indexes: after a crash one of them may be ahead.
     pub fn reaches(&self) -> u64 {
-        self.0.index.reaches()
+        self.views().reaches()
     }
 
     /// How many log entries are applied and not indexed.
@@ -119,12 +122,7 @@ impl Replica {
 
     /// Whether name queries can be answered: the state has caught up with the index and continues it.
     pub fn answers(&self) -> bool {
-        let (covered, reaches) = (self.covered(), self.reaches());
-        let found = self.0.group.read_watch(|state| {
-            let applied = state.position()?.applied.map_or(0, |id| id.index);
-            Ok(state.feed_trimmed()? <= covered && reaches <= applied)
-        });
-        found.unwrap_or(false)
+        self.continues(&self.views())
     }
 
     /// The error of a query that ran out of time.
@@ -135,7 +133,7 @@ impl Replica {
     /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
     pub fn explain(&self, share: &Share, id: RecordId, question: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
         // The index first, then the state, as for an answer.
-        let covered = self.covered();
+        let covered = self.views().covered();
         share.read_watch(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);
             let Some(record) = record else { return Ok(Err(ApiError::NoRecord)) };

@@ -11,6 +11,7 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
 use search::{Compartments, Place, Tables, Vocabularies};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -64,6 +65,8 @@ pub struct Starter {
     pub metrics: SearchMetrics,
     /// Where indexing runs, and its batching delay.
     pub indexing: (Work, Duration),
+    /// For tests: indexing waits while this is false.
+    pub indexing_gate: Option<watch::Receiver<bool>>,
     pub logs: LogKeeper,
     /// The groups that were started, each with its tasks and what stops them.
     pub started: BTreeMap<GroupId, (TaskTracker, CancellationToken)>,
@@ -96,9 +99,13 @@ impl Starter {
         };
         let index = Compartments::open_with(place, tables.clone(), &self.vocabularies)
             .map_err(|error| NodeError::Index { group: group.id(), reason: error.to_string() })?;
+        if let Some(fault) = index.damage() {
+            tracing::error!(event = "repair", group = %group.id(), fault, "a damaged search index is rebuilt");
+            group.machine().count_repair("index");
+        }
         let replica =
             Replica::new(group.clone(), Arc::new(index), tables.clone(), records.clone(), metrics.clone(), *indexing);
-        tasks.spawn(replica.clone().keep_indexed(stopping.clone()).boxed());
+        tasks.spawn(replica.clone().keep_indexed(self.indexing_gate.clone(), stopping.clone()).boxed());
         tasks.spawn(replica.clone().keep_merged(stopping.clone()).boxed());
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
         tasks.spawn(crate::audit::spread::keep(groups.clone(), group.clone(), stopping.clone()).boxed());

@@ -12,9 +12,10 @@ use model::base::known_bugs::{KnownBug, planted};
 use model::records::feed::Change;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::storage::tables::FENCE;
-use raft::machine::{Fed, State};
+use raft::machine::{Fed, NextCopy, State};
 use raft::storage;
 use search::{IndexError, RowChange};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -42,7 +43,7 @@ impl Replica {
     pub async fn catch_up(&self, slack: u64, within: Duration) {
         let goal = self.0.group.machine().progress().borrow().applied.saturating_sub(slack);
         let (mut stepped, until) = (self.0.stepped.subscribe(), Instant::now() + within);
-        while self.covered() < goal {
+        while self.covered() < goal && !self.is_pinned() {
             self.0.hurry.notify_one();
             if tokio::time::timeout_at(until.min(Instant::now() + STEP_WAIT_MAX), stepped.changed()).await.is_err() {
                 return;
@@ -50,18 +51,21 @@ impl Replica {
         }
     }
 
-    /// Feeds the index until the node stops.
-    pub async fn keep_indexed(self, stopping: CancellationToken) {
+    /// Feeds the index until the node stops. Each step waits while `gate` is false.
+    pub async fn keep_indexed(self, mut gate: Option<watch::Receiver<bool>>, stopping: CancellationToken) {
         let mut progress = self.0.group.machine().progress();
         // When the next commit is due, and the number of uncommitted records.
         let (mut due, mut taken) = (None, 0);
         while !stopping.is_cancelled() {
+            if let Some(gate) = &mut gate {
+                stopping.run_until_cancelled(async { gate.wait_for(|is_open| *is_open).await.is_ok() }).await;
+            }
             let (this, stop) = (self.clone(), stopping.clone());
             let is_due = due.is_some_and(|due| due <= Instant::now());
             let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
             let done = self.0.work.run(move || this.index_some(room, &stop)).await;
             self.0.stepped.send_replace(());
-            if !matches!(done, Some(Ok(Done::Nothing))) {
+            if !matches!(done, Some(Ok(Done::Nothing | Done::Switching { more: false }))) {
                 self.0.changed.notify_one();
             }
             let has_failed = !matches!(done, Some(Ok(_)));
@@ -70,6 +74,15 @@ impl Replica {
                 Ok(Done::Taken { records, more }) => {
                     due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
                     taken += records;
+                    Ok(more)
+                }
+                Ok(Done::Switching { more }) => {
+                    (due, taken) = (None, 0);
+                    Ok(more)
+                }
+                // The pinned view still needs the feed.
+                Ok(Done::Committed { more, .. }) if self.is_pinned() => {
+                    (due, taken) = (None, 0);
                     Ok(more)
                 }
                 Ok(Done::Committed { installs, upto, more }) => {
@@ -107,9 +120,14 @@ impl Replica {
     fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         if group.machine().has_stale_index() {
+            self.unpin();
             self.0.index.clear().map_err(failed)?;
             group.machine().index_cleared().map_err(raft::error::GroupError::from)?;
         }
+        if let Some(next) = group.machine().next_copy() {
+            return self.index_next(&next, stopping).map(|more| Done::Switching { more });
+        }
+        self.unpin_unless_needed();
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
         let due = group.read_watch(|state| Due::of(state, covered))?;
@@ -118,7 +136,7 @@ impl Replica {
             return Ok(Done::Nothing);
         }
         if due.trimmed > covered {
-            let upto = self.rebuild(stopping)?;
+            let upto = self.rebuild(None, stopping)?;
             return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
         }
         let purged = self.0.purged.load(Ordering::Acquire);
@@ -148,7 +166,7 @@ impl Replica {
     }
 
     /// The index update for a record.
-    fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<RowChange, ApiError> {
+    pub(super) fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<RowChange, ApiError> {
         let searched = |record: &&StoredRecord| {
             record.header.kind == RecordKind::Lookout && record.header.state == RecordState::Active
         };
@@ -162,14 +180,18 @@ impl Replica {
         })
     }
 
-    /// Rebuilds the index from one snapshot, after it was deleted or the state was installed from a snapshot. Returns
-    /// the log index that it covers; None if the node stops.
-    fn rebuild(&self, stopping: &CancellationToken) -> Result<Option<u64>, ApiError> {
+    /// Rebuilds the index from one snapshot of the next copy, or else of the one that serves. Returns the log index that
+    /// it covers; None if it was interrupted.
+    pub(super) fn rebuild(
+        &self,
+        next: Option<&NextCopy>,
+        stopping: &CancellationToken,
+    ) -> Result<Option<u64>, ApiError> {
         let group = &self.0.group;
         tracing::info!(group = %group.id(), "building the search index from the records");
         self.0.index.clear().map_err(failed)?;
         let mut rows = Vec::new();
-        let built = group.read_watch(|state| {
+        let built = self.read_copy(next, |state| {
             let applied = state.position()?.applied.map_or(0, |id| id.index);
             let mut after = None;
             loop {
@@ -184,7 +206,7 @@ impl Replica {
                 }
             }
         });
-        let Some(covers) = built?? else { return Ok(None) };
+        let Some(covers) = built?.transpose()?.flatten() else { return Ok(None) };
         self.0.index.write_rows(rows, covers).map_err(failed)?;
         self.0.metrics.held(group.id(), self.0.index.views().counts());
         Ok(Some(covers))
@@ -203,7 +225,7 @@ impl Replica {
     }
 }
 
-fn failed(error: IndexError) -> ApiError {
+pub(super) fn failed(error: IndexError) -> ApiError {
     ApiError::Internal(error.to_string())
 }
 
@@ -211,20 +233,20 @@ fn failed(error: IndexError) -> ApiError {
 type Versioned = (RecordId, Option<StoredRecord>);
 
 /// The next changes to index, read from one snapshot.
-struct Due {
-    trimmed: u64,
-    applied: u64,
+pub(super) struct Due {
+    pub trimmed: u64,
+    pub applied: u64,
     /// The last purge that has finished in this group.
     purge: u64,
     /// The log index that the index covers then.
-    upto: u64,
-    more: bool,
+    pub upto: u64,
+    pub more: bool,
     /// Each changed record at the version that it has at `upto`.
-    records: Vec<Versioned>,
+    pub records: Vec<Versioned>,
 }
 
 impl Due {
-    fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
+    pub fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
         let applied = state.position()?.applied.map_or(0, |id| id.index);
         let trimmed = state.feed_trimmed()?;
         let purge = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);
@@ -274,6 +296,10 @@ impl Due {
 /// The result of a step.
 enum Done {
     Nothing,
+    /// A step towards the copy that reads turn to next.
+    Switching {
+        more: bool,
+    },
     /// These records are searchable but not yet committed.
     Taken {
         records: usize,

@@ -57,7 +57,7 @@ pub fn ask_together(groups: &[(Replica, Share)], questions: &[ScreeningQuery], u
     // In the state a plate takes over a hundred lookups, because old records may have number and jurisdiction reversed.
     let by_index =
         questions.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());
-    let views = groups.iter().filter(|_| by_index).map(|(replica, _)| replica.0.index.views()).collect();
+    let views = groups.iter().filter(|_| by_index).map(|(replica, _)| replica.views()).collect();
     Pass { groups, questions, until, views, feed_max: JOINT_FEED_MAX }.with_states(&[]).unwrap_or_default()
 }
 
@@ -66,7 +66,7 @@ impl Replica {
     pub fn ask(&self, share: &Share, questions: &[ScreeningQuery], until: Instant) -> Result<GroupHits, ApiError> {
         let groups = &[(self.clone(), share.clone())];
         for _ in 0..VIEW_ATTEMPTS {
-            let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.0.index.views()));
+            let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.views()));
             let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
             let found = share.read_watch(|state| Failure::split(pass.run(&[state])))??;
             if !found.positions.is_empty() {
@@ -124,7 +124,7 @@ impl Pass<'_> {
         let is_indexed = !views.is_empty();
         // A record from an earlier release has no tokens for the further readings of its numbers. Only the index knows
         // them.
-        let hints = Vec::from_iter(ready.iter().filter(|_| !is_indexed).map(|(replica, ..)| replica.0.index.views()));
+        let hints = Vec::from_iter(ready.iter().filter(|_| !is_indexed).map(|(replica, ..)| replica.views()));
         let sources = ready.iter().map(|(replica, state, queued)| Source {
             judge: &replica.0.judge,
             kept: *state,

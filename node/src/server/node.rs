@@ -139,9 +139,17 @@ impl Node {
             Start::Known => Default::default(),
         };
         let storage = env.storage.clone();
-        let groups = Groups::start(&identity.groups, storage, router, members, config.timings, group_metrics)
-            .await
-            .map_err(NodeError::Groups)?;
+        let groups = Groups::start_at(
+            identity.format,
+            &identity.groups,
+            storage,
+            router,
+            members,
+            config.timings,
+            group_metrics,
+        )
+        .await
+        .map_err(NodeError::Groups)?;
         let directory = groups.get(GroupId::Directory).map_err(|error| NodeError::Access(error.to_string()))?.clone();
         let (clock, entropy) = (env.clock.clone(), env.entropy.clone());
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
@@ -297,6 +305,7 @@ impl Node {
             metrics: metrics.search.clone(),
             vocabularies: Default::default(),
             indexing: (env.work, config.index_linger),
+            indexing_gate: options.indexing_gate.clone(),
             logs,
             started: Default::default(),
             tasks: tasks.clone(),

@@ -16,6 +16,9 @@ const BALANCE_AFTER_MAX: Duration = Duration::from_secs(60);
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Options {
+    /// For tests: search indexing waits while this is false.
+    #[doc(hidden)]
+    pub indexing_gate: Option<tokio::sync::watch::Receiver<bool>>,
     /// The verifier for single sign-on.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
     /// The place for closed audit years that all nodes share.
@@ -42,6 +45,7 @@ impl Options {
 impl Default for Options {
     fn default() -> Self {
         Self {
+            indexing_gate: None,
             id_tokens: None,
             archive: None,
             archive_copy: None,

@@ -87,7 +87,12 @@ impl Searcher {
                 .instrument(debug_span!("search"))
                 .await?;
             // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
-            if !answers.iter().flatten().any(|(found, _)| found.has_gained) {
+            let has_gained = answers.iter().flatten().any(|(found, _)| found.has_gained);
+            // A copy that was replaced or has lost slots under the query is asked again, if there is time.
+            let is_outrun = answers.iter().any(Result::is_err)
+                && until.saturating_duration_since(Instant::now()) > time / 2
+                && !Arc::ptr_eq(&routing, &self.shards.routing()?);
+            if !has_gained && !is_outrun {
                 break (routing, answers);
             }
             admitted.left()?;

@@ -208,6 +208,8 @@ pub struct Cluster {
     pub archive: Option<Arc<dyn portcullis_node::backup::Vault>>,
     /// The backup location of each node that has one, from its next start on.
     pub vaults: BTreeMap<usize, Arc<dyn portcullis_node::backup::Vault>>,
+    /// The other options of all nodes, from their next start on.
+    pub options: portcullis_node::Options,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
     nodes: Vec<Option<(Node, Runtime)>>,
@@ -361,6 +363,7 @@ impl Cluster {
             front: None,
             spools: Vec::new(),
             archive: None,
+            options: Default::default(),
             vaults: BTreeMap::new(),
             clocks,
             members,
@@ -449,7 +452,9 @@ impl Cluster {
             work: if self.vaults.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
             ..Env::in_memory(Arc::new(disk.clone()))
         };
-        let node = runtime.block_on(Node::start_with_archive(config, env, None, self.archive.clone())).unwrap();
+        let mut options = self.options.clone();
+        options.archive = self.archive.clone();
+        let node = runtime.block_on(Node::start_with(config, env, options)).unwrap();
         (node, runtime)
     }
 

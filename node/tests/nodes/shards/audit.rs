@@ -34,7 +34,7 @@ impl Vault for Memory {
         panic!("the archive removes nothing")
     }
     fn place(&self) -> String {
-        "memory".into()
+        format!("memory at {self:p}")
     }
 }
 
@@ -100,19 +100,25 @@ fn restart(cluster: &mut Cluster) {
     cluster.power_on();
 }
 
+/// Both places are one map, so that a test can break them together.
 fn archive(cluster: &mut Cluster) -> Arc<Memory> {
     let vault = Arc::new(Memory::default());
     cluster.archive = Some(vault.clone());
+    cluster.options.archive_copy = Some(vault.clone());
     restart(cluster);
     travel_to(cluster, "2126-06-15");
     inspect(cluster, "officer");
+    await_archived(cluster);
+    vault
+}
+
+fn await_archived(cluster: &Cluster) {
     for node in 1..=3 {
         let log = cluster.group(node, LOG);
         let open = eventually(|| log.read(|state| state.shards()).unwrap().of_year(2126)).first;
         eventually(|| (log.read(|state| state.archive()).unwrap().finished() == open).then_some(()));
         assert_eq!(log.read(|state| state.leaves(0, 1)).unwrap().rows[0].0, open);
     }
-    vault
 }
 
 fn in_2100() -> Cluster {
@@ -194,6 +200,7 @@ fn rows_stay_local_until_every_voter_can_read_the_archive() {
     // The cluster's first year is due already, so node 3 must never start with a readable archive.
     cluster.power_cut();
     cluster.archive = Some(vault.clone());
+    cluster.options.archive_copy = Some(vault.clone());
     cluster.restart(1);
     cluster.restart(2);
     cluster.archive = Some(Arc::new(Unreadable(vault.clone())));
@@ -207,4 +214,40 @@ fn rows_stay_local_until_every_voter_can_read_the_archive() {
     cluster.archive = Some(vault);
     restart(&mut cluster);
     eventually(|| (archived(&cluster) > 0).then_some(()));
+}
+
+#[test]
+fn a_year_waits_for_a_second_place_and_the_check_fills_damaged_and_new_places() {
+    let mut cluster = in_2100();
+    let [first, second, third] = [(); 3].map(|()| Arc::new(Memory::default()));
+    let objects = |vault: &Memory| vault.0.lock().unwrap().clone();
+    cluster.archive = Some(first.clone());
+    restart(&mut cluster);
+    travel_to(&cluster, "2126-06-15");
+    inspect(&cluster, USER);
+    // The archiver looks every two seconds, and sets this gauge when it does.
+    eventually(|| cluster.node(1).gauges(|name| name == "portcullis_audit_archived_bytes").pop());
+    assert_eq!(cluster.node(1).gauges(|name| name == "portcullis_audit_archive_places")[0].2, 1.0);
+    assert!(objects(&first).is_empty() && cluster.group(1, LOG).read(|state| state.archive()).unwrap().bytes == 0);
+
+    cluster.options.archive_copy = Some(second.clone());
+    restart(&mut cluster);
+    await_archived(&cluster);
+    let whole = objects(&first);
+    assert!(whole.len() > 1 && objects(&second) == whole);
+    first.0.lock().unwrap().values_mut().next().unwrap().push(0);
+    second.0.lock().unwrap().pop_last();
+    // Again and again, because a pass that is running may have read them already.
+    let mut looks = 0;
+    eventually(|| {
+        if looks % 80 == 0 {
+            cluster.pass(std::time::Duration::from_secs(8 * 24 * 3_600));
+        }
+        looks += 1;
+        (objects(&first) == whole && objects(&second) == whole).then_some(())
+    });
+
+    cluster.options.archive_copy = Some(third.clone());
+    restart(&mut cluster);
+    eventually(|| (objects(&third) == whole).then_some(()));
 }

@@ -3,7 +3,9 @@
 
 mod audit;
 mod backups;
+mod documents;
 mod growth;
+mod journal;
 mod lane;
 mod placement;
 mod records;

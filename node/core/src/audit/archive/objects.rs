@@ -198,3 +198,39 @@ impl Objects {
         Ok(rows)
     }
 }
+
+#[cfg(all(test, feature = "rocksdb"))]
+mod tests {
+    use super::*;
+    use crate::runtime::vault::Directory;
+
+    const LOG: GroupId = GroupId::Audit(0);
+
+    #[test]
+    fn either_place_serves_reads_and_mends_the_other() {
+        let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
+        let [first, second] = [0, 1].map(|at| Arc::new(Directory(dirs[at].path().into())) as Arc<dyn Vault>);
+        assert!(are_one_place(&*first, &Directory(dirs[0].path().join("."))) && !are_one_place(&*first, &*second));
+        let (ring, rows) = (Keyring::single(1, [5; 32]), SegmentRows([(vec![1], vec![2])].into()));
+        let alone = Objects::new(first.clone(), None, &ring);
+        assert!(alone.write(LOG, 2026, &rows).is_err() && first.list("").expect("lists").is_empty());
+
+        let objects = Objects::new(first.clone(), Some(second.clone()), &ring);
+        let segment = objects.write(LOG, 2026, &rows).expect("writes").expect("a segment");
+        let (name, counts) = (name_of(LOG, &segment), |found: Findings| [found.repaired, found.bad, found.lost]);
+        assert!(objects.confirm(LOG, &segment).is_ok() && alone.confirm(LOG, &segment).is_err());
+        for (place, is_removed) in [(&first, true), (&first, false), (&second, true), (&second, false)] {
+            let spoiled = if is_removed { place.remove(&name) } else { place.write(&name, b"damaged") };
+            spoiled.expect("spoils");
+            assert_eq!(objects.read(LOG, &segment).expect("reads"), rows);
+            assert!(objects.confirm(LOG, &segment).is_err());
+            assert_eq!(counts(objects.inspect(LOG, &segment).0), [0, 1, 0]);
+            assert_eq!(counts(objects.mend(LOG, &segment)), [1, 0, 0]);
+            assert!(objects.confirm(LOG, &segment).is_ok());
+        }
+        std::fs::remove_dir_all(dirs[1].path()).expect("removes");
+        assert_eq!(counts(objects.mend(LOG, &segment)), [0, 1, 0], "a place that is not mounted");
+        first.remove(&name).expect("removes");
+        assert_eq!([objects.mend(LOG, &segment), objects.inspect(LOG, &segment).0].map(counts), [[0, 1, 1]; 2]);
+    }
+}

@@ -21,6 +21,7 @@ use raft::storage::Engine;
 use raft::storage::rocks::{Limits, RocksEngine};
 use serde_json::json;
 
+use super::audit_archive::{self, ArchiveFlags};
 use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, epoch_of, refuse_uncovered, rehearse_with};
 use super::take::Writer;
 use super::{Archive, BackupError, Directory, Found, Result, pick, places, refused, sharded};
@@ -72,10 +73,16 @@ enum Backup {
     ///
     /// Prints one JSON line per backup:
     /// {"place","backup","node","salvaged","from","complete_until","complete","missing","bytes","ok","error"}.
+    /// With --archive, the last line is {"archive":{"logs","segments","bad","lost"},"ok"}.
     #[command(after_help = EXIT_CODES)]
     Verify {
         #[command(flatten)]
         from: From,
+        #[command(flatten)]
+        audit: ArchiveFlags,
+        /// With --archive: an empty directory with enough space for the audit logs; emptied afterwards
+        #[arg(long, value_name = "DIR", requires = "archive")]
+        scratch: Option<PathBuf>,
     },
     /// Back up a stopped node's data. After a permanent loss of quorum, salvage the surviving nodes and restore from
     /// those backups.
@@ -128,6 +135,8 @@ enum Restore {
         /// Give every member every group, even if the backup is of a sharded cluster
         #[arg(long, conflicts_with = "site")]
         full_replication: bool,
+        #[command(flatten)]
+        audit: ArchiveFlags,
     },
     /// Create one node's data directory from a plan. Use the same plan file on every node.
     ///
@@ -242,7 +251,15 @@ async fn run(command: Command) -> Result<()> {
             print(list)?;
             refuse_uncovered(&uncovered)
         }
-        Command::Backup(Backup::Verify { from }) => verify(&from.archives().await?),
+        Command::Backup(Backup::Verify { from, audit, scratch }) => {
+            let archives = from.archives().await?;
+            let Some(objects) = audit.open(&archives)? else { return verify(&archives) };
+            let place = Empty::at(scratch.ok_or_else(|| refused("--archive needs --scratch"))?)?;
+            let (verified, found) = (verify(&archives), gather(&archives, None)?);
+            let report = audit_archive::check_backups(&objects, place.engine()?, &found).await;
+            place.clear()?;
+            verified.and(report.and_then(|report| print(report.to_json()).and(report.expect_whole())))
+        }
         Command::Backup(Backup::Salvage { data_dir, to, without, key }) => {
             salvage(&data_dir, to, &without, key.ring().await?).await
         }
@@ -256,13 +273,14 @@ async fn run(command: Command) -> Result<()> {
             ignore_after,
             site,
             full_replication,
+            audit,
         }) => {
             let sites = BTreeMap::from_iter(site);
             if let Some(node) = sites.keys().find(|node| !members.contains_key(*node)) {
                 return Err(refused(format!("--site names node {node}, which is not among the --members")));
             }
             let archives = from.archives().await?;
-            let found = gather(&archives, ignore_after)?;
+            let (objects, found) = (audit.open(&archives)?, gather(&archives, ignore_after)?);
             say("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
             let mut wish = Wish { reason, planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
             if let Some(until) = until {
@@ -271,10 +289,13 @@ async fn run(command: Command) -> Result<()> {
             }
             let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
             let rehearsed = rehearse_with(place.engine()?, (&picks, &Vec::from_iter(&archives)), wish, &begins).await;
+            let checked = objects.as_ref().zip(rehearsed.as_ref().ok());
+            let report = checked.map(|(objects, (restoring, _))| audit_archive::check(objects, restoring));
             let sites = (!full_replication).then_some(&sites);
             let text = rehearsed.and_then(|(restoring, plan)| plan_file(&restoring, plan, sites, &archives));
             place.clear()?;
-            print(text?)
+            print(text?)?;
+            report.map_or(Ok(()), |report| report?.expect_readable())
         }
         Command::Restore(Restore::Apply { plan, from, node_id, data_dir }) => {
             apply(&plan, from, node_id, data_dir).await

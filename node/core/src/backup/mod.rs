@@ -2,6 +2,8 @@
 //! logs in between. `portcullis-node restore` builds a new node's data directory from them.
 
 mod archive;
+#[cfg(feature = "rocksdb")]
+mod audit_archive;
 mod chains;
 #[cfg(feature = "rocksdb")]
 pub mod command;

@@ -65,16 +65,16 @@ fn wait_for_backup_of(playground: &Playground, node: u64) {
 }
 
 /// A restore onto nodes from 11 on.
-struct Restore<'a> {
-    playground: &'a Playground,
+pub struct Restore<'a> {
+    pub playground: &'a Playground,
     /// What tells its files from those of another.
-    name: &'a str,
-    from: &'a str,
-    addresses: Vec<String>,
+    pub name: &'a str,
+    pub from: &'a str,
+    pub addresses: Vec<String>,
 }
 
 impl Restore<'_> {
-    fn plan(&self, flags: &str) -> Value {
+    pub fn plan(&self, flags: &str) -> Value {
         let members: Vec<String> = (11..).zip(&self.addresses).map(|(id, address)| format!("{id}={address}")).collect();
         let words = format!(
             "restore plan {} --scratch @scratch --members {} --reason test {flags}",
@@ -84,10 +84,11 @@ impl Restore<'_> {
         let plan = done(offline(self.playground, &words));
         assert_eq!(files_below(&self.playground.path("scratch")).len(), 0);
         std::fs::write(self.playground.path(self.name), &plan).unwrap();
-        serde_json::from_str(&plan).unwrap()
+        // The repairs of a sharded plan follow it.
+        serde_json::Deserializer::from_str(&plan).into_iter().next().unwrap().unwrap()
     }
 
-    fn signed_by(&self, user: &str) {
+    pub fn signed_by(&self, user: &str) {
         self.playground.cli_as(user).json(&[
             "backup",
             "approve",
@@ -96,7 +97,7 @@ impl Restore<'_> {
         ]);
     }
 
-    fn apply(&self, id: u64) -> Output {
+    pub fn apply(&self, id: u64) -> Output {
         offline(
             self.playground,
             &format!("restore apply @{0} {1} --node-id {id} --data-dir @{0}-{id}", self.name, self.from),
@@ -104,7 +105,7 @@ impl Restore<'_> {
     }
 
     /// Starts a node, and says where it tells whether it is ready.
-    fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
+    pub fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
         let (path, http, id) = (|name: &str| self.playground.text_path(name), local(), id.to_string());
         if !self.playground.path(&format!("data/pki/node-{id}.pem")).exists() {
             self.playground.cli_as("administrator").json(&[
@@ -141,13 +142,17 @@ impl Restore<'_> {
     fn carried_out(&self) -> (Vec<Program>, Cli) {
         ["administrator", "auditor"].into_iter().for_each(|user| self.signed_by(user));
         let made = (11..).zip(&self.addresses).map(|(id, _)| serde_json::from_str(&done(self.apply(id))).unwrap());
-        let made: Vec<Value> = made.collect();
+        self.started(&made.collect::<Vec<Value>>()[0], &[])
+    }
+
+    /// Starts all nodes with further flags. `made` is the output of `restore apply` for one of them.
+    pub fn started(&self, made: &Value, flags: &[&str]) -> (Vec<Program>, Cli) {
         let policy = self.playground.text_path(&format!("{}.policy", self.name));
-        let keys = std::iter::once(&made[0]["log_key"]).chain(made[0]["added_log_keys"].as_array().unwrap());
+        let keys = std::iter::once(&made["log_key"]).chain(made["added_log_keys"].as_array().unwrap());
         let logs: String = keys.map(|key| format!("log {}\n", key.as_str().unwrap())).collect();
         std::fs::write(&policy, logs + "quorum none\n").unwrap();
         let (nodes, https): (Vec<_>, Vec<_>) =
-            (11..).zip(&self.addresses).map(|(id, address)| self.node(id, address, &[])).unzip();
+            (11..).zip(&self.addresses).map(|(id, address)| self.node(id, address, flags)).unzip();
         wait_for("the restored nodes are ready", SOON, || {
             https.iter().all(|http| get(http, "/readyz").0 == 200).then_some(())
         });
@@ -155,7 +160,7 @@ impl Restore<'_> {
         let context =
             context.with(self.name, "endpoints", json!(self.addresses)).with(self.name, "audit_policy", json!(policy));
         let cli = self.playground.cli_with(&context.path);
-        assert_eq!(cli.json(&["cluster", "status"])["epoch"], made[0]["epoch"]);
+        assert_eq!(cli.json(&["cluster", "status"])["epoch"], made["epoch"]);
         (nodes, cli)
     }
 }

@@ -78,6 +78,7 @@ mod released;
 mod released_clients;
 mod reports;
 mod restart;
+mod restored_ports;
 mod retention;
 mod same_answer;
 mod severity;

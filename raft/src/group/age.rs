@@ -150,6 +150,9 @@ impl Group {
 
     /// When the copy last had all that was committed, and the round trip to its source.
     pub(crate) fn fresh_at(&self) -> Option<(Instant, Duration)> {
+        if self.is_superseded() {
+            return None;
+        }
         let led = self.led();
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);

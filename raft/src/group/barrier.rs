@@ -62,6 +62,7 @@ impl Group {
             Some((node, address)) => self.requests_to(node).share(self.read_index_at(node, &address, left)).await,
         });
         let index = index.await?;
+        self.require_current(index)?;
         self.applied(index, left()).await?;
         Ok(index)
     }

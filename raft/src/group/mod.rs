@@ -8,12 +8,16 @@ mod event_batch;
 mod members;
 mod proposer;
 mod purge;
+mod recovered;
 mod roots;
 mod running;
 mod status;
 
 pub(crate) use age::WeakGroup;
 pub use members::Step;
+#[doc(hidden)]
+pub use recovered::RecoveryPeer;
+pub(crate) use recovered::{RECOVERY, Recoveries};
 pub use status::{Role, Status};
 
 use std::collections::BTreeMap;
@@ -270,6 +274,7 @@ impl Group {
                 self.append_here(append.events).await
             }
             (GroupId::Records(_), envelope) if may_change_watch_set(&envelope.command) => {
+                self.require_open()?;
                 let written = self.enter(envelope).await?;
                 self.await_mark().await.map(|()| written)
             }
@@ -294,6 +299,7 @@ impl Group {
     /// Makes an entry of an envelope, which gets the time of this node's clock.
     async fn enter(&self, mut envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
         let group = self.0.id;
+        self.require_current(self.0.machine.replica_position().index())?;
         let Some(ahead) = self.clock_ahead_ms() else {
             return Err(self.unavailable("the clocks of its quorum are not known yet"));
         };
@@ -315,7 +321,9 @@ impl Group {
         let (proposal, piggybacks) = (Proposal(bytes.into()), crate::outbox::piggybacks(&envelope.command));
         let waiting = proposer::Waiting { proposal, piggybacks, places, done };
         self.running().proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
-        written.await.unwrap_or_else(|_| Err(GroupError::Unknown { group, reason: "the replica has stopped".into() }))
+        let stopped = |_| GroupError::Unknown { group, reason: "the replica has stopped".into() };
+        let (outcome, index) = written.await.map_err(stopped)??;
+        self.require_current(index).map(|()| (outcome, index))
     }
 
     /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
@@ -370,6 +378,7 @@ impl Group {
             };
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
+            self.require_current(reply.index)?;
             if self.is_mirror() {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }

@@ -40,7 +40,10 @@ impl Group {
 
     /// Whether this node's data directory is confirmed, its stores are whole, and its log is past its floor.
     pub(crate) fn may_stand(&self) -> bool {
-        self.0.router.incarnations().is_confirmed() && !self.0.machine.is_under_repair() && self.is_past_floor()
+        self.0.router.incarnations().is_confirmed()
+            && !self.0.machine.is_under_repair()
+            && self.is_past_floor()
+            && self.is_known_to_be_current()
     }
 
     /// Lets this node stand for election only while it may. Raft is woken only if that changes.

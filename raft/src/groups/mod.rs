@@ -7,11 +7,14 @@ mod journals;
 mod refill;
 mod remove;
 mod repair;
+mod reseed;
 mod seed;
 mod throttle;
 mod witness;
 
 pub(crate) use refill::OFFER;
+#[doc(hidden)]
+pub use reseed::{OpenObject, Reseed};
 pub use seed::{SEED_INDEX, Seed};
 pub(crate) use witness::Attestation;
 
@@ -294,6 +297,9 @@ impl Groups {
             let raft = self.start_raft(&machine, log, own.clone()).await.map_err(failed)?;
             let group = Group::new(raft, machine, router.clone(), shared.clone());
             own.get_or_init(|| group.downgrade());
+            if group.id() == GroupId::Directory {
+                shared.recoveries.directory.get_or_init(|| group.downgrade());
+            }
             if lacks_state {
                 // Before any peer can reach it: it knows nothing of this node's vote.
                 group.stop_raft().await;

@@ -367,6 +367,7 @@ impl Follower {
                 let update = if let Checked::Update(update) = checked { Some(*update) } else { None };
                 met_gap.fetch_or(update.is_none(), Ordering::Relaxed);
                 update
+                    .filter(|it| it.position.index() >= group.log_start())
                     .filter(|it| it.confirmed.is_some() || it.page.is_some() || Some(it.position.index()) > pull.after)
                     .ok_or_else(|| group.unavailable("the source has nothing new"))
             };

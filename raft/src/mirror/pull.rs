@@ -212,7 +212,7 @@ impl Group {
         let (status, me) = (self.status(), self.router().me());
         let mut all = directory.status().addresses;
         all.retain(|node, _| *node != me && !layout.ports.contains_key(node));
-        let holds = |node: &NodeId| match status.voters.is_empty() {
+        let holds = |node: &NodeId| match status.voters.is_empty() || self.is_superseded() {
             true => layout.holds(*node, self.id()) == Some(true),
             false => status.voters.contains(node),
         };

@@ -187,6 +187,13 @@ fn required_vote(vote: Option<peer::Vote>) -> Result<Vote, Status> {
     vote_from(vote).ok_or_else(|| Status::invalid_argument("vote: is missing"))
 }
 
+/// The same, unless it is of a log that a recovery has replaced.
+fn current_vote(group: &Group, vote: Option<peer::Vote>) -> Result<Vote, Status> {
+    let vote = required_vote(vote)?;
+    group.require_current(vote.leader_id.term).map_err(|error| Status::failed_precondition(error.to_string()))?;
+    Ok(vote)
+}
+
 fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(error.to_string())
 }
@@ -217,7 +224,7 @@ impl PeerService {
         router.pulses().heard(from, request.freshness.as_ref().map(|it| it.round_trip_ms), heartbeat, Instant::now());
         let entries: Result<Vec<_>, _> = request.entries.iter().map(|entry| decode_entry(entry)).collect();
         let rpc = AppendEntriesRequest {
-            vote: router.past().admit_leader(group.id(), required_vote(request.vote)?)?,
+            vote: router.past().admit_leader(group.id(), current_vote(&group, request.vote)?)?,
             prev_log_id: request.previous.map(log_id_from),
             entries: entries.map_err(|error| Status::invalid_argument(format!("entries: {error}")))?,
             leader_commit: request.leader_committed.map(log_id_from),
@@ -305,6 +312,8 @@ impl PeerService {
             return Err(Status::permission_denied(format!("node {from} {reason}")));
         }
         let answer = match request.name.as_str() {
+            crate::group::RECOVERY => Box::pin(group.answer_recovery(request.body.to_vec())).await,
+            _ if group.is_superseded() => Err(group.unavailable("this node's copy is from before its recovery")),
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
@@ -350,7 +359,7 @@ impl Peer for PeerService {
         if group.machine().is_under_repair() {
             return Err(Status::unavailable("this node's copy of the group is being rebuilt"));
         }
-        let mut rpc = VoteRequest::new(required_vote(request.vote)?, request.last_log.map(log_id_from));
+        let mut rpc = VoteRequest::new(current_vote(&group, request.vote)?, request.last_log.map(log_id_from));
         // A node that has deleted its replica has no log to compare, but its mirror knows what was committed.
         let committed = group.machine().mirror().and_then(|mirror| mirror.journal.position().applied);
         let router = self.groups.router();
@@ -392,7 +401,7 @@ impl Peer for PeerService {
     async fn install(&self, request: Request<peer::InstallRequest>) -> Result<Response<peer::InstallReply>, Status> {
         let (remote, request) = opened(request);
         let (group, from) = self.admit_to_raft(remote.as_ref(), request.route.as_ref())?;
-        let vote = self.groups.router().past().admit_leader(group.id(), required_vote(request.vote)?)?;
+        let vote = self.groups.router().past().admit_leader(group.id(), current_vote(&group, request.vote)?)?;
         let position: Position =
             codec::decode(&request.meta).map_err(|error| Status::invalid_argument(format!("meta: {error}")))?;
         let meta = position.meta().map_err(|error| Status::invalid_argument(format!("meta: {error}")))?;

@@ -19,6 +19,7 @@ use model::cluster::outbox::{Destination, Lane, Posted};
 use model::command::acknowledge::AcknowledgeEach;
 use model::command::deliver::Deliver;
 use model::command::envelope::Envelope;
+use model::command::recovery::delivery_id;
 use model::command::{Command, Outcome};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -150,7 +151,7 @@ impl Worker {
 }
 
 async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, metrics: GroupMetrics) -> Done {
-    match hand_over(&groups, to, delivery.messages).await {
+    match hand_over(&groups, (&group, to), delivery.messages).await {
         Ok(taken) => {
             metrics.delivered.with_label_values(&[&group.id().to_string()]).inc_by(taken.len() as u64);
             if group.id().is_records() && taken.len() >= BUSY_MESSAGES && !delivery.is_full {
@@ -166,14 +167,19 @@ async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, 
 }
 
 /// Hands messages to their group, and returns those that it now has.
-async fn hand_over(groups: &Groups, to: GroupId, messages: Vec<Posted>) -> Result<Vec<(Lane, u64)>, GroupError> {
+async fn hand_over(
+    groups: &Groups,
+    (from, to): (&Group, GroupId),
+    messages: Vec<Posted>,
+) -> Result<Vec<(Lane, u64)>, GroupError> {
     let failed = |reason| GroupError::Unavailable { group: to, reason };
     let mut taken: Vec<_> = messages.iter().map(|posted| (posted.lane, posted.sequence)).collect();
     if groups.is_removed(to) {
         // Only revocation floors are addressed to a records group, and a removed one has no writes to refuse.
         return Ok(taken);
     }
-    let envelope = of_the_cluster(Command::Deliver(Deliver { messages }));
+    let request = delivery_id(from.id(), from.machine().replica_position().index());
+    let envelope = Envelope { request, ..of_the_cluster(Command::Deliver(Deliver { messages })) };
     let cursors = match groups.get(to)?.propose(&envelope, DELIVERY_DEADLINE).await? {
         Outcome::Delivered(cursors) => BTreeMap::from_iter(cursors),
         other => return Err(failed(format!("it answered a delivery with {}", other.name()))),

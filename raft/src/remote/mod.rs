@@ -113,6 +113,7 @@ pub(crate) struct Shared {
     /// Weak, because the host holds groups.
     pub host: OnceLock<Weak<dyn Host>>,
     pub heartbeat: Duration,
+    pub recoveries: crate::group::Recoveries,
     backup_ages: OnceLock<backup_ages::Source>,
     repair_waits: Mutex<String>,
     started: Instant,
@@ -132,6 +133,7 @@ impl Shared {
             heartbeat,
             backup_ages: OnceLock::new(),
             repair_waits: Mutex::default(),
+            recoveries: Default::default(),
             started: Instant::now(),
             heavy: Semaphore::new(HEAVY_MAX),
             query_micros,

@@ -108,7 +108,7 @@ impl RemoteGroup {
     ) -> BoxFuture<'_, Result<Vec<u8>, GroupError>> {
         Box::pin(async move {
             let (group, status) = (&self.0, self.0.status());
-            let at_least = status.applied.max(group.upstream().written.load(Ordering::Relaxed));
+            let at_least = status.applied.max(group.upstream().written.load(Ordering::Relaxed)).max(group.log_start());
             let body = encode(group.id(), &Request { at_least, slots, query })?.into();
             let mut peers = Vec::from_iter(status.addresses);
             peers.retain(|(node, _)| *node != group.router().me() && status.voters.contains(node));
@@ -159,7 +159,8 @@ impl Group {
     ) -> Result<Q::Output, GroupError> {
         // A replica that has just taken over may lack what this node wrote or read remotely. The switch does not wait for
         // that, because under load it might never happen.
-        let (is_local, written) = (!self.is_mirror(), self.upstream().written.load(Ordering::Relaxed));
+        let (is_local, written) =
+            (!self.is_mirror() && !self.is_superseded(), self.upstream().written.load(Ordering::Relaxed));
         let is_local =
             is_local && (self.applied_now() >= written || Box::pin(self.applied(written, CATCH_UP)).await.is_ok());
         match is_local.then(locally) {

@@ -30,7 +30,7 @@ use crate::command::envelope::Envelope;
 use crate::crypto::certificate::{Bearer, CertificateName};
 use crate::records::retention::Purge;
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{RECOVERIES, SENDER_FLOORS, WATCH_MARKS};
+use crate::storage::tables::{PURGES, RECOVERIES, SENDER_FLOORS, WATCH_MARKS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 use crate::storage::{Result, State};
 
@@ -80,10 +80,10 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
         writes.push(Write::PutPlacement(applied));
     }
     // The last holds before the loss may be missing, so a person must order the purge again.
-    let running = view.state().last_purge().map_err(unreadable)?.filter(|it| it.finished.is_none() && !it.stopped);
-    if let Some(purge) = running {
-        writes.extend(ledger::record(view, vec![Fact::Purge(Purge { stopped: true, ..purge })])?);
-    }
+    let mut purges = PURGES.scan(view.state()).values(usize::MAX).map_err(unreadable)?;
+    purges.retain(|purge| purge.finished.is_none() && !purge.stopped);
+    let stopped = purges.into_iter().map(|purge| Fact::Purge(Purge { stopped: true, ..purge }));
+    writes.extend(ledger::record(view, stopped.collect())?);
     let event = Message::Audit(told(event, Verdict::Changed, None, Vec::new()));
     writes.extend(post_here(view, context, SlotId(0), vec![(AUDIT, event)])?);
     done(writes)

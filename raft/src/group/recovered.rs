@@ -1,0 +1,112 @@
+//! What a group's recovery means for this node (decision 105): the log before it counts for nothing. That is read from the
+//! directory at each use, so a node stops believing the old log in the moment in which it learns of the recovery.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::time::Duration;
+
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
+use model::command::recovery::recoveries;
+use proto::transport::BoxFuture;
+
+use super::{Group, WeakGroup};
+use crate::error::GroupError;
+use crate::remote::Call;
+
+/// The name of the call between nodes.
+pub(crate) const RECOVERY: &str = "recovery";
+
+/// Answers what other nodes ask while they plan or carry out a recovery.
+#[doc(hidden)]
+pub trait RecoveryPeer: Send + Sync {
+    fn answer(self: Arc<Self>, group: GroupId, request: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, GroupError>>;
+}
+
+/// By group, where its log begins and whether its watch set may change.
+type Known = BTreeMap<GroupId, (u64, bool)>;
+
+/// What all groups of a node share about recoveries.
+#[derive(Default)]
+pub(crate) struct Recoveries {
+    pub directory: OnceLock<WeakGroup>,
+    pub peer: OnceLock<Weak<dyn RecoveryPeer>>,
+    /// With the directory's `powers` when it was read.
+    known: Mutex<(Option<u64>, Known)>,
+}
+
+impl Group {
+    /// The directory, if this is a group that can be recovered.
+    fn recovering_directory(&self) -> Option<Group> {
+        self.shared().recoveries.directory.get().filter(|_| self.id().is_records())?.upgrade()
+    }
+
+    fn recovery(&self) -> Option<(u64, bool)> {
+        let directory = self.recovering_directory()?;
+        let powers = Some(directory.machine().progress().borrow().powers);
+        let mut known = self.shared().recoveries.known.lock().unwrap_or_else(PoisonError::into_inner);
+        // An unreadable directory stops the node.
+        if known.0 != powers
+            && let Ok(all) = directory.read(|state| recoveries(state.0))
+        {
+            *known = (powers, all.into_iter().map(|it| (it.plan.group, (it.first, it.is_open))).collect());
+        }
+        known.1.get(&self.id()).copied()
+    }
+
+    /// The term and the index at which the group's log began after its last recovery; 0 if it had none.
+    #[doc(hidden)]
+    pub fn log_start(&self) -> u64 {
+        self.recovery().map_or(0, |(first, _)| first)
+    }
+
+    /// Whether the copy that this node reads is from before the group's recovery.
+    #[doc(hidden)]
+    pub fn is_superseded(&self) -> bool {
+        self.applied_now() < self.log_start()
+    }
+
+    /// Refuses a term or an index of a log that a recovery has replaced.
+    pub(crate) fn require_current(&self, position: u64) -> Result<(), GroupError> {
+        match position >= self.log_start() {
+            true => Ok(()),
+            false => Err(self.unavailable("this is its log from before its recovery")),
+        }
+    }
+
+    /// Other nodes answer from mirrors of the old log until the recovery is open, so the watch set must not change.
+    pub(super) fn require_open(&self) -> Result<(), GroupError> {
+        match self.recovery() {
+            Some((_, false)) => Err(self.unavailable("it is being recovered")),
+            _ => Ok(()),
+        }
+    }
+
+    /// Whether this replica was not replaced, by the word of the directory's leader since this node started. Otherwise two
+    /// old replicas that return together could elect one of them.
+    pub(super) fn is_known_to_be_current(&self) -> bool {
+        let Some(directory) = self.recovering_directory() else { return true };
+        let has_heard = directory.machine().level() < Level::REPAIR || directory.fresh_at().is_some();
+        has_heard && self.machine().replica_position().index() >= self.log_start()
+    }
+
+    /// Asks the [`RecoveryPeer`] of any member, this node included.
+    #[doc(hidden)]
+    pub async fn ask_recovery_peer(
+        &self,
+        peer: (NodeId, String),
+        request: Vec<u8>,
+        deadline: Duration,
+    ) -> Result<Vec<u8>, GroupError> {
+        if peer.0 == self.router().me() {
+            return self.answer_recovery(request).await;
+        }
+        let call = Call { name: RECOVERY, body: request.into(), is_bulk: true, hedge_after: deadline, deadline };
+        self.hedged(vec![peer], call, &|reply| Ok(reply.to_vec())).await
+    }
+
+    pub(crate) async fn answer_recovery(&self, request: Vec<u8>) -> Result<Vec<u8>, GroupError> {
+        let peer = self.shared().recoveries.peer.get().and_then(Weak::upgrade);
+        peer.ok_or_else(|| self.unavailable("the node is starting"))?.answer(self.id(), request).await
+    }
+}

@@ -232,6 +232,10 @@ pub enum Kind {
         group: u16,
         for_ms: u64,
     },
+    /// A core node loses power and never returns. No operator does anything about it.
+    LoseNode {
+        node: u64,
+    },
     /// Syncs of a node's records mirrors hang, so each stops at its next change.
     StallMirrors {
         node: u64,
@@ -304,6 +308,7 @@ impl Kind {
             Self::Rebalance { .. } => "rebalance",
             Self::SplitGroup { .. } => "group to be split",
             Self::LoseShard { .. } => "shard lost",
+            Self::LoseNode { .. } => "node lost for good",
             Self::CutFromShard { .. } => "node cut off from a shard",
             Self::StallMirrors { .. } => "mirrors stalled",
         }
@@ -331,6 +336,7 @@ impl Kind {
             | Self::Program { node, .. }
             | Self::CutFromShard { node, .. }
             | Self::StallMirrors { node, .. }
+            | Self::LoseNode { node }
             | Self::RemoveNode { node } => *node >= number,
             Self::Partition { a, b, .. } | Self::Delay { a, b, .. } | Self::Hold { a, b, .. } => (*a).max(*b) >= number,
             Self::OneWay { from, to, .. } | Self::Drop { from, to } | Self::HalfOpen { from, to } => {
@@ -357,7 +363,10 @@ impl Kind {
     /// Whether a node leaves the cluster by it.
     pub fn ends(&self, number: u64) -> bool {
         match self {
-            Self::Rot { node, .. } | Self::LoseDisk { node, .. } | Self::RemoveNode { node } => *node == number,
+            Self::Rot { node, .. }
+            | Self::LoseDisk { node, .. }
+            | Self::LoseNode { node }
+            | Self::RemoveNode { node } => *node == number,
             Self::Place { replaced, .. } => replaced.iter().any(|(old, _)| *old == number),
             Self::Rebalance { drain, .. } => drain.contains(&number),
             _ => false,

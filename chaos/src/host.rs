@@ -1,4 +1,4 @@
-//! A node as a simulated process: started through `Node::start`, watched, ended.
+//! A node as a simulated process: started through `Node::start_with`, watched, ended.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -12,7 +12,7 @@ use model::keys::seal::Keyring;
 use node::backup::Schedule;
 use node::config::{Capacity, Config, Start};
 use node::env::{Env, Indexes, Library, Network, Work};
-use node::{Node, NodeError};
+use node::{Node, NodeError, Options};
 use raft::groups::Groups;
 use search::Tables;
 use tokio::sync::Notify;
@@ -144,6 +144,16 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
     }
 }
 
+/// The options of all nodes. Without a short grace period, no run lasts long enough for a repair or a balance.
+pub fn options(world: &World) -> Options {
+    let mut options = Options::default();
+    match world.repair_after_ms() {
+        Some(grace_ms) => options.repair_after = Duration::from_millis(grace_ms),
+        None => options.balance_after = Some(options.repair_after),
+    }
+    options
+}
+
 /// What a node stands on.
 pub fn env(
     network: Arc<dyn Network>,
@@ -184,7 +194,7 @@ fn policies() -> Arc<Library> {
 }
 
 /// The life of a node, from its start until it ends.
-pub async fn live(config: Config, env: Env, slot: Slot, trace: Trace) {
+pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace: Trace) {
     let id = config.node;
     let stop = Arc::new(Notify::new());
     slot.inside().stop = Some(stop.clone());
@@ -194,7 +204,7 @@ pub async fn live(config: Config, env: Env, slot: Slot, trace: Trace) {
             slot.inside().ended = Some(Ended { exit_code: 0, reason: "stopped while it started".into() });
             return;
         }
-        started = Node::start(config, env) => started,
+        started = Node::start_with(config, env, options) => started,
     };
     let node = match started {
         Ok(node) => node,

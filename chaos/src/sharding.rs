@@ -12,6 +12,10 @@ use crate::world::World;
 pub const FIRST_SEED: u64 = 10_101;
 /// The share of the worlds with four or more nodes.
 const SHARDED_PERCENT: u64 = 40;
+/// Lower seeds never repair themselves, so their worlds do not change.
+pub const REPAIR_FIRST_SEED: u64 = 20_001;
+/// The share of the sharded worlds that could: those with four or more core nodes and no upgrade.
+const REPAIR_PERCENT: u64 = 60;
 
 /// The settings of a world's rebalances.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +25,9 @@ pub struct Sharding {
     pub port: Option<u64>,
     pub port_has_documents: bool,
     pub requires_issuer_record: bool,
+    /// A grace period so short that the cluster repairs and balances itself during the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repair_after_ms: Option<u64>,
 }
 
 /// Shards some worlds, after everything else was drawn.
@@ -30,8 +37,12 @@ pub fn draw(world: &mut World) {
         return;
     }
     let port = world.port.map(|port| port.node).or(rng.percent(50).then_some(world.nodes));
-    world.sharded =
-        Some(Sharding { port, port_has_documents: rng.percent(25), requires_issuer_record: rng.percent(25) });
+    world.sharded = Some(Sharding {
+        port,
+        port_has_documents: rng.percent(25),
+        requires_issuer_record: rng.percent(25),
+        repair_after_ms: None,
+    });
     world.records_groups = world.records_groups.max(if adds_group(world) { 1 } else { 2 });
     world.calm_ms += 30_000;
     let (is_upgraded, keeps_audit_loss) = (world.upgraded, rng.percent(30));
@@ -63,6 +74,20 @@ pub fn draw(world: &mut World) {
         faults.push((end_ms + 8_000, Kind::LoseShard { down_ms: STEADY_AFTER_MS + 7_000 }));
     }
     world.faults.extend(faults.into_iter().map(|(at_ms, kind)| Fault { at_ms, kind }));
+    repair(world, (start_ms + 3_000, end_ms), &mut Rng::new(world.seed, 25));
+}
+
+/// Shortens the grace period of some worlds, and loses one of their core nodes for good, in place of any other.
+fn repair(world: &mut World, (from_ms, to_ms): (u64, u64), rng: &mut Rng) {
+    let cores = Vec::from_iter((1..=world.nodes).filter(|node| !world.is_port(*node)));
+    if world.seed < REPAIR_FIRST_SEED || world.upgraded || cores.len() < 4 || !rng.percent(REPAIR_PERCENT) {
+        return;
+    }
+    let Some((sharding, node)) = world.sharded.as_mut().zip(rng.pick(&cores).copied()) else { return };
+    sharding.repair_after_ms = Some(rng.between(3_000, 5_000));
+    world.calm_ms += 30_000;
+    world.faults.retain(|fault| !cores.iter().any(|core| fault.kind.ends(*core)));
+    world.faults.push(Fault { at_ms: rng.between(from_ms, to_ms), kind: Kind::LoseNode { node } });
 }
 
 fn adds_group(world: &World) -> bool {
@@ -100,6 +125,21 @@ fn growth(world: &World, (node, group): (u64, u16), at_ms: u64, rng: &mut Rng) -
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_later_seeds_repair_themselves_and_each_loses_one_core_node() {
+        assert!((FIRST_SEED..FIRST_SEED + 500).all(|seed| World::of(seed).repair_after_ms().is_none()));
+        let worlds = (REPAIR_FIRST_SEED..REPAIR_FIRST_SEED + 500).map(World::of);
+        let worlds = Vec::from_iter(worlds.filter(|world| world.repair_after_ms().is_some()));
+        assert!(worlds.len() > 20, "{}", worlds.len());
+        for world in worlds {
+            let ended = (1..=world.nodes).filter(|node| world.faults.iter().any(|it| it.kind.ends(*node)));
+            assert!(
+                matches!(Vec::from_iter(ended)[..], [node] if world.loses(node) && !world.is_port(node)),
+                "{world}"
+            );
+        }
+    }
 
     #[test]
     fn sharded_worlds_keep_their_port_and_lose_one_node_at_most() {

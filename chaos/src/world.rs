@@ -7,7 +7,7 @@ use model::base::limits::FOUNDERS_MAX;
 use raft::groups::Timings;
 use serde::{Deserialize, Serialize};
 
-use crate::fault::{self, Fault};
+use crate::fault::{self, Fault, Kind};
 use crate::rng::Rng;
 use crate::sharding::{self, Sharding};
 
@@ -259,6 +259,16 @@ impl World {
     /// Whether a node stands at a port.
     pub fn is_port(&self, node: u64) -> bool {
         self.port.is_some_and(|port| port.node == node) || self.sharded.as_ref().is_some_and(|it| it.port == Some(node))
+    }
+
+    /// The grace period, if it is short enough for the cluster to repair itself within a run.
+    pub fn repair_after_ms(&self) -> Option<u64> {
+        self.sharded.as_ref()?.repair_after_ms
+    }
+
+    /// Whether a node is lost for good at some time.
+    pub fn loses(&self, node: u64) -> bool {
+        self.faults.iter().any(|fault| fault.kind == Kind::LoseNode { node })
     }
 
     /// Whether a node has spools: one that is to be removed or replaced would take its evidence with it.

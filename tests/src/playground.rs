@@ -46,6 +46,8 @@ pub struct PlaygroundOptions {
     pub backups: bool,
     /// By which all its processes run, and its command line.
     pub clock: Option<MovedClock>,
+    /// Environment variables of the playground, which its nodes inherit.
+    pub env: Vec<(&'static str, &'static str)>,
 }
 
 impl Default for PlaygroundOptions {
@@ -59,6 +61,7 @@ impl Default for PlaygroundOptions {
             forgetful: false,
             backups: false,
             clock: None,
+            env: Vec::new(),
         }
     }
 }
@@ -136,7 +139,7 @@ impl Playground {
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
         // The portal's API key would add an agency, sessions and audit events; tests/browser covers it.
         command.arg("--no-portal").args(flags);
-        command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range());
+        command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range()).envs(self.options.env.iter().copied());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());
         }

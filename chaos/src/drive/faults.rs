@@ -387,6 +387,7 @@ impl Driver {
                 lost.iter().for_each(|node| self.crash(sim, *node, Left::Nothing, true, now + down_ms));
                 return !lost.is_empty();
             }
+            Kind::LoseNode { node } => self.lose_node(sim, node, now),
             Kind::CutFromShard { node, group, for_ms } => {
                 let holders = self.voters().remove(&GroupId::Records(group)).unwrap_or_default();
                 for holder in holders.into_iter().filter(|holder| *holder != node) {

@@ -2,6 +2,7 @@
 
 mod disks;
 mod faults;
+mod repair;
 mod shards;
 mod steady;
 mod watch;
@@ -44,7 +45,7 @@ enum Meant {
     DownUntil(u64),
     /// Its disk is damaged; operators replace it.
     Damaged,
-    /// No longer of the cluster.
+    /// No longer of the cluster, or lost for good.
     Removed,
 }
 
@@ -237,6 +238,8 @@ struct Driver {
     /// Where the audit groups stood when the clients' work was done, and when backups last lacked some of that.
     to_back_up: Option<BTreeMap<GroupId, u64>>,
     backups_behind_ms: u64,
+    /// When repair last had work, or could have got some.
+    repairing_ms: u64,
     splitting_ms: u64,
 }
 
@@ -286,6 +289,7 @@ impl Driver {
             closed_ms: None,
             to_back_up: None,
             backups_behind_ms: 0,
+            repairing_ms: 0,
             splitting_ms: 0,
         }
     }
@@ -422,7 +426,7 @@ impl Driver {
         node.slot.inside().queues = queues;
         event!(self.trace, "start {id} {}", node.incarnation);
         self.trace.mark("node started");
-        let main = host::live(config, env, node.slot.clone(), self.trace.clone());
+        let main = host::live(config, env, host::options(&self.world), node.slot.clone(), self.trace.clone());
         node.process.start(mix(self.world.seed, id), node.incarnation, main);
     }
 
@@ -465,6 +469,9 @@ impl Driver {
         }
         self.cut_transfers(sim, now);
         self.look_at_copies(now);
+        if now.is_multiple_of(100) {
+            self.look_at_repair(now);
+        }
         if now.is_multiple_of(20) {
             self.look_at_steadiness(now);
             self.look_at_the_watch(now);

@@ -161,7 +161,8 @@ impl Driver {
             Meant::Removed => true,
             Meant::DownUntil(_) | Meant::Damaged => false,
         });
-        if !pending && healthy && all_well && now >= self.disturbed_ms + STEADY_AFTER_MS && !self.is_moving() {
+        let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS;
+        if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() {
             self.closed_ms = Some(now);
             self.office.closing.store(true, Ordering::Relaxed);
         }

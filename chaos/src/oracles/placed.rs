@@ -1,5 +1,6 @@
 //! Placed: at the end of a sharded run, each records and audit group is on three nodes, and none is on the port. Every
-//! other node has deleted its replica, and has a current mirror with the right documents and no history.
+//! other node has deleted its replica, and has a current mirror with the right documents and no history. Where the
+//! cluster repairs itself, no lost node votes, and the directory has five voters if five core nodes are left.
 
 use std::collections::BTreeSet;
 
@@ -26,10 +27,21 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push(format!("{group} is on node {node} among {holders:?}, and its voters are {:?}", status.voters));
         }
     }
+    if run.world.repair_after_ms().is_some() {
+        found.extend(run.stands.iter().filter_map(|stand| unrepaired(case, stand)));
+    }
     for mirror in &run.mirrors {
         found.extend(defect(case, mirror).map(|what| format!("{} on node {}: {what}", mirror.group, mirror.node)));
     }
     found.into_iter().map(|what| (run.trace.now_ms(), what)).collect()
+}
+
+fn unrepaired(case: &Case<'_>, Stand { node, group, status, .. }: &Stand) -> Option<String> {
+    let (world, voters) = (&case.run.world, &status.voters);
+    let cores = status.addresses.keys().filter(|it| !world.loses(it.0) && !world.is_port(it.0)).count();
+    let wanted = if *group == GroupId::Directory && cores >= 5 { 5 } else { 3 };
+    let is_wrong = voters.len() != wanted || voters.iter().any(|voter| world.loses(voter.0));
+    is_wrong.then(|| format!("{group} was not repaired: node {node} has the voters {voters:?}"))
 }
 
 fn defect(case: &Case<'_>, Stand { node, group, status, holds, .. }: &Stand) -> Option<String> {

@@ -76,6 +76,7 @@ mod reference;
 mod referrals;
 mod released;
 mod released_clients;
+mod repair;
 mod reports;
 mod restart;
 mod restored_ports;

@@ -2,6 +2,7 @@
 
 mod moves;
 mod ports;
+mod repair;
 mod results;
 mod setup;
 mod share;
@@ -37,6 +38,8 @@ enum Row {
     Rebalance,
     /// A split of a cluster's only records group under load.
     Split,
+    /// The rebuilding of a dead node's replicas under load. It needs a short grace period: run bench/repair.
+    Repair,
     /// SIGSTOP of a leader until the next write, --failovers times.
     Silence,
 }
@@ -55,7 +58,7 @@ pub struct ScaleFlags {
     /// Inspections per cluster in the rows share and port.
     #[arg(long, default_value_t = 600, value_name = "N", value_parser = clap::value_parser!(u32).range(6..=1_000_000))]
     inspections: u32,
-    /// Crossings loaded in the rows port, rebalance and split. A split moves half of them.
+    /// Crossings loaded in the rows port, rebalance, split and repair. A split moves half of them.
     #[arg(long, default_value_t = 20_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     history: u32,
     /// Port nodes in the row idle.
@@ -76,6 +79,7 @@ pub async fn measure(program: &Path, dir: &Path, supply: &Supply, args: &Args) -
             Row::Idle => ports::idle(&setup, &mut results).boxed_local(),
             Row::Rebalance => moves::rebalance(&setup, &mut results).boxed_local(),
             Row::Split => moves::split(&setup, &mut results).boxed_local(),
+            Row::Repair => repair::measure(&setup, &mut results).boxed_local(),
             Row::Silence => silence::measure(&setup, supply, &mut results).boxed_local(),
         };
         let ended = tokio::time::timeout(Duration::from_secs(args.scale.row_timeout), work).await;

@@ -87,7 +87,7 @@ async fn under_load(
     Ok(seconds)
 }
 
-fn judge(work: &str, records: f64, seconds: f64, results: &mut Scale) {
+pub(super) fn judge(work: &str, records: f64, seconds: f64, results: &mut Scale) {
     let limit = if records < MILLION { Limit::Computed(SECONDS_MAX) } else { Limit::AtMost(SECONDS_MAX) };
     results.target(work, "seconds per million records", limit, seconds * MILLION / records);
 }

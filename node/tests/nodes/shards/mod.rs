@@ -9,6 +9,7 @@ mod journal;
 mod lane;
 mod placement;
 mod records;
+mod repair;
 mod retention;
 
 use model::access::function::Function;
@@ -25,8 +26,8 @@ pub const PORT: usize = 6;
 pub const OPERATOR: (&str, &[Function]) = ("operator", &[Function::ClusterAdministration, Function::ClusterStatus]);
 
 impl Cluster {
-    /// Five core nodes and [`PORT`]. The directory and `audit-0` vote on nodes 1 to 3. Each of the two records groups has two
-    /// of those, and node 4 or 5.
+    /// Five core nodes and [`PORT`]. All five vote in the directory, and nodes 1 to 3 in `audit-0`. Each of the two
+    /// records groups has two of those three, and node 4 or 5.
     pub fn sharded(self) -> Self {
         self.grown(2, 1)
     }
@@ -94,10 +95,12 @@ impl Cluster {
     pub fn lose(&mut self, group: GroupId) -> [usize; 2] {
         let others: Vec<GroupId> = self.node(self.running()[0]).groups().ids().filter(|id| *id != group).collect();
         let holders = self.holders(group);
-        let is_harmless =
-            |pair: &[usize; 2]| others.iter().all(|id| pair.iter().any(|it| !self.holders(*id).contains(it)));
+        let keeps_quorum = |voters: Vec<usize>, pair: &[usize; 2]| {
+            voters.iter().filter(|voter| !pair.contains(voter)).count() * 2 > voters.len()
+        };
+        let is_harmless = |pair: &[usize; 2]| others.iter().all(|id| keeps_quorum(self.holders(*id), pair));
         let pairs = [[1, 2], [0, 2], [0, 1]].map(|pair| pair.map(|at| holders[at]));
-        let pair = pairs.into_iter().find(is_harmless).expect("two replicas that share no other group");
+        let pair = pairs.into_iter().find(is_harmless).expect("two replicas that no other group needs");
         for node in pair {
             self.cut_off(node);
         }

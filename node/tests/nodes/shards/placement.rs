@@ -65,7 +65,8 @@ fn a_dead_holder_and_a_port_leave_only_by_a_drain_and_settings_are_kept() {
     let groups = cluster.node(1).groups();
     assert_eq!(Vec::from_iter(groups.members().unwrap().into_keys()), [1, 2, 3, 5, 7].map(NodeId));
     assert!(groups.layout().unwrap().unwrap().requires_issuer_record);
-    for holders in groups.ids().map(|group| cluster.holders(group)) {
+    assert_eq!(cluster.holders(GroupId::Directory), [1, 2, 3, 5, 7]);
+    for holders in groups.ids().skip(1).map(|group| cluster.holders(group)) {
         assert!(holders.len() == 3 && !holders.contains(&4), "{holders:?}");
     }
 }

@@ -94,16 +94,19 @@ async fn two_of_five_nodes_die_for_good_and_no_inspection_fails_and_no_record_is
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_large_group_splits_and_an_admitted_node_takes_a_share() {
-    let env = vec![("PORTCULLIS_REPAIR_AFTER_SECONDS", "5"), ("PORTCULLIS_SPLIT_ABOVE_MIB", "2")];
+    let env = vec![("PORTCULLIS_REPAIR_AFTER_SECONDS", "5"), ("PORTCULLIS_SPLIT_ABOVE_MIB", "1")];
     let playground = Playground::start_with(PlaygroundOptions { records_groups: 1, env, ..Default::default() });
     let cli = playground.cli();
     import(&playground, "10000");
     let before = BTreeSet::from_iter(listed(&cli));
     cli.json(&["cluster", "rebalance"]);
     expect(&cli, &["slots", "status"], |now| now["groups"].as_array().unwrap().len() > 1);
+    assert_eq!(cli.json(&["placement", "repair", "pause"])["state"], "paused");
+    expect(&cli, &["slots", "status"], |now| now["last"]["state"] == "done");
 
     cli.json(&["cluster", "add-node", "4", &playground.add_node(4, &[])]);
+    cli.json(&["placement", "repair", "resume"]);
     expect(&cli, &["cluster", "shares"], |now| now["nodes"][3]["percent"].as_u64() > Some(0));
-    assert_eq!(cli.json(&["placement", "repair", "pause"])["state"], "paused");
+    cli.json(&["placement", "repair", "pause"]);
     assert_eq!(BTreeSet::from_iter(listed(&cli)), before);
 }

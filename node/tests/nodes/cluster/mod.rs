@@ -357,13 +357,16 @@ impl Cluster {
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
         let (nodes, runtime) = (Vec::new(), Runtime::new().unwrap());
+        let mut options = portcullis_node::Options::default();
+        // Tests rely on where the replicas are.
+        options.balance_after = Some(Duration::from_secs(3_600));
         let mut cluster = Self {
             disks,
             ports: Vec::new(),
             front: None,
             spools: Vec::new(),
             archive: None,
-            options: Default::default(),
+            options,
             vaults: BTreeMap::new(),
             clocks,
             members,

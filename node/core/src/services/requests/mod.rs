@@ -59,7 +59,7 @@ use crate::services::requests::shown::Fetched;
 pub(super) const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, and the banner. They hold no
 /// personal data, and monitors poll them every second. Refusals are still audited.
-const WITHOUT_EVENT: [&str; 13] = [
+const WITHOUT_EVENT: [&str; 14] = [
     "audit_checkpoint",
     "audit_published",
     "backup_status",
@@ -68,6 +68,7 @@ const WITHOUT_EVENT: [&str; 13] = [
     "overview_get",
     "placement_status",
     "placement_shares",
+    "repair_status",
     "slots_status",
     "upgrade_status",
     "watch_report",

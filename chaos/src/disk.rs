@@ -276,6 +276,10 @@ impl Engine for Disk {
         self.sight.opened(self.node, group, &*store);
         Ok(Arc::new(State { disk: self.clone(), group, store }))
     }
+    fn set_aside(&self, group: GroupId, part: raft::storage::Part) -> Result<()> {
+        self.sight.set_aside(self.node, group, part);
+        self.memory.set_aside(group, part)
+    }
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         Ok(Arc::new(Mirror { disk: self.clone(), group, side, store: self.memory.mirror(group, side)? }))
     }

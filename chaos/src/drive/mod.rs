@@ -532,6 +532,9 @@ impl Driver {
         }
         if ended.exit_code == 0 || full || (node.joins && ended.exit_code == 1) {
             node.meant = Meant::DownUntil(now + 500);
+        } else if rotted && ended.reason.contains(raft::storage::REMEDY_RESTART) {
+            self.trace.mark("damage found");
+            node.meant = Meant::DownUntil(now + 500);
         } else if (rotted || is_replaced) && ended.exit_code == 3 {
             self.trace.mark(if rotted { "damage found" } else { "a lost disk was refused" });
             node.meant = Meant::Damaged;

@@ -181,6 +181,21 @@ impl Sight {
         }
     }
 
+    /// A node replaces a store by an empty one. What it builds there is compared like any other copy.
+    pub fn set_aside(&self, node: u64, group: GroupId, part: raft::storage::Part) {
+        event!(self.trace, "set aside {node} {group} {part:?}");
+        let mut seen = self.seen();
+        let was_rotted = seen.rotted.remove(&(node, Which::State(group)));
+        // A crash makes the node repeat the step.
+        if !was_rotted && !seen.rebuilt.contains(&node) {
+            let what = format!("node {node} set its sound {} of {group} aside", part.name());
+            seen.violated("Running", self.trace.now_ms(), what);
+        }
+        seen.rebuilt.insert(node);
+        seen.members.remove(&(node, group));
+        seen.watch_sets.iter_mut().for_each(|sets| sets.forget(node));
+    }
+
     /// A node opens the state of a group.
     pub fn opened(&self, node: u64, group: GroupId, state: &dyn Reader) {
         let mut seen = self.seen();

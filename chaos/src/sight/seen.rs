@@ -126,6 +126,8 @@ pub struct Seen {
     pub(super) members: BTreeMap<(u64, GroupId), BTreeMap<u64, Voters>>,
     pub(super) written_votes: BTreeMap<u64, Vec<(GroupId, StoredVote)>>,
     pub(super) rotted: BTreeSet<(u64, Which)>,
+    /// Nodes that have set a damaged store aside. Their backups may still have the damage.
+    pub(super) rebuilt: BTreeSet<u64>,
     /// The nodes whose disks were emptied or rolled back.
     pub replaced: BTreeSet<u64>,
     /// None in a world without mirrors.
@@ -142,7 +144,7 @@ impl Seen {
 
     /// Whether something that a node stores was damaged.
     pub fn rotted(&self, node: u64) -> bool {
-        self.rotted.iter().any(|(of, _)| *of == node)
+        self.rebuilt.contains(&node) || self.rotted.iter().any(|(of, _)| *of == node)
     }
 
     /// Whether a node's state of a group was damaged, and not replaced since.

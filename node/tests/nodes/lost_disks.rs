@@ -21,7 +21,7 @@ const NAME: &str = "Persis Almqvist";
 const WATCHED: Duration = Duration::from_secs(3);
 
 /// Creates a lookout, and returns its id and its group.
-fn write(cluster: &Cluster, node: usize) -> (RecordId, GroupId) {
+pub fn write(cluster: &Cluster, node: usize) -> (RecordId, GroupId) {
     let id: RecordId = cluster.run(node, async |channel| {
         let (mut client, request, mut id) = (LookoutsClient::new(channel), create(NAME), None);
         until("it is written", async || {
@@ -34,7 +34,7 @@ fn write(cluster: &Cluster, node: usize) -> (RecordId, GroupId) {
     (id, cluster.node(node).groups().routing().unwrap().holder(id.slot()).unwrap().id())
 }
 
-fn assert_finds(cluster: &Cluster, node: usize, id: RecordId) {
+pub fn assert_finds(cluster: &Cluster, node: usize, id: RecordId) {
     let (channel, begun) = (cluster.channel_with(node as u64, None), std::time::Instant::now());
     loop {
         let request = json!({ "name": NAME, "freshness": "linearizable" });

@@ -8,6 +8,7 @@ mod budgets;
 mod cases;
 mod clocks;
 mod cluster;
+mod damage;
 mod entities;
 mod federation;
 mod feeds;

@@ -1,14 +1,15 @@
-//! A damaged data directory: the node stops with exit code 3 and a message that names the file and the remedy; it never
-//! takes what is missing for new, and the others go on.
+//! A damaged data directory. The node rebuilds a group's state by itself. For other damage it stops with exit code 3 and a
+//! message that names the file and the remedy. It never takes what is missing for new, and the others go on.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use portcullis_tests::{Playground, copy_dir, wait_for};
+use portcullis_tests::{Playground, PlaygroundOptions, copy_dir, wait_for};
 
 const ENDS_WITHIN: Duration = Duration::from_secs(15);
 const REMEDY: &str = "portcullis cluster readmit";
+const RESTART: &str = "restart the node, which then rebuilds this store";
 
 /// Every file at or below a path but those that say what happened, with its content.
 fn content(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -92,10 +93,10 @@ impl Patient {
         damage(self);
         let before = content(untouched);
         self.playground.start_again();
-        self.ends(what, names, 1);
+        self.ends(what, [names, REMEDY], 1);
         // A second start must not take what the first one left for new.
         self.playground.restart(1);
-        self.ends(what, names, 2);
+        self.ends(what, [names, REMEDY], 2);
         std::fs::remove_file(self.dir.join("DAMAGED")).expect("the directory is marked");
         let changed: Vec<PathBuf> = differences(&before, &content(untouched));
         assert!(changed.is_empty(), "{what}: something was changed: {changed:?}");
@@ -104,15 +105,36 @@ impl Patient {
         self.playground.stop();
     }
 
+    /// Damages the state of `records-0` on node 1, which must keep those files, say `names`, and serve again.
+    fn is_rebuilt(&mut self, what: &str, names: &str, damage: impl FnOnce(&Self)) {
+        println!("{what}");
+        self.restore();
+        damage(self);
+        let before = content(&self.dir.join("groups/records-0"));
+        self.playground.start_again();
+        self.serves_again(what, names);
+        assert!(content(&self.dir.join("set-aside/records-0")).values().eq(before.values()), "{what}: files changed");
+        self.playground.stop();
+    }
+
+    fn serves_again(&self, what: &str, names: &str) {
+        self.playground.wait_ready(1);
+        let log = self.playground.node_log(1);
+        let repair = log.lines().rfind(|line| line.contains("was set aside and is rebuilt"));
+        assert!(repair.is_some_and(|line| line.contains(names)), "{what}: `{names}` is not said: {log}");
+        assert!(!self.dir.join("DAMAGED").exists(), "{what}");
+        assert_eq!(self.playground.cli_of(1).run(&["lookout", "list", "--all"]).ok().lines().len(), 1_000, "{what}");
+    }
+
     /// Waits until node 1 has ended so many times since the cluster was started.
-    fn ends(&self, what: &str, names: &str, times: usize) {
+    fn ends(&self, what: &str, [names, remedy]: [&str; 2], times: usize) {
         wait_for(&format!("node 1 ends ({what})"), ENDS_WITHIN, || {
             (self.playground.said().matches("ended: exit status: 3").count() >= times).then_some(())
         });
         let log = self.playground.node_log(1);
         let stopped = log.lines().rfind(|line| line.contains("the node stopped"));
         let stopped = stopped.unwrap_or_else(|| panic!("{what}: {log}"));
-        assert!(stopped.contains(names) && stopped.contains(REMEDY), "{what}: `{names}` is not said: {stopped}");
+        assert!(stopped.contains(names) && stopped.contains(remedy), "{what}: `{names}` is not said: {stopped}");
         assert!(!log.contains("panicked"), "{what}: {log}");
     }
 }
@@ -152,28 +174,82 @@ fn damage_in_the_log_or_its_identity_stops_the_node() {
     });
 }
 
+/// Kills node 1, damages its state of a group, and starts it again.
+fn break_state(playground: &Playground, group: &str) {
+    playground.kill(1);
+    std::fs::write(playground.node_dir(1).join("groups").join(group).join("CURRENT"), "nonsense").unwrap();
+    playground.restart(1);
+}
+
+/// Waits until node 1 has given up a repair, and checks that it has left the store where it was.
+fn assert_gives_up(playground: &Playground, group: &str, reason: &str) {
+    let dir = playground.node_dir(1);
+    wait_for("the node marks its data", ENDS_WITHIN, || dir.join("DAMAGED").exists().then_some(()));
+    assert!(playground.node_log(1).contains(reason), "{}", playground.node_log(1));
+    assert_eq!(std::fs::read(dir.join("groups").join(group).join("CURRENT")).unwrap(), b"nonsense");
+}
+
+fn await_level(playground: &Playground) {
+    wait_for("the data directory has the feature level", ENDS_WITHIN, || {
+        let identity = std::fs::read(playground.node_dir(1).join("NODE.json")).unwrap();
+        (serde_json::from_slice::<serde_json::Value>(&identity).unwrap()["format"].as_u64() >= Some(13)).then_some(())
+    });
+}
+
+#[test]
+fn a_state_is_received_from_a_peer_until_the_disk_keeps_failing() {
+    let playground = Playground::start();
+    await_level(&playground);
+    for _ in 0..20 {
+        playground.cli_of(1).json(&["screen", "--name", "Somebody"]);
+    }
+    // It purges the log.
+    playground.cli_of(1).json(&["cluster", "snapshot"]);
+    playground.cli_of(1).json(&["screen", "--name", "Somebody"]);
+    for _ in 0..2 {
+        break_state(&playground, "audit-0");
+        playground.wait_ready(1);
+        let metrics = playground.http(1, "/metrics").1;
+        assert!(metrics.contains(r#"portcullis_store_repairs_total{group="audit-0",store="state"} 1"#), "{metrics}");
+    }
+    assert!(playground.node_log(1).contains("receiving a snapshot"), "{}", playground.node_log(1));
+    assert_eq!(std::fs::read_dir(playground.node_dir(1).join("set-aside")).unwrap().count(), 1);
+    let checkpoints = playground.text_path("checkpoints");
+    playground.cli().json(&["audit", "verify", "--state", &checkpoints]);
+    break_state(&playground, "audit-0");
+    assert_gives_up(&playground, "audit-0", "it keeps being damaged");
+}
+
+#[test]
+fn the_only_copy_of_a_state_is_never_set_aside() {
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
+    await_level(&playground);
+    break_state(&playground, "records-0");
+    assert_gives_up(&playground, "records-0", "no other node is known to have a copy");
+}
+
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn damage_in_a_state_stops_the_node() {
+fn a_state_that_does_not_open_is_set_aside_and_rebuilt() {
     let mut patient = Patient::new();
     let (group, state) = (patient.dir.join("groups/records-0"), patient.state());
-    patient.is_refused("a state that lost its pointer", "records-0/CURRENT", &group, |_| {
+    patient.is_rebuilt("a state that lost its pointer", "records-0/CURRENT", |_| {
         std::fs::remove_file(group.join("CURRENT")).unwrap();
     });
-    patient.is_refused("a pointer to a state that is not there", "records-0/state-9", &group, |_| {
+    patient.is_rebuilt("a pointer to a state that is not there", "records-0/state-9", |_| {
         std::fs::write(group.join("CURRENT"), "state-9").unwrap();
     });
-    patient.is_refused("a pointer that is no name of a state", "records-0/CURRENT", &group, |_| {
+    patient.is_rebuilt("a pointer that is no name of a state", "records-0/CURRENT", |_| {
         std::fs::write(group.join("CURRENT"), "nonsense").unwrap();
     });
-    patient.is_refused("a state that lost its own pointer", "state-1/CURRENT", &group, |_| {
+    patient.is_rebuilt("a state that lost its own pointer", "state-1/CURRENT", |_| {
         std::fs::remove_file(state.join("CURRENT")).unwrap();
     });
-    patient.is_refused("a state that is gone", "records-0", &group, |_| std::fs::remove_dir_all(&state).unwrap());
-    patient.is_refused("a data file that is gone", ".sst", &group, |_| {
+    patient.is_rebuilt("a state that is gone", "records-0", |_| std::fs::remove_dir_all(&state).unwrap());
+    patient.is_rebuilt("a data file that is gone", ".sst", |_| {
         std::fs::remove_file(largest(&state, ".sst")).unwrap();
     });
-    patient.is_refused("a data file that is cut short", ".sst", &group, |_| {
+    patient.is_rebuilt("a data file that is cut short", ".sst", |_| {
         let path = largest(&state, ".sst");
         let bytes = std::fs::read(&path).unwrap();
         std::fs::write(&path, &bytes[..bytes.len() / 2]).unwrap();
@@ -206,9 +282,11 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
         patient.playground.start_again();
         let asked = patient.playground.cli_of(1).run(&["lookout", "list", "--all"]);
         assert_ne!(asked.code, Some(0), "{what}: {asked:?}");
-        patient.ends(what, ".sst", 1);
+        patient.ends(what, [".sst", RESTART], 1);
         let all = patient.playground.cli().run(&["lookout", "list", "--all"]).ok().lines();
         assert_eq!(all.len(), 1_000, "with all endpoints the list is whole");
+        patient.playground.restart(1);
+        patient.serves_again(what, ".sst");
         patient.playground.stop();
     }
 }
@@ -245,7 +323,7 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
             assert_eq!(replica["ok"], !damaged, "{what}: {replica}");
             assert_eq!(replica["error"].is_string(), damaged, "{what}: {replica}");
         }
-        patient.ends(what, ".sst", 1);
+        patient.ends(what, [".sst", RESTART], 1);
         patient.playground.cli_of(2).json(&verify);
         patient.playground.stop();
     }
@@ -280,6 +358,8 @@ fn a_damaged_search_index_is_built_again() {
             let answer = cli.json(&["screen", "--name", &name, "--freshness", "linearizable"]);
             (!answer["hits"].as_array().unwrap().is_empty()).then_some(())
         });
+        let is_counted = patient.playground.http(1, "/metrics").1.contains(r#"store="index"} 1"#);
+        assert!(is_counted || what == "gone" || what == "without its description", "an index {what} is counted");
         patient.playground.stop();
     }
 }

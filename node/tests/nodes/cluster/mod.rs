@@ -61,6 +61,8 @@ pub struct Disk {
     waiting: Arc<AtomicUsize>,
     /// What its machine says that it has left.
     pub room: watch::Sender<Room>,
+    /// The small files that cannot be written.
+    pub refused_files: watch::Sender<Vec<String>>,
 }
 
 impl Gauges for Disk {
@@ -76,6 +78,7 @@ impl Disk {
             open: watch::Sender::new(true),
             waiting: Arc::default(),
             room: Default::default(),
+            refused_files: Default::default(),
         }
     }
 
@@ -110,7 +113,14 @@ impl Engine for Disk {
         self.memory.read_file(name)
     }
     fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        if self.refused_files.borrow().iter().any(|refused| refused == name) {
+            let (place, reason) = (name.to_string(), "refused".to_string());
+            return Err(raft::storage::StorageError::Broken { what: "writing", place, reason, remedy: "none" });
+        }
         self.memory.write_file(name, bytes)
+    }
+    fn set_aside(&self, group: GroupId, part: raft::storage::Part) -> Result<()> {
+        self.memory.set_aside(group, part)
     }
     fn has_data(&self) -> Result<bool> {
         self.memory.has_data()
@@ -210,6 +220,8 @@ pub struct Cluster {
     pub vaults: BTreeMap<usize, Arc<dyn portcullis_node::backup::Vault>>,
     /// The other options of all nodes, from their next start on.
     pub options: portcullis_node::Options,
+    /// Where the port keeps its search indexes, and whether it may index, from its next start on.
+    pub port_indexes: Option<(std::path::PathBuf, watch::Receiver<bool>)>,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
     nodes: Vec<Option<(Node, Runtime)>>,
@@ -445,7 +457,7 @@ impl Cluster {
         };
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));
-        let env = Env {
+        let mut env = Env {
             spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
             network: Arc::new(certified::Certified(None)),
             clock: clock.clone(),
@@ -456,6 +468,10 @@ impl Cluster {
             ..Env::in_memory(Arc::new(disk.clone()))
         };
         let mut options = self.options.clone();
+        if let Some((directory, gate)) = self.port_indexes.clone().filter(|_| self.ports.contains(id)) {
+            (env.indexes, env.work) = (portcullis_node::env::Indexes::Directory(directory), Work::Threads);
+            options.indexing_gate = Some(gate);
+        }
         options.archive = self.archive.clone();
         let node = runtime.block_on(Node::start_with(config, env, options)).unwrap();
         (node, runtime)

@@ -3,6 +3,7 @@
 
 mod audit;
 mod backups;
+mod catching_up;
 mod documents;
 mod growth;
 mod journal;

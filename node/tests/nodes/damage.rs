@@ -1,0 +1,125 @@
+//! A node rebuilds a damaged state or mirror by itself, and leaves its log and its other stores alone.
+
+use model::base::ids::GroupId;
+use model::storage::tables::RECORDS;
+use raft::storage::memory::Which;
+use raft::storage::{Engine, Op, Part, REMEDY_RESTART, keys};
+
+use crate::cluster::{Cluster, DEADLINE, until};
+use crate::lost_disks::{assert_finds, write};
+
+/// Selects a bit of a value's payload.
+const BIT: u64 = 7 * 8 * 12;
+
+/// The series of the node's repair counter.
+fn repairs(cluster: &Cluster, node: usize) -> Vec<String> {
+    let text = cluster.node(node).metrics_of(|name| name == "portcullis_store_repairs_total").unwrap();
+    text.lines().filter_map(|line| line.strip_prefix("portcullis_store_repairs_total")).map(String::from).collect()
+}
+
+fn once(group: GroupId, store: &str) -> String {
+    format!("{{group=\"{group}\",store=\"{store}\"}} 1")
+}
+
+/// Takes a snapshot of a replica and purges its log, so that its state cannot be replayed.
+fn purge_log(cluster: &Cluster, node: usize, id: GroupId) -> u64 {
+    let group = cluster.group(node, id);
+    cluster.run(node, async |_| {
+        let has_level = async || cluster.node(node).groups().iter().all(|it| it.machine().level() == cluster.level);
+        until("the level is raised", has_level).await;
+        group.linearize(DEADLINE).await.unwrap();
+        let index = group.snapshot(DEADLINE).await.unwrap();
+        until("the log is purged", async || group.purge(index).await.is_ok() && group.status().purged >= index).await;
+        index
+    })
+}
+
+fn await_ready(cluster: &Cluster, node: usize) {
+    cluster.run(node, async |_| until("the node is ready", async || cluster.node(node).ready()).await);
+}
+
+#[test]
+fn a_damaged_state_is_received_again_while_the_log_and_the_vote_stay() {
+    let mut cluster = Cluster::start();
+    let (id, group) = write(&cluster, 1);
+    let purged = purge_log(&cluster, 1, group);
+    cluster.disk(1).memory.rot(Which::State(group), RECORDS.tag, BIT).unwrap();
+    assert!(cluster.group(1, group).machine().inspect().is_err());
+    let stopped = cluster.run(2, async |_| cluster.node(1).failed().await).to_string();
+    assert!(stopped.contains(REMEDY_RESTART) && !stopped.contains("readmit"), "{stopped}");
+
+    // Without a peer it has nothing to answer from, and promises nothing.
+    (1..=3).for_each(|node| cluster.cut_off(node));
+    cluster.disk(1).memory.process_ends();
+    let log = |cluster: &Cluster| {
+        let log = cluster.disk(1).memory.log().unwrap();
+        [keys::vote(group), keys::purged(group)].map(|key| log.get(&key).unwrap().unwrap())
+    };
+    let before = log(&cluster);
+    for counted in [vec![once(group, "state")], Vec::new()] {
+        cluster.restart(1);
+        let rebuilt = cluster.group(1, group);
+        assert!(rebuilt.machine().is_rebuilding(Part::State) && rebuilt.watch_staleness().is_none());
+        assert_eq!(log(&cluster), before);
+        assert_eq!(repairs(&cluster, 1), counted, "a restart continues the repair");
+        cluster.cut_off(1);
+    }
+
+    // One peer is enough, and the two are then the quorum.
+    cluster.restart(1);
+    cluster.restart(2);
+    await_ready(&cluster, 1);
+    assert_finds(&cluster, 1, id);
+    assert!(cluster.group(1, group).status().purged >= purged);
+    cluster.group(1, group).machine().inspect().unwrap();
+}
+
+#[test]
+fn states_that_do_not_open_are_rebuilt_at_the_same_start() {
+    let mut cluster = Cluster::start();
+    let (id, group) = write(&cluster, 1);
+    purge_log(&cluster, 1, GroupId::Directory);
+    let has_level = async || {
+        let identity = cluster.disk(1).read_file("NODE.json").unwrap().unwrap();
+        serde_json::from_slice::<serde_json::Value>(&identity).unwrap()["format"] == cluster.level.0
+    };
+    cluster.run(1, async |_| until("the data directory has the level", has_level).await);
+    cluster.cut_off(1);
+    cluster.disk(1).memory.process_ends();
+    // The directory needs a snapshot. The other group's log is whole.
+    for group in [GroupId::Directory, group] {
+        cluster.disk(1).memory.rot(Which::State(group), keys::APPLIED, BIT).unwrap();
+    }
+    cluster.restart(1);
+    await_ready(&cluster, 1);
+    assert_eq!(repairs(&cluster, 1), [once(GroupId::Directory, "state"), once(group, "state")]);
+    cluster.cut_off(2);
+    assert_finds(&cluster, 1, id);
+}
+
+#[test]
+fn a_port_copies_its_damaged_mirrors_again() {
+    let mut cluster = Cluster::start().behind_a_port();
+    let port = cluster.serving(1);
+    let (id, group) = write(&cluster, port);
+    assert_finds(&cluster, port, id);
+    // As a learner the port had a replica of the directory, which would tell it where to pull from.
+    let replica = cluster.group(port, GroupId::Directory).machine().store();
+    cluster.run(port, async |_| {
+        until("its replica is deleted", async || replica.get(keys::APPLIED).unwrap().is_none()).await
+    });
+    cluster.cut_off(port);
+    let disk = cluster.disk(port).memory.clone();
+    disk.process_ends();
+    for group in [GroupId::Directory, group] {
+        let side = disk.read_file(&format!("mirror-{group}")).unwrap().unwrap()[0];
+        disk.mirror(group, side).unwrap().write(vec![Op::Put(keys::APPLIED.to_vec(), b"torn".to_vec())]).unwrap();
+    }
+    disk.process_ends();
+    cluster.restart(port);
+    await_ready(&cluster, port);
+    assert_eq!(repairs(&cluster, port), [once(GroupId::Directory, "mirror"), once(group, "mirror")]);
+    assert_finds(&cluster, port, id);
+    let is_over = async || cluster.node(port).groups().iter().all(|it| !it.machine().is_rebuilding(Part::Mirror));
+    cluster.run(port, async |_| until("the repair is over", is_over).await);
+}

@@ -270,6 +270,7 @@ impl Node {
             groups: groups.clone(),
             directory: directory.clone(),
             records: records.clone(),
+            entries: entries.clone(),
             work: env.work,
             events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
             metrics: metrics.retention.clone(),

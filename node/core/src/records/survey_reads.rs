@@ -5,13 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
 use model::base::codec;
-use model::base::ids::{GroupId, RecordId, Token};
+use model::base::ids::{GroupId, RecordId, SlotId, Token};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{PAGE_BYTES_MAX, PAGE_MAX};
+use model::cluster::slots::SlotSet;
 use model::command::reseal::Body;
 use model::records::record::{Dataset, RecordHeader, StoredRecord};
 use model::records::retention::Holds;
-use model::storage::tables::{LEGAL_HOLDS, LINKED, RECORDS, VERSIONS};
+use model::storage::expiry::{Filed, Reach};
+use model::storage::tables::{EXPIRY, LEGAL_HOLDS, LINKED, RECORDS, VERSIONS};
 use model::storage::{self, BodyRow, Page, Slotted};
 use raft::machine::State;
 use raft::remote::Query;
@@ -48,7 +50,20 @@ impl Surveyed {
     }
 }
 
+/// Rows of the expiry index, with their records.
+pub type FiledPage = Page<(Filed, Option<Surveyed>)>;
+
 queries! {
+    /// From feature level 13, as is the next.
+    light SurveyIsIndexed {} -> bool = |state, slots| Ok(state.unindexed(*slots)?.is_empty());
+    heavy SurveyFiled { among: SlotSet, reach: Reach, after: Option<Filed>, limit: usize } -> FiledPage = |state, slots| {
+        let slots = slots.iter().filter(|slot| among.contains(*slot)).collect();
+        let Page { rows, cut } = state.filed(slots, reach, *after, *limit)?;
+        let records = fill(&rows, |row| {
+            state.record(row.dataset, row.id)?.map(|record| Surveyed::of(&state, record)).transpose()
+        })?;
+        Ok(Page { cut: cut || records.len() < rows.len(), rows: rows.into_iter().zip(records).collect() })
+    };
     heavy SurveyPage { after: Cursor, limit: usize } -> Page<Surveyed> = |state, _| {
         let Page { rows, cut } = RECORDS.scan(state.0).after(Some((after.0, Slotted(after.1)))).page(*limit)?;
         let rows = rows.into_iter().map(|record| Surveyed::of(&state, record)).collect::<storage::Result<_>>()?;
@@ -154,6 +169,27 @@ impl Survey {
         let Page { rows, cut } = merge(pages, limit, Surveyed::key);
         let next = rows.last().filter(|_| cut).map(Surveyed::cursor);
         Ok((rows, next))
+    }
+
+    /// Whether the expiry index has every record.
+    pub async fn is_indexed(&self) -> Result<bool> {
+        Ok(!self.routing.query_all(&SurveyIsIndexed {}).await?.contains(&false))
+    }
+
+    /// Up to `limit` rows of the expiry index, in an order that slot moves do not change.
+    pub async fn filed(&self, reach: &Reach, after: Option<Filed>, limit: usize) -> Result<FiledPage> {
+        let slot = after.map_or(SlotId(0), |after| after.id.slot());
+        let own = SurveyFiled { among: SlotSet::from_iter([slot]), reach: reach.clone(), after, limit };
+        let mut page = self.routing.holder(slot)?.query(&own).await?;
+        if !page.cut {
+            let (among, left) =
+                (SlotSet::all().iter().filter(|later| *later > slot).collect(), limit - page.rows.len());
+            let query = SurveyFiled { among, limit: left / self.all_shares()?.len() + 1, ..own };
+            let rest = merge(self.routing.query_all(&query).await?, left, |(filed, _)| EXPIRY.key(filed));
+            page.rows.extend(rest.rows);
+            page.cut = rest.cut;
+        }
+        Ok(page)
     }
 
     /// Those of these records that exist, in any dataset.

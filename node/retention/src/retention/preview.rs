@@ -1,20 +1,51 @@
-//! The preview of a purge, by the same scan that the purge uses.
+//! The preview of a purge, from the expiry index, or from all records while that is incomplete.
 
 use std::collections::BTreeMap;
 
 use model::audit::event::ResultRef;
 use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
+use model::cluster::level::Level;
 use model::records::case::Day;
 use model::records::retention::{Class, PurgeScope};
+use model::storage::expiry::{Filed, Reach};
+use model::storage::tables::EXPIRY;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
-use node_core::records::survey::{Assessment, Status};
+use node_core::records::survey::{Assessment, Cursor, START, Status, Survey};
+use node_core::records::survey_reads::Surveyed;
 use node_core::services::reading::audit_reference;
 use node_core::services::requests::page_size;
 use proto::v1 as message;
 
 use crate::retention::visibility::Sight;
 use crate::retention::{Result, RetentionService};
+
+/// Where a preview continues. It reads in the same way to its end.
+#[derive(Clone, Copy)]
+enum Place {
+    Scan(Cursor),
+    Index(Option<Filed>),
+}
+
+/// Records, each with the place after it, and the place after all of them if more follow.
+type Found = (Vec<(Place, Surveyed)>, Option<Place>);
+
+impl Place {
+    async fn page(self, survey: &Survey, reach: &Reach, limit: usize) -> Result<Found> {
+        match self {
+            Self::Scan(after) => {
+                let (rows, end) = survey.page(after, limit).await?;
+                Ok((rows.into_iter().map(|row| (Self::Scan(row.cursor()), row)).collect(), end.map(Self::Scan)))
+            }
+            Self::Index(after) => {
+                let page = survey.filed(reach, after, limit).await?;
+                let end = page.rows.last().filter(|_| page.cut).map(|(filed, _)| Self::Index(Some(*filed)));
+                let rows = page.rows.into_iter().filter_map(|(filed, row)| Some((Self::Index(Some(filed)), row?)));
+                Ok((rows.collect(), end))
+            }
+        }
+    }
+}
 
 impl RetentionService {
     pub(super) async fn preview_purge(
@@ -41,22 +72,29 @@ impl RetentionService {
         scope: PurgeScope,
     ) -> Result<(message::PreviewPurgeResponse, Vec<ResultRef>)> {
         let sight = Sight::of(self, admitted);
-        let (size, from) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
+        let (size, from) = (page_size(request.page_size)?, self.preview_place(&request.page_token)?);
         let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
+        let has_index = self.shards.directory(admitted, |state| state.level()).await? >= Level::REPAIR;
         let page = self.run_survey(async move {
             let (mut records, mut results, mut counts) = (Vec::new(), Vec::new(), BTreeMap::<_, u64>::new());
-            let (mut next, mut left) = (Some(from), LIST_LOOKED_AT_MAX);
+            let from = match from {
+                Some(from) => from,
+                None if has_index && survey.is_indexed().await? => Place::Index(None),
+                None => Place::Scan(START),
+            };
+            let (reach, mut next, mut left) = (Reach::of(&survey.schedule, &scope), Some(from), LIST_LOOKED_AT_MAX);
             'scan: while let Some(after) = next
                 && left > 0
             {
-                let (rows, end) = survey.page(after, left.min(PAGE_MAX)).await?;
+                let (found, end) = after.page(&survey, &reach, left.min(PAGE_MAX)).await?;
+                let (places, rows): (Vec<Place>, Vec<Surveyed>) = found.into_iter().unzip();
                 let assessed = survey.assess(&rows, &|it| sight.sees(it)).await?;
-                for (row, found) in rows.iter().zip(assessed) {
+                for ((row, place), found) in rows.iter().zip(places).zip(assessed) {
                     let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
                     if found.is_some() && records.len() == size {
                         break 'scan;
                     }
-                    next = Some(row.cursor());
+                    next = Some(place);
                     let Some(Assessment { basis, due, status }) = found else { continue };
                     *counts.entry((basis.class, status)).or_default() += 1;
                     if !counts_only {
@@ -85,7 +123,23 @@ impl RetentionService {
             Ok((body, results, next))
         });
         let (mut body, results, next) = page.await?;
-        body.next_page_token = self.survey_token(next)?;
+        body.next_page_token = match next {
+            Some(Place::Index(Some(after))) => self.records.place_token(&EXPIRY.key(&after))?,
+            Some(Place::Scan(after)) => self.survey_token(Some(after))?,
+            Some(Place::Index(None)) | None => String::new(),
+        };
         Ok((body, results))
+    }
+
+    /// None for the first page.
+    fn preview_place(&self, token: &str) -> Result<Option<Place>> {
+        if token.is_empty() {
+            return Ok(None);
+        }
+        let key = self.records.place_of(token).filter(|key| key.starts_with(EXPIRY.tag));
+        Ok(Some(match key.and_then(|key| EXPIRY.parse(&key)) {
+            Some(after) => Place::Index(Some(after)),
+            None => Place::Scan(self.survey_cursor(token)?),
+        }))
     }
 }

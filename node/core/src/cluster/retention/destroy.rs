@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::EventKind;
+use model::command::Command;
 use model::command::retention::order::Finished;
 use model::keys::data_key::Bucket;
 use model::keys::retired::RetiredKey;
@@ -11,7 +12,7 @@ use model::records::retention::Fence;
 use raft::machine::BodyRow;
 use raft::routing::Share;
 
-use super::{DEADLINE, RETRY, Result, RetentionWorker, paced};
+use super::{DEADLINE, Result, RetentionWorker, paced};
 use crate::runtime::queries::queries;
 
 const PAGE: usize = 256;
@@ -32,7 +33,7 @@ impl RetentionWorker {
         // A moving slot has a second copy that cannot be re-encrypted.
         if split.is_none() && self.groups.linearize(DEADLINE).await?.holdings().restless().is_empty() {
             let fence = Fence { purge: 0, keys: keys.iter().map(|key| key.id).collect() };
-            self.fence(&fence).await?;
+            self.propose_to_all(Command::RaiseFence(fence)).await?;
             let (routing, mut used) = (self.groups.linearize(DEADLINE).await?, BTreeSet::new());
             for share in Vec::from_iter(routing.shares()) {
                 used.extend(self.rescue(share, keys).await?);
@@ -49,7 +50,6 @@ impl RetentionWorker {
                 }
             }
         }
-        tokio::time::sleep(RETRY).await;
         Ok(())
     }
 

@@ -1,21 +1,24 @@
 //! Manifests have a maximum term, so the cluster orders their purge itself on each day on which one is due.
 
 use model::audit::event::EventKind;
+use model::cluster::level::Level;
 use model::command::Command;
 use model::command::retention::order::StartManifestPurge;
 use model::records::case::Day;
 use model::records::record::Dataset;
+use model::records::retention::{Class, PurgeScope};
+use model::storage::expiry::Reach;
 use model::storage::tables::RECORDS;
+use raft::routing::Share;
 
 use super::{DEADLINE, Result, RetentionWorker, propose};
 use crate::records::survey::{Cursor, START, Status, Survey};
+use crate::records::survey_reads::{SurveyFiled, SurveyIsIndexed, Surveyed};
 use crate::runtime::queries::queries;
 
 /// Before the first manifest.
 pub(super) const FIRST: Cursor = (Dataset::Apis, START.1);
 const PAGE: usize = 256;
-/// The day has then begun on a majority of clocks.
-const AFTER_MIDNIGHT_MS: u64 = 60_000;
 
 queries! {
     light DatasetHasRecords { dataset: Dataset } -> bool = |state, _|
@@ -25,17 +28,61 @@ queries! {
 impl RetentionWorker {
     /// `checked` is the last day that this node has dealt with.
     pub(super) async fn order_manifest_purge(&self, checked: &mut Option<Day>) -> Result<()> {
-        let on = Day::of(self.groups.router().clock().now().before(AFTER_MIDNIGHT_MS));
-        if *checked == Some(on) || !self.directory.leads() || !self.has_manifests().await? {
+        let on = self.today();
+        if *checked == Some(on) || !self.directory.leads() {
             return Ok(());
         }
-        if self.is_a_manifest_due(on).await? {
+        let is_due = if self.level() >= Level::REPAIR {
+            self.is_an_indexed_manifest_due(on).await?
+        } else if self.has_manifests().await? {
+            Some(self.is_a_manifest_due(on).await?)
+        } else {
+            None
+        };
+        let Some(is_due) = is_due else { return Ok(()) };
+        if is_due {
             let event = self.event(EventKind::PurgeOrder, &[("on", on.to_string()), ("classes", "manifest".into())])?;
             let order = StartManifestPurge { on, by: self.events.2.user.clone(), event };
             propose(&self.directory, Command::StartManifestPurge(order)).await?;
         }
         *checked = Some(on);
         Ok(())
+    }
+
+    /// None while an index is incomplete. One group that has a due manifest is enough, whatever ails the others.
+    async fn is_an_indexed_manifest_due(&self, on: Day) -> Result<Option<bool>> {
+        let Ok(routing) = self.groups.routing() else { return Ok(None) };
+        let schedule = self.directory.read(|state| state.schedule())?;
+        let (survey, mut answer) = (Survey { routing, records: self.records.clone(), schedule, on }, Ok(Some(false)));
+        for share in Vec::from_iter(survey.routing.shares()) {
+            match self.has_due_manifest(&survey, share).await {
+                Ok(Some(true)) => return Ok(Some(true)),
+                Ok(Some(false)) => {}
+                unknown => answer = unknown,
+            }
+        }
+        answer
+    }
+
+    async fn has_due_manifest(&self, survey: &Survey, share: &Share) -> Result<Option<bool>> {
+        let is_indexed = share.query(&SurveyIsIndexed {}).await?;
+        let reach = Reach::of(&survey.schedule, &PurgeScope { on: survey.on, classes: [Class::Manifest].into() });
+        let mut after = None;
+        loop {
+            let query = SurveyFiled { among: share.slots(), reach: reach.clone(), after, limit: PAGE };
+            let (survey, reader) = (survey.clone(), share.clone());
+            let page = self.scan(async move {
+                let page = reader.query(&query).await?;
+                let next = page.rows.last().filter(|_| page.cut).map(|(filed, _)| *filed);
+                let rows = Vec::from_iter(page.rows.into_iter().filter_map(|(_, row)| row));
+                Ok((next, is_any_due(&survey, &rows).await?))
+            });
+            match page.await? {
+                (_, true) => return Ok(Some(true)),
+                (None, false) => return Ok(is_indexed.then_some(false)),
+                (next, false) => after = next,
+            }
+        }
     }
 
     async fn has_manifests(&self) -> Result<bool> {
@@ -56,11 +103,15 @@ impl RetentionWorker {
             let page = self.scan(async move {
                 let (mut rows, next) = survey.page(from, PAGE).await?;
                 rows.retain(|row| row.record.header.dataset == FIRST.0);
-                let assessed = survey.assess(&rows, &|_| true).await?;
-                Ok((next, assessed.iter().flatten().any(|it| it.status == Status::Due)))
+                Ok((next, is_any_due(&survey, &rows).await?))
             });
             (next, is_due) = page.await?;
         }
         Ok(is_due)
     }
+}
+
+async fn is_any_due(survey: &Survey, rows: &[Surveyed]) -> Result<bool> {
+    let assessed = survey.assess(rows, &|_| true).await?;
+    Ok(assessed.iter().flatten().any(|it| it.status == Status::Due))
 }

@@ -1,22 +1,31 @@
-//! Carries out retention orders on the directory's leader. Every step can be repeated, so a new leader just starts
-//! over.
+//! Carries out retention orders (decision 107). Each records group's leader purges that group, and the directory's leader
+//! does the rest. Every step can be repeated.
 
+mod central;
 pub mod destroy;
+mod findings;
+mod group;
+mod index;
+pub mod items;
 pub mod manifests;
-mod purge;
+pub mod orders;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term};
 use model::base::ids::RequestId;
 use model::base::time::Entropy;
+use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use model::command::retention::order::{FinishRetention, Finished};
 use model::command::{Command, Outcome};
 use model::keys::data_key::Month;
+use model::keys::retired::RetiredKey;
 use model::records::case::Day;
-use model::records::retention::Fence;
+use model::records::retention::Purge;
+use model::storage::purges::Track;
 use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
 use raft::groups::Groups;
@@ -28,13 +37,17 @@ use tokio_util::sync::CancellationToken;
 
 use crate::audit::Pipeline;
 use crate::records::Records;
+use crate::records::entries::Entries;
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 const DEADLINE: Duration = Duration::from_secs(5);
 /// How often an idle worker looks at the date.
 const IDLE: Duration = Duration::from_secs(3);
+/// How often a node looks at a purge that others are working on.
+const POLL: Duration = Duration::from_millis(250);
 const RETRY: Duration = Duration::from_millis(500);
+const AFTER_MIDNIGHT_MS: u64 = 60_000;
 /// After each step the worker rests this many times as long as the step took, so that it yields to a busy cluster.
 const REST_FACTOR: u32 = 1;
 const REST_MAX: Duration = Duration::from_secs(1);
@@ -67,57 +80,122 @@ impl RetentionMetrics {
     }
 }
 
-/// Runs purges and destroys keys.
+/// Runs purges, destroys keys, and expires jobs and dead letters.
 pub struct RetentionWorker {
     pub groups: Groups,
     pub directory: Group,
     pub records: Records,
+    pub entries: Entries,
     pub work: Work,
     /// How its events are made.
     pub events: (Pipeline, Arc<dyn Entropy>, Caller),
     pub metrics: RetentionMetrics,
 }
 
+/// The worker's loops. None waits for another.
+#[derive(Debug, Clone, Copy)]
+enum Duty {
+    Orders(Track),
+    Groups(Track),
+    Index,
+    Keys,
+    Items,
+}
+
+/// What a loop remembers between its steps.
+#[derive(Default)]
+struct Memory {
+    /// The last day whose daily work this node has dealt with.
+    checked: Option<Day>,
+    central: Option<central::Progress>,
+}
+
 impl RetentionWorker {
     /// Runs until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
-        let work = async {
-            let (mut applied, mut progress) = (self.directory.machine().progress(), purge::Progress::default());
-            let mut checked = None;
-            loop {
-                let powers = applied.borrow_and_update().powers;
-                match self.step(&mut progress, &mut checked).await {
-                    Ok(true) => {}
-                    Ok(false) => {
-                        if timeout(IDLE, applied.wait_for(|now| now.powers != powers)).await.is_ok_and(|it| it.is_err())
-                        {
-                            return;
-                        }
-                    }
-                    Err(error) => {
-                        tracing::warn!(%error, "a retention step failed and will be retried");
-                        self.metrics.failures.inc();
-                        sleep(RETRY).await;
-                    }
-                }
-            }
-        };
-        stopping.run_until_cancelled(work).await;
+        let mut loops = vec![self.repeat(Duty::Index), self.repeat(Duty::Keys), self.repeat(Duty::Items)];
+        for track in Track::ALL {
+            loops.extend([self.repeat(Duty::Orders(*track)), self.repeat(Duty::Groups(*track))]);
+        }
+        stopping.run_until_cancelled(join_all(loops)).await;
     }
 
-    /// Returns whether any order is pending.
-    async fn step(&self, progress: &mut purge::Progress, checked: &mut Option<Day>) -> Result<bool> {
-        let (purge, mut keys) = self.directory.read(|state| Ok((state.last_purge()?, state.retired_keys()?)))?;
-        let purge = purge.filter(|purge| purge.finished.is_none());
-        keys.retain(|key| key.is_pending());
-        self.metrics.pending.set(keys.len() as i64 + i64::from(purge.is_some()));
-        match purge {
-            None if keys.is_empty() => return self.order_manifest_purge(checked).await.map(|()| false),
-            _ if !self.directory.leads() => sleep(RETRY).await,
-            Some(purge) => self.purge(purge, progress).await?,
-            None => self.destroy(&keys).await?,
+    /// A change of the directory's orders ends a rest early.
+    async fn repeat(&self, duty: Duty) {
+        let (mut applied, mut memory) = (self.directory.machine().progress(), Memory::default());
+        loop {
+            let powers = applied.borrow_and_update().powers;
+            match Box::pin(self.step(duty, &mut memory)).await {
+                Ok(rest) => {
+                    if timeout(rest, applied.wait_for(|now| now.powers != powers)).await.is_ok_and(|it| it.is_err()) {
+                        return;
+                    }
+                }
+                Err(error) => {
+                    tracing::warn!(?duty, %error, "a retention step failed and will be retried");
+                    self.metrics.failures.inc();
+                    sleep(if matches!(duty, Duty::Items) { IDLE } else { RETRY }).await;
+                }
+            }
         }
-        Ok(true)
+    }
+
+    /// Returns how long to rest.
+    async fn step(&self, duty: Duty, memory: &mut Memory) -> Result<Duration> {
+        match duty {
+            Duty::Orders(track) => Box::pin(self.direct(track, memory)).await,
+            Duty::Groups(track) => Box::pin(self.purge_groups(track)).await,
+            Duty::Index => Ok(Box::pin(self.index_groups()).await),
+            Duty::Keys => Box::pin(self.destroy_pending()).await,
+            Duty::Items => Box::pin(self.expire_items(&mut memory.checked)).await.map(|()| IDLE),
+        }
+    }
+
+    /// The running purges and the keys to destroy. It also sets their gauge.
+    fn pending(&self) -> Result<(Vec<Purge>, Vec<RetiredKey>)> {
+        let (purges, mut keys) = self.directory.read(|state| {
+            let purges = [state.running_purge(Track::Ordered)?, state.running_purge(Track::Manifests)?];
+            Ok((Vec::from_iter(purges.into_iter().flatten()), state.retired_keys()?))
+        })?;
+        keys.retain(|key| key.is_pending());
+        self.metrics.pending.set((purges.len() + keys.len()) as i64);
+        Ok((purges, keys))
+    }
+
+    async fn direct(&self, track: Track, memory: &mut Memory) -> Result<Duration> {
+        let (purges, by_groups) = (self.pending()?.0, self.level() >= Level::REPAIR);
+        let running = purges.iter().find(|purge| Track::of(&purge.scope) == track);
+        match running {
+            Some(_) if !self.directory.leads() => Ok(RETRY),
+            Some(purge) if by_groups => self.follow_groups(purge).await,
+            Some(purge) => self.purge_centrally(purge, &mut memory.central).await,
+            None if track == Track::Manifests && (by_groups || purges.is_empty()) => {
+                self.order_manifest_purge(&mut memory.checked).await.map(|()| IDLE)
+            }
+            None => Ok(IDLE),
+        }
+    }
+
+    /// A purge does not get in the way: it stores nothing under a fenced key, and re-encryption changes no version.
+    async fn destroy_pending(&self) -> Result<Duration> {
+        let (purges, keys) = self.pending()?;
+        if keys.is_empty() {
+            return Ok(IDLE);
+        }
+        if self.directory.leads() && (purges.is_empty() || self.level() >= Level::REPAIR) {
+            self.destroy(&keys).await?;
+        }
+        Ok(RETRY)
+    }
+
+    /// The directory's feature level.
+    fn level(&self) -> Level {
+        self.directory.machine().level()
+    }
+
+    /// The day that has begun on a majority of clocks.
+    fn today(&self) -> Day {
+        Day::of(self.groups.router().clock().now().before(AFTER_MIDNIGHT_MS))
     }
 
     /// Scans a page off the threads that serve lanes.
@@ -145,10 +223,10 @@ impl RetentionWorker {
         Ok(catalogue.shards().map(Shard::group).filter(|group| group.id().is_records()).cloned().collect())
     }
 
-    /// Raises the fence of every records group.
-    async fn fence(&self, fence: &Fence) -> Result<()> {
+    /// Proposes a command to every records group.
+    async fn propose_to_all(&self, command: Command) -> Result<()> {
         for group in self.records_groups()? {
-            propose(&group, Command::RaiseFence(fence.clone())).await?;
+            propose(&group, command.clone()).await?;
         }
         Ok(())
     }

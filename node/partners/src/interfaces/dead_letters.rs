@@ -1,17 +1,18 @@
-//! Stores and lists dead letters. They never expire: a full queue stops the flow instead of losing one.
+//! Stores and lists dead letters. A full queue stops the flow instead of losing one.
 
 use std::collections::BTreeSet;
 
-use model::access::interface::{BODY_BYTES_MAX, DEAD_LETTERS_MAX, Direction, ITEMS_MAX};
+use model::access::interface::{BODY_BYTES_MAX, Direction, ITEMS_MAX};
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::check_code;
 use model::base::text::bounded;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
-use node_core::records::entries::{Batch, Collection, Entry, Expect, Span, is_full};
+pub(crate) use node_core::records::entries::queues::Letters;
+use node_core::records::entries::{Batch, Entry, Expect, Span, is_full};
 use node_core::runtime::error::Result;
-use node_core::services::partners::link::{Link, collection, one_line, unknown, wrong_state};
+use node_core::services::partners::link::{Link, one_line, unknown, wrong_state};
 use node_core::services::requests::page_size;
 use node_core::services::writing::{codes, present};
 use prost::Message;
@@ -19,30 +20,6 @@ use proto::v1;
 use serde::{Deserialize, Serialize};
 
 use crate::interfaces::{InterfaceService, Reply};
-
-const BODIES_BYTES_MAX: u64 = 64 << 20;
-
-/// The dead letters of an interface, each part by the letter's id.
-#[derive(Clone, Copy)]
-pub(crate) struct Letters {
-    pub heads: Collection,
-    bodies: Collection,
-    /// An empty entry for each letter that is marked for replay.
-    pub replays: Collection,
-}
-
-impl Letters {
-    pub fn of(interface: &str) -> Self {
-        let part = |name: &str| collection(interface, name).limited(DEAD_LETTERS_MAX as u64, BODIES_BYTES_MAX);
-        Self { heads: part("dead-letters"), bodies: part("dead-letter-bodies"), replays: part("replays") }
-    }
-
-    pub fn delete(self, batch: &mut Batch, head: &Entry) {
-        batch.delete(self.heads, &head.key, Expect::Version(head.version));
-        batch.delete(self.bodies, &head.key, Expect::Any);
-        batch.delete(self.replays, &head.key, Expect::Any);
-    }
-}
 
 /// A dead letter without its body.
 #[derive(Serialize, Deserialize)]

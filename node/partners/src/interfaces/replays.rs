@@ -39,7 +39,11 @@ impl InterfaceService {
             _ => return Err(codes("action", ["replay", "discard"].into_iter()).into()),
         };
         let (letters, mut heads) = (Letters::of(&request.interface), Vec::new());
+        let held = self.entries.held(letters.heads).await?;
         for head in self.chosen_letters(letters, &request).await? {
+            if !is_replay && request.all && held.contains(&head.key) {
+                continue;
+            }
             if !is_replay || head.json::<Head>()?.replayable {
                 heads.push(head);
             } else if !request.all {
@@ -123,7 +127,9 @@ impl InterfaceService {
         let (entry, mark) =
             (self.entries.get(letters.heads, &id).await?, self.entries.get(letters.replays, &id).await?);
         if let Some(entry) = entry.filter(|_| mark.is_some()) {
-            if error.is_empty() {
+            if error.is_empty() && self.entries.held(letters.heads).await?.contains(&id) {
+                batch.delete(letters.replays, &id, Expect::Any);
+            } else if error.is_empty() {
                 letters.delete(&mut batch, &entry);
             } else {
                 let head: Head = entry.json()?;

@@ -1,4 +1,5 @@
-//! Keeps unreadable messages, encrypted, until an officer deals with them or the term of manifests ends.
+//! Keeps unreadable messages, encrypted, until an officer deals with them or the term of manifests ends. A legal hold
+//! outlasts both.
 
 use std::cmp::Reverse;
 
@@ -7,14 +8,15 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
-use model::base::ids::{AgencyId, RecordId};
+use model::base::ids::AgencyId;
 use model::base::limits::REASON_CHARS_MAX;
 use model::base::text::text;
 use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::records::retention::Class;
 use node_core::gate::Admitted;
-use node_core::records::entries::{Batch, Collection, Expect};
+use node_core::records::entries::queues::{PIECE_BYTES, piece_keys, pieces, quarantine_index};
+use node_core::records::entries::{Batch, Expect};
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::manifests::is_operator;
 use node_core::services::requests::page_size;
@@ -26,25 +28,7 @@ use proto::v1;
 use crate::manifests::ManifestService;
 use crate::manifests::submit::{Origin, fitted};
 
-const PIECE_BYTES: usize = 512 << 10;
 const KIND: EventKind = EventKind::ManifestQuarantine;
-
-fn collection(name: &str) -> Collection {
-    Collection::new(RecordId::of_object("manifests", "quarantine"), name)
-}
-
-fn index() -> Collection {
-    collection("index").limited(50_000, 32 << 20)
-}
-
-/// Each sender has a limit of its own. Beyond it a submission fails, and the message stays with the sender.
-fn pieces(sender: &str) -> Collection {
-    collection(&format!("pieces/{sender}")).limited(2_000, 128 << 20)
-}
-
-fn piece_keys(message: &v1::QuarantinedMessage) -> Vec<String> {
-    (0..(message.size as usize).div_ceil(PIECE_BYTES)).map(|piece| format!("{}/{piece}", message.id)).collect()
-}
 
 fn missing() -> ApiError {
     Invalid::new("id", "is not in the quarantine; it may have been dealt with".into()).into()
@@ -62,8 +46,8 @@ impl ManifestService {
             error: error.into(),
             size: input.len() as u32,
         };
-        self.entries.catch_up(index(), admitted.left()?).await?;
-        if self.entries.get(index(), &message.id).await?.is_some() {
+        self.entries.catch_up(quarantine_index(), admitted.left()?).await?;
+        if self.entries.get(quarantine_index(), &message.id).await?.is_some() {
             return Ok(message.id);
         }
         let expires = Some(Class::Manifest.built_in().last_day(Day::of(admitted.at)).plus(1).start());
@@ -73,7 +57,7 @@ impl ManifestService {
             batch.put(pieces(sender), &key, Expect::Any, piece.to_vec(), expires);
             self.writer.write_entries(admitted, batch).await?;
         }
-        listing.put(index(), &message.id, Expect::Any, message.encode_to_vec(), expires);
+        listing.put(quarantine_index(), &message.id, Expect::Any, message.encode_to_vec(), expires);
         self.writer.write_entries_audited(admitted, KIND, (admitted.request, message.id.as_bytes()), listing).await?;
         self.metrics.manifests.quarantined.inc();
         Ok(message.id)
@@ -81,7 +65,7 @@ impl ManifestService {
 
     /// All messages with the time of receipt, newest first.
     pub(super) async fn all_quarantined(&self) -> Result<Vec<(UnixMillis, v1::QuarantinedMessage)>> {
-        let mut all = self.entries.all(index(), "").await?;
+        let mut all = self.entries.all(quarantine_index(), "").await?;
         all.sort_by_key(|entry| (Reverse(entry.updated), entry.key.clone()));
         all.iter().map(|entry| Ok((entry.updated, entry.message()?))).collect()
     }
@@ -91,11 +75,11 @@ impl ManifestService {
         if !is_operator(admitted) || (to_change && self.gate.also_as(admitted, Function::ManifestSubmit).is_none()) {
             return Err(ApiError::denied(Denial::Function));
         }
-        self.entries.catch_up(index(), admitted.left()?).await
+        self.entries.catch_up(quarantine_index(), admitted.left()?).await
     }
 
     async fn quarantined(&self, id: &str) -> Result<v1::QuarantinedMessage> {
-        self.entries.get(index(), &record_id(id.trim())?.to_string()).await?.ok_or_else(missing)?.message()
+        self.entries.get(quarantine_index(), &record_id(id.trim())?.to_string()).await?.ok_or_else(missing)?.message()
     }
 
     async fn quarantined_input(&self, message: &v1::QuarantinedMessage) -> Result<Vec<u8>> {
@@ -108,7 +92,7 @@ impl ManifestService {
 
     async fn delete_quarantined(&self, admitted: &Admitted, message: &v1::QuarantinedMessage) -> Result<()> {
         let mut batch = Batch::default();
-        batch.delete(index(), &message.id, Expect::Any);
+        batch.delete(quarantine_index(), &message.id, Expect::Any);
         for key in piece_keys(message) {
             batch.delete(pieces(&message.sender), &key, Expect::Any);
         }
@@ -173,7 +157,9 @@ impl ManifestService {
         if !response.error.is_empty() {
             return Err(Invalid::new("edifact", format!("stays in the quarantine: {}", response.error)).into());
         }
-        self.delete_quarantined(admitted, &message).await?;
+        if !self.entries.held(quarantine_index()).await?.contains(&message.id) {
+            self.delete_quarantined(admitted, &message).await?;
+        }
         let flights = response.receipts.iter().filter_map(|receipt| receipt.flight.parse().ok()).collect();
         self.manifests.release_apis(admitted, KIND, flights, fitted(response)).await
     }

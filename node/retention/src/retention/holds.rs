@@ -13,6 +13,7 @@ use model::records::record::{RecordHeader, RecordKind};
 use model::records::retention::LegalHold;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
+use node_core::records::entries::queues::Queue;
 use node_core::records::survey::Survey;
 use node_core::records::survey_reads::BATCH;
 use node_core::runtime::error::ApiError;
@@ -85,6 +86,9 @@ impl RetentionService {
                 |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: asked.release, event });
             return self.writer.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
         }
+        if let Some((queue, key)) = Queue::parse(&asked.record)? {
+            return Box::pin(self.change_item_hold(admitted, (&queue, &key), matter, &asked)).await;
+        }
         let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
         let found = self.run_survey(async move { bearer(&survey, &sight, id).await });
@@ -117,14 +121,21 @@ impl RetentionService {
         request: &message::ListLegalHoldsRequest,
         wanted: Option<MatterId>,
     ) -> Result<(message::ListLegalHoldsResponse, Vec<ResultRef>)> {
-        let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
+        let item = Queue::parse(&request.record)?;
+        let of = (!request.record.is_empty() && item.is_none()).then(|| record_of(&request.record)).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
         let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
+        let item = match item {
+            Some((queue, key)) => Some(self.item_entries(admitted, (&queue, &key)).await?.0),
+            None => None,
+        };
+        let items =
+            if of.is_none() && sight.sees_queues() { self.held_items(admitted).await? } else { BTreeMap::new() };
         let page = self.run_survey(async move {
             let of = match of {
                 Some(id) => Some(bearer(&survey, &sight, id).await?.id),
-                None => None,
+                None => item,
             };
             let mut rows = survey.holds(of, cursor.1, LIST_LOOKED_AT_MAX).await?;
             let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
@@ -135,14 +146,18 @@ impl RetentionService {
                 let held = Vec::from_iter(rows.iter().filter(|(_, row)| !row.holds.is_empty()).map(|(id, _)| *id));
                 let headers = bearers(&survey, &sight, held).await?;
                 for (id, row) in rows {
-                    if let Some(header) = headers.get(id) {
+                    let record = headers.get(id).map(|it| (it.id.to_string(), it.kind.code(), it.version));
+                    let item = items.get(id).filter(|_| !row.holds.is_empty());
+                    if let Some((name, kind, version)) =
+                        record.or(item.map(|(name, kind)| (name.clone(), kind.code(), 1)))
+                    {
                         if results.len() == size || holds.len() >= LIST_LOOKED_AT_MAX {
                             more = true;
                             break 'list;
                         }
-                        results.push(audit_reference(*id, header.version));
+                        results.push(audit_reference(*id, version));
                         for (key, hold) in &row.holds {
-                            holds.push(hold_message((header.id.to_string(), header.kind.code()), key, hold, &own));
+                            holds.push(hold_message((name.clone(), kind), key, hold, &own));
                         }
                     }
                     cursor.1 = *id;

@@ -3,6 +3,7 @@
 pub(crate) mod accounts;
 pub(crate) mod evidence;
 pub(crate) mod holds;
+pub(crate) mod items;
 pub(crate) mod preview;
 pub(crate) mod status;
 pub(crate) mod visibility;
@@ -25,6 +26,7 @@ use model::records::retention::Schedule;
 use node_core::audit::{Answer, Released, Unreleased};
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::records::Records;
+use node_core::records::entries::Entries;
 use node_core::records::survey::{Cursor, START, Survey};
 use node_core::rpcs;
 use node_core::runtime::env::Work;
@@ -56,6 +58,7 @@ pub struct RetentionService {
     pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
     pub(crate) records: Records,
+    pub(crate) entries: Entries,
     pub(crate) work: Work,
     pub(crate) shards: Arc<Shards>,
     pub(crate) requests: Arc<Requests>,

@@ -43,6 +43,11 @@ impl Sight {
         self.is_operator || self.agency == *agency
     }
 
+    /// The quarantine and the dead letters are the operating agency's.
+    pub fn sees_queues(&self) -> bool {
+        self.is_operator
+    }
+
     pub fn counts(&self, Tally { class, audience, .. }: &Tally) -> bool {
         if *class == Class::Account { self.sees_accounts_of(&audience.owner) } else { self.includes(audience) }
     }

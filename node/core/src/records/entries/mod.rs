@@ -2,7 +2,9 @@
 
 mod batch;
 mod expiry;
+pub mod queues;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +12,7 @@ use model::audit::event::EventDraft;
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::{RecordId, RequestId};
 use model::base::time::{Entropy, UnixMillis};
+use model::cluster::level::Level;
 use model::command::entries::{Action, EntryChange, WriteEntries};
 use model::command::envelope::Envelope;
 use model::command::reseal::Body;
@@ -49,6 +52,7 @@ queries! {
     } -> Page<StoredEntry> = |state, _| {
         state.0.live_entries(*of, Span { prefix, after: after.as_deref(), reversed: *reversed, limit: *limit }, *now)
     };
+    heavy EntriesHeld { of: Collection } -> Vec<String> = |state, _| state.0.held_entries(*of);
     light EntryUsage { id: RecordId } -> Option<Usage> = |state, _| COLLECTIONS.get(state.0, &Slotted(*id));
 }
 
@@ -139,6 +143,14 @@ impl Entries {
                 return Ok(all);
             }
         }
+    }
+
+    /// The keys of the entries that are under a legal hold. No write can delete them.
+    pub async fn held(&self, of: Collection) -> Result<BTreeSet<String>, ApiError> {
+        if self.share(of)?.group().machine().level() < Level::REPAIR {
+            return Ok(BTreeSet::new());
+        }
+        Ok(BTreeSet::from_iter(self.query(of, EntriesHeld { of }).await?))
     }
 
     /// The count, size and version of a collection, from a single row.

@@ -43,6 +43,11 @@ fn a_damaged_state_is_received_again_while_the_log_and_the_vote_stay() {
     let mut cluster = Cluster::start();
     let (id, group) = write(&cluster, 1);
     let purged = purge_log(&cluster, 1, group);
+    // Without a leader, node 2 could not apply anything after its restart.
+    cluster.run(2, async |_| {
+        cluster.group(2, group).applied(purged, DEADLINE).await.unwrap();
+        cluster.group(2, group).machine().flush().await.unwrap();
+    });
     cluster.disk(1).memory.rot(Which::State(group), RECORDS.tag, BIT).unwrap();
     assert!(cluster.group(1, group).machine().inspect().is_err());
     let stopped = cluster.run(2, async |_| cluster.node(1).failed().await).to_string();

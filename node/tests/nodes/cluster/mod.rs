@@ -376,6 +376,7 @@ impl Cluster {
             disks,
             ports: Vec::new(),
             front: None,
+            port_indexes: None,
             spools: Vec::new(),
             archive: None,
             options,

@@ -44,6 +44,7 @@ mod people;
 mod preview;
 mod primary;
 mod receipt;
+mod recovery;
 mod reference;
 mod reports;
 mod retention;

@@ -11,6 +11,7 @@ mod monitoring;
 mod offline;
 mod overview;
 mod placement;
+mod recovery;
 mod wiring;
 
 pub use monitoring::http;

@@ -13,12 +13,14 @@ use crate::monitoring::WatchService;
 use crate::offline::IslandService;
 use crate::overview::{OverviewService, serve_backup_ages};
 use crate::placement::PlacementService;
+use crate::recovery::RecoveryService;
 
 /// The services that the node serves.
 pub struct Services {
     pub cluster: Arc<ClusterService>,
     pub placement: Arc<PlacementService>,
     pub backup_service: Arc<BackupService>,
+    pub recovery: Arc<RecoveryService>,
     pub watch: Arc<WatchService>,
     pub overview: Arc<OverviewService>,
     pub islands: Arc<IslandService>,
@@ -47,6 +49,12 @@ impl Services {
         let backup_service = Arc::new(BackupService {
             groups: parts.groups.clone(),
             backups: parts.backups.clone(),
+            requests: core.requests.clone(),
+            operations: core.operations.clone(),
+        });
+        let recovery = Arc::new(RecoveryService {
+            recoverer: parts.recoverer.clone(),
+            pipeline: parts.pipeline.clone(),
             requests: core.requests.clone(),
             operations: core.operations.clone(),
         });
@@ -92,6 +100,6 @@ impl Services {
         tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_judging(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
-        Self { cluster, placement, backup_service, watch, overview, islands }
+        Self { cluster, placement, backup_service, recovery, watch, overview, islands }
     }
 }

@@ -22,6 +22,7 @@ const QUERIES: &[&[Handler]] = &[
     node_core::cluster::scale::MOVE_QUERIES,
     node_core::cluster::scale::REMOVAL_QUERIES,
     node_core::records::lane_queries::QUERIES,
+    node_core::backup::recovery::QUERIES,
     node_core::backup::shards::QUERIES,
     node_core::cluster::retention::destroy::QUERIES,
     node_core::cluster::retention::items::QUERIES,

@@ -26,6 +26,7 @@ use node_core::audit::archive::{Archiver, Checker, Objects};
 use node_core::audit::island;
 use node_core::audit::island::Island;
 use node_core::audit::started::Started;
+use node_core::backup::recovery::Recoverer;
 use node_core::backup::{Backups, Keeper};
 use node_core::cluster::placement::Reconciler;
 use node_core::cluster::repair::Controller;
@@ -315,6 +316,9 @@ impl Node {
         groups.iter().try_for_each(|group| starter.start(group))?;
         tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)).boxed());
         tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
+        let recoverer =
+            Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), env.vault.clone(), env.work);
+        tasks.spawn(recoverer.clone().keep(stopping.clone()).boxed());
         keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
         keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
@@ -329,6 +333,7 @@ impl Node {
             pipeline,
             island,
             backups,
+            recoverer,
             journal: env.journal.clone(),
             passwords: Arc::new(Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone())),
             records,

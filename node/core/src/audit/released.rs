@@ -129,6 +129,8 @@ impl NoRecordDataHere for v1::SharesResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}
+impl NoRecordDataHere for v1::PlanRecoveryResponse {}
+impl NoRecordDataHere for v1::ApplyRecoveryResponse {}
 impl NoRecordDataHere for v1::ReportResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
 

@@ -7,7 +7,7 @@ use model::base::codec;
 use model::base::ids::{ClusterId, GroupId};
 use model::base::limits::PAGE_MAX;
 use model::keys::seal::{Scope, Sealed};
-use model::storage::ledger::{Fact, LedgerFile};
+use model::storage::ledger::{Fact, LedgerEntry, LedgerFile};
 use model::storage::tables::LEDGER;
 use raft::backup::Replica;
 
@@ -51,20 +51,35 @@ impl Archive {
 
     /// Visits every file of the ledger. One that is altered, or missing before a later one, is damage.
     pub(super) fn read_ledger(&self, visit: &mut dyn FnMut(LedgerFile) -> Result<()>) -> Result<()> {
-        let (ring, mut reached) = (self.ring.for_ledger(), BTreeMap::new());
+        let mut reached = BTreeMap::new();
         for (group, last) in self.ledger_files()? {
-            let name = file_name(group, last);
-            let bytes = self.read(&name)?.unwrap_or_default();
-            let sealed: Sealed = codec::decode(&bytes).map_err(|error| self.damaged(&name, error))?;
-            let plain = ring.open(Scope::Backup, &sealed).map_err(|error| self.damaged(&name, error))?;
-            let file: LedgerFile = codec::decode(&plain).map_err(|error| self.damaged(&name, error))?;
-            let before = reached.insert(group, last).unwrap_or(0);
-            if file.after > before || (file.group, file.after + file.entries.len() as u64) != (group, last) {
-                return Err(self.damaged(&name, "it was renamed, or the file before it is missing"));
-            }
-            visit(file)?;
+            visit(self.ledger_file((group, last), reached.insert(group, last).unwrap_or(0))?)?;
         }
         Ok(())
+    }
+
+    /// A group's entries after a number, up to the end of their file. Empty if there are none.
+    pub(super) fn ledger_after(&self, (cluster, group): (ClusterId, GroupId), after: u64) -> Result<Vec<LedgerEntry>> {
+        let next = self.ledger_files()?.into_iter().find(|(of, last)| *of == group && *last > after);
+        let Some(next) = next else { return Ok(Vec::new()) };
+        let file = self.ledger_file(next, after)?;
+        if file.cluster != cluster {
+            return Err(refused(format!("{} has the retention ledger of another cluster", self.vault.place())));
+        }
+        Ok(file.entries.into_iter().skip((after - file.after) as usize).collect())
+    }
+
+    /// Reads a file that must leave no gap after entry `before`.
+    fn ledger_file(&self, (group, last): (GroupId, u64), before: u64) -> Result<LedgerFile> {
+        let name = file_name(group, last);
+        let bytes = self.read(&name)?.unwrap_or_default();
+        let sealed: Sealed = codec::decode(&bytes).map_err(|error| self.damaged(&name, error))?;
+        let plain = self.ring.for_ledger().open(Scope::Backup, &sealed).map_err(|error| self.damaged(&name, error))?;
+        let file: LedgerFile = codec::decode(&plain).map_err(|error| self.damaged(&name, error))?;
+        if file.after > before || (file.group, file.after + file.entries.len() as u64) != (group, last) {
+            return Err(self.damaged(&name, "it was renamed, or the file before it is missing"));
+        }
+        Ok(file)
     }
 }
 

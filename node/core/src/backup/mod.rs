@@ -15,6 +15,7 @@ mod logs;
 #[cfg(feature = "rocksdb")]
 mod places;
 mod prune;
+pub mod recovery;
 mod restore;
 #[cfg(feature = "rocksdb")]
 mod sharded;

@@ -10,6 +10,7 @@ use tokio_util::task::TaskTracker;
 use crate::audit::Pipeline;
 use crate::audit::island::Island;
 use crate::backup::Backups;
+use crate::backup::recovery::Recoverer;
 use crate::cluster::scale::Replicas;
 use crate::gate::{Admission, Denials, Gate, Spending};
 use crate::keys::passwords::Passwords;
@@ -36,6 +37,7 @@ pub struct Parts {
     pub island: Option<Island>,
     /// None if the node keeps no backups.
     pub backups: Option<Backups>,
+    pub recoverer: Arc<Recoverer>,
     pub journal: Journal,
     pub records: Records,
     pub store: Arc<dyn RecordStore>,

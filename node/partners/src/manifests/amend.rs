@@ -236,7 +236,8 @@ impl ManifestScreening {
             }
             let mut after = edit.after.clone();
             after.settle(flight, &plan, admitted.at);
-            if self.groups.router().epoch() != model::base::ids::Epoch::FOUNDED {
+            let is_restored = self.groups.router().epoch() != model::base::ids::Epoch::FOUNDED;
+            if is_restored || self.groups.records().any(|group| group.log_start() > 0) {
                 let departure = after.journey.first_day().start();
                 renumber(&mut after.vetting, before.map(|it| &it.vetting), departure, admitted.at);
             }

@@ -1,0 +1,163 @@
+//! The work of the node that a plan names: it loads the source, adds what mirrors and the retention ledger know, makes
+//! the group agree with the others, and starts it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::base::ids::NodeId;
+use model::cluster::backup::{Digest, Mark};
+use model::cluster::recovery::{Ledger, Recovery, Source, Survey};
+use model::cluster::scale::Moved;
+use model::cluster::slots::SlotSet;
+use model::command::recovery::rebuild::{carry, owned, replay_ledger, resume};
+use model::storage::ledger::LedgerEntry;
+use raft::group::Group;
+use raft::groups::Reseed;
+
+use super::peers::{Request, WatchPage};
+use super::plan::refuse_moved;
+use super::{PAUSE, Recoverer, unfit};
+use crate::runtime::env::BoxFuture;
+use crate::runtime::error::Result;
+
+/// The longest pause between two attempts.
+const RETRY_MAX: Duration = Duration::from_secs(15);
+
+/// What earlier attempts have done.
+#[derive(Default)]
+struct Done {
+    has_source: bool,
+    /// The position of the watch set that was carried over.
+    carried: Option<Mark>,
+}
+
+impl Recoverer {
+    /// Returns once the group runs here, or another recovery has replaced this one.
+    pub(super) async fn rebuild(&self, group: &Group, recovery: &Recovery) -> Result<()> {
+        let Some(reseed) = self.groups.reseed(group, recovery.first).await? else { return Ok(()) };
+        let (reseed, mut done, mut pause) = (Arc::new(reseed), Done::default(), PAUSE);
+        while group.log_start() == recovery.first {
+            match self.attempt(group, recovery, &reseed, &mut done).await {
+                Err(error) if reseed.applied().is_none_or(|at| at.index < recovery.first) => {
+                    self.note(group.id(), error)
+                }
+                ended => return ended,
+            }
+            tokio::time::sleep(pause).await;
+            pause = RETRY_MAX.min(pause * 2);
+        }
+        Ok(reseed.give_up().await?)
+    }
+
+    async fn attempt(&self, group: &Group, recovery: &Recovery, reseed: &Arc<Reseed>, done: &mut Done) -> Result<()> {
+        let (id, plan) = (group.id(), &recovery.plan);
+        if !done.has_source {
+            self.load(group, &plan.source, reseed).await?;
+            done.has_source = true;
+        }
+        let own = reseed.applied().filter(|own| *own >= plan.source.last);
+        let own = own.ok_or_else(|| unfit("the source ends before the entry that the plan names; make a new plan"))?;
+        let others = self.cut_off_old_log(recovery).await?;
+
+        // Any copy will do that has what the plan promises, so no single node is needed.
+        let survey = self.survey(group).await?;
+        let ahead = survey.best_watch_set().filter(|(_, at)| *at > own || at.index > own.index);
+        if ahead.map_or(own, |(_, at)| at.max(own)) < plan.watch.last {
+            let (node, index) = (plan.watch.node, plan.watch.last.index);
+            return Err(unfit(format!("waiting for a node with the lookouts of entry {index}, such as node {node}")));
+        }
+        let moved = reseed.read(|state| state.moved())?;
+        let newest: Moved = match ahead {
+            Some((node, _)) => self.ask(group, node, Request::Slots).await?,
+            None => moved.clone(),
+        };
+        let holdings = self.holdings_with(id, moved)?;
+        refuse_moved(&holdings, (id, own.index), &newest)?;
+        let slots = owned(&holdings, id);
+        if let Some((node, at)) = ahead.filter(|(_, at)| Some(*at) > done.carried) {
+            self.note(id, format!("copying the lookouts of entry {} from node {node}", at.index));
+            self.carry_over(group, (node, at), (reseed, slots)).await?;
+            done.carried = Some(at);
+        }
+        if let Some(ledger) = &plan.ledger {
+            self.replay(group, (ledger, &survey), (reseed, slots)).await?;
+        }
+
+        let (around, start) = (self.surroundings(id, holdings, others).await?, (id, recovery.first));
+        reseed.start(recovery.ordered, move |view| resume(view, start, &around)).await?;
+        self.note(id, format!("the group was rebuilt from entry {}, and starts again at {}", own.index, start.1));
+        Ok(())
+    }
+
+    async fn load(&self, group: &Group, source: &Source, reseed: &Reseed) -> Result<()> {
+        let Some(backup) = &source.backup else {
+            self.note(group.id(), "applying the rest of the replica's log");
+            return Ok(reseed.apply_own_log().await?);
+        };
+        let found = self.planned_backup(backup.clone()).await?;
+        self.note(group.id(), format!("loading {} from {}", backup.name, backup.place));
+        let (work, archive, name) = (self.work, found.archive, found.name);
+        let open = move |object: Digest| -> BoxFuture<'static, Result<Vec<u8>, String>> {
+            let (archive, name) = (archive.clone(), name.clone());
+            let read = move || archive.get(&name, object).map_err(|error| error.to_string());
+            Box::pin(async move { work.run(read).await.unwrap_or_else(|| Err("reading a backup panicked".into())) })
+        };
+        Ok(reseed.load(&found.chain, &open).await?)
+    }
+
+    async fn carry_over(
+        &self,
+        group: &Group,
+        (node, at): (NodeId, Mark),
+        (reseed, slots): (&Arc<Reseed>, SlotSet),
+    ) -> Result<()> {
+        let mut next = Some(Vec::new());
+        while let Some(from) = next {
+            let (position, rows, rest): WatchPage = self.ask(group, node, Request::Watch(from)).await?;
+            if position != Some(at) {
+                return Err(unfit(format!("the copy on node {node} changed while it was read")));
+            }
+            let reseed = reseed.clone();
+            self.beside(move || Ok(reseed.write(|view| carry(view, &slots, rows))?)).await?;
+            next = rest;
+        }
+        Ok(())
+    }
+
+    /// Applies the entries of the retention ledger that the source lacks, from the first node that has them.
+    async fn replay(
+        &self,
+        group: &Group,
+        (ledger, survey): (&Ledger, &Survey),
+        (reseed, slots): (&Arc<Reseed>, SlotSet),
+    ) -> Result<()> {
+        let (id, before) = (group.id(), reseed.read(|state| state.ledger_length())?);
+        let mut readers = Vec::from_iter(survey.0.iter().filter(|(_, it)| !it.is_port).map(|(node, _)| (*node, None)));
+        readers.push((ledger.node, ledger.place.clone()));
+        let mut after = before;
+        while after < ledger.entries {
+            let Some((node, place)) = readers.last().cloned() else {
+                return Err(unfit(format!("waiting for the retention ledger, which node {} could read", ledger.node)));
+            };
+            let entries = self.ask::<Vec<LedgerEntry>>(group, node, Request::Ledger { place, after }).await;
+            let entries = entries.inspect_err(|error| self.note(id, error)).unwrap_or_default();
+            if entries.is_empty() {
+                readers.pop();
+            }
+            after += entries.len() as u64;
+            let reseed = reseed.clone();
+            self.beside(move || {
+                for entry in &entries {
+                    reseed.write(|view| replay_ledger(view, (id, &slots), entry))?;
+                }
+                Ok(())
+            })
+            .await?;
+        }
+        if after > before {
+            self.note(id, format!("{} entries of the retention ledger were applied again", after - before));
+            reseed.compact().await?;
+        }
+        Ok(())
+    }
+}

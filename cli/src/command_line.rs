@@ -9,6 +9,7 @@ use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Subcomman
 use cli_base::output::Form;
 
 use crate::args::{Cli, Command};
+use crate::commands::cluster::recover;
 use crate::commands::cluster::repair;
 use crate::commands::cluster::status;
 use crate::commands::records::crossing::correct;
@@ -56,6 +57,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "placement",
             "slots",
             "backup",
+            "recover-group",
             "upgrade",
             "drill",
             "founding",
@@ -89,6 +91,7 @@ pub(crate) enum Action {
     Released(Box<Command>, AddedFlags),
     Correction(correct::Command),
     Edit(edits::Command),
+    Recover(recover::Command),
     Repair(repair::Command),
     Status,
 }
@@ -115,7 +118,7 @@ pub(crate) fn for_completion() -> clap::Command {
 fn with_additions(command: clap::Command) -> clap::Command {
     let switch =
         |name: &'static str, help: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
-    command.subcommand(status::definition()).mut_subcommands(|sub| match sub.get_name() {
+    command.subcommands([status::definition(), recover::definition()]).mut_subcommands(|sub| match sub.get_name() {
         "lane" => {
             let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
                         with a warning";
@@ -181,6 +184,8 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         Action::Edit(command)
     } else if let Some(command) = added_subcommand(&matches, "placement")? {
         Action::Repair(command)
+    } else if let Some(command) = added_subcommand(&matches, recover::NAME)? {
+        Action::Recover(command)
     } else if matches.subcommand_name() == Some(status::NAME) {
         Action::Status
     } else {

@@ -34,6 +34,7 @@ pub async fn run_invocation(Invocation { context, identity, output, action }: In
         Action::Released(command, flags) => run_released(globals, *command, flags).await,
         Action::Correction(command) => records::crossing::correct::run(&globals, command).await,
         Action::Status => cluster::status::run(&globals).await,
+        Action::Recover(command) => cluster::recover::run(&globals, command).await,
         Action::Repair(command) => cluster::repair::run(&globals, command).await,
         Action::Edit(command) => records::lookout::edits::run(&globals, command).await,
     }

@@ -6,6 +6,7 @@ pub mod island;
 pub mod pki;
 pub mod placement;
 pub mod rebalance;
+pub(crate) mod recover;
 pub(crate) mod repair;
 pub mod root_key;
 pub mod slots;

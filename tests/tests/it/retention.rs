@@ -92,3 +92,41 @@ fn a_restored_backup_brings_back_no_purged_record_and_loses_no_hold() {
     std::fs::write(&files_below(&playground.path("data/backup-1/ledger"))[0], "rot").unwrap();
     fails(offline(&playground, "backup verify --from @data/backup-1"), 3, "ledger/");
 }
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn only_a_purge_that_deletes_something_rewrites_table_files() {
+    let mut playground = Playground::start();
+    let (cli, file) = (playground.cli(), playground.text_path("old.csv"));
+    let rows = format!(
+        "ref,at,port,lane,name,disposition,class_of_admission\n{CANARY},2001-03-01,2404,1,Ada Purged,admitted,USC\n\
+         visitor,2001-03-03,2404,1,Cleo Visitor,admitted,B2\n"
+    );
+    std::fs::write(&file, rows).unwrap();
+    assert_eq!(run(&cli, &format!("crossing load --source old {file}"))["created"], 2);
+    let home = playground.node_dir(1);
+    let tables = || {
+        let mut files = [0, 1].map(|group| files_below(&home.join(format!("groups/records-{group}/state-1")))).concat();
+        files.retain(|file| file.extension().is_some_and(|it| it == "sst"));
+        files
+    };
+    wait_for("node 1 has the record in a table file", SOON, || {
+        run(&playground.cli_of(1), "cluster snapshot");
+        is_on_disk(&playground, "data/node-1/groups").then_some(())
+    });
+    let before = tables();
+    assert!(!before.is_empty());
+
+    assert_eq!(run(&cli, "retention purge --class subject --reason nothing --yes")["state"], "complete");
+    // Node 1 would begin within 20 s.
+    std::thread::sleep(Duration::from_secs(25));
+    let after = tables();
+    assert!(before.iter().all(|file| after.contains(file)), "{before:?} became {after:?}");
+
+    assert_eq!(run(&cli, "retention purge --reason disposal --yes")["counts"][0]["records"], 1);
+    let is_scrubbed = |group| home.join(format!("scrubbed-records-{group}-order")).exists();
+    wait_for("node 1 has compacted its files", SOON, || (0..2).all(is_scrubbed).then_some(()));
+    assert_eq!(names(&cli), json!(["Cleo Visitor"]));
+    playground.kill_all();
+    assert!(!is_on_disk(&playground, "data/node-1"));
+}

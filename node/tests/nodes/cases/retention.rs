@@ -36,7 +36,12 @@ pub fn crossing_id(number: usize) -> Value {
 
 /// Loads crossings by day, class and nationality. Returns how many were created.
 pub fn load(cluster: &Cluster, rows: &[[&str; 3]]) -> u64 {
-    let entries = rows.iter().enumerate().map(|(number, row)| {
+    load_from(cluster, 0, rows)
+}
+
+/// The same, with references that start at a number.
+pub fn load_from(cluster: &Cluster, first: usize, rows: &[[&str; 3]]) -> u64 {
+    let entries = (first..).zip(rows).map(|(number, row)| {
         let [at, class_of_admission, nationality] = row.map(String::from);
         let traveller = Some(v1::Traveller { name: "Mia Solano".into(), nationality, ..Default::default() });
         let decided =
@@ -63,7 +68,7 @@ pub fn load(cluster: &Cluster, rows: &[[&str; 3]]) -> u64 {
 }
 
 /// The tables of node 1's records groups that have an id in a key.
-fn tables_naming(cluster: &Cluster, id: &Value) -> Vec<&'static str> {
+pub fn tables_naming(cluster: &Cluster, id: &Value) -> Vec<&'static str> {
     let (id, mut names) = (id.as_str().unwrap().parse::<RecordId>().unwrap(), Vec::new());
     for group in cluster.node(1).groups().records() {
         let mut visit = |key: &[u8], _: &[u8]| {
@@ -100,16 +105,16 @@ pub fn order(preview: &Value) -> Value {
 }
 
 impl User<'_> {
-    fn preview(&self) -> Value {
+    pub fn preview(&self) -> Value {
         self.call("Retention/Preview", json!({}))
     }
 
-    fn certified(&self) -> Vec<String> {
+    pub fn certified(&self) -> Vec<String> {
         let newest = || self.call("Retention/ListCertificates", json!({}))["certificates"][0].take();
         counts(&eventually(|| Some(newest()).filter(|it| it["state"] == "complete")))
     }
 
-    fn purge(&self) -> Vec<String> {
+    pub fn purge(&self) -> Vec<String> {
         self.call("Retention/StartPurge", order(&self.preview()));
         self.certified()
     }
@@ -119,7 +124,7 @@ impl User<'_> {
         self.call("Subjects/Create", json!({"subject": subject, "level": level}))["id"].take()
     }
 
-    fn photographs(&self, record: &Value) -> Value {
+    pub fn photographs(&self, record: &Value) -> Value {
         self.call("Images/Attach", json!({"record": record, "caption": "Face", "content": PNG}))["id"].take()
     }
 

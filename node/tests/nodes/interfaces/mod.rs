@@ -2,6 +2,7 @@
 
 mod declarations;
 mod exchange;
+mod expiry;
 mod inbound;
 
 use std::collections::BTreeMap;

@@ -16,7 +16,7 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::{lookout, manifest, summary, traveller};
-use crate::cases::retention::{eventually, travel_to};
+use crate::cases::retention::{eventually, hold, travel_to};
 use crate::cluster::people::{Person, call, caller, event};
 use crate::cluster::{Cluster, DEADLINE, keyring, new_id};
 use crate::interfaces::each;
@@ -173,6 +173,36 @@ fn manifests_and_the_quarantine_go_after_twelve_months_unless_the_flight_is_held
     assert_eq!(each(&each(&left["entries"], "passenger"), "flight"), json!([held["flight"]]));
     assert_eq!(try_at(&cluster, 1, "Flights/GetPassenger", json!({"id": gone["results"][0]["passenger"]})), None);
     assert_eq!(ask("Flights/Quarantine", json!({}))["messages"], json!([]));
+}
+
+#[test]
+fn a_held_message_stays_in_the_quarantine_until_it_is_released() {
+    let cluster = Cluster::start();
+    travel_to(&cluster, "2100-06-15");
+    let call = |user: &str, call: &str, request: Value| {
+        let channel = cluster.channel_with(1, None);
+        cluster.call_json(channel.clone(), &Person::of(&channel, user, "CBP"), call, request)
+    };
+    let ask = |name: &str, request: Value| call("ann", name, request).unwrap();
+    let [held, _] =
+        ["anVuaw==", "bm9pc2U="].map(|input| ask("Manifests/Submit", json!({"edifact": input}))["quarantined"].take());
+    let name = json!(format!("quarantine:{}", held.as_str().unwrap()));
+    assert_eq!(ask("Retention/ChangeHold", hold(&name, false))["change"], "held");
+    for record in [&name, &json!("")] {
+        assert_eq!(each(&ask("Retention/ListHolds", json!({"record": record}))["holds"], "record"), json!([name]));
+    }
+    let refusal = call("ann", "Flights/Dismiss", json!({"id": held, "reason": "Noise"})).unwrap_err();
+    assert!(refusal.contains("legal hold"), "{refusal}");
+
+    travel_to(&cluster, "2101-06-16");
+    let left = || each(&ask("Flights/Quarantine", json!({}))["messages"], "id");
+    assert_eq!(left(), json!([held]));
+    assert_eq!(ask("Flights/GetQuarantined", json!({"id": held}))["edifact"], "anVuaw==");
+    for user in ["ann", "bob"] {
+        call(user, "Retention/ChangeHold", hold(&name, true)).unwrap();
+    }
+    travel_to(&cluster, "2101-06-17");
+    eventually(|| (left() == json!([])).then_some(()));
 }
 
 #[test]

@@ -3,7 +3,8 @@
 use model::audit::found_by::FoundBy;
 use model::base::ids::{GroupId, RecordId};
 use model::base::limits::SLOTS;
-use model::storage::tables::HOME_LOGS;
+use model::storage::Slotted;
+use model::storage::tables::{HOME_LOGS, PURGES, TOMBSTONES};
 use serde_json::{Value, json};
 
 use super::PORT;
@@ -21,7 +22,7 @@ fn at_port(cluster: &Cluster, call: &str, request: Value) -> Value {
     try_call(cluster, (PORT, "ann"), call, request).unwrap()
 }
 
-/// Forty crossings that are past their term. The directory's leader, which purges, lacks a records group.
+/// Forty crossings that are past their term. The directory's leader lacks a records group.
 fn with_expired_crossings() -> Cluster {
     let cluster = Cluster::start();
     travel_to(&cluster, "2100-06-15");
@@ -91,6 +92,40 @@ fn a_missing_group_is_named_and_a_purge_waits_for_it() {
         cluster.restart(node);
     }
     assert_eq!(certified(&cluster), ["40 crossing-resident purged"]);
+}
+
+#[test]
+fn manifests_are_purged_while_an_ordered_purge_waits_for_a_missing_group() {
+    let mut cluster = with_expired_crossings();
+    let (live, lost) = (GroupId::Records(0), GroupId::Records(1));
+    let submit = |number: usize| {
+        let journey =
+            json!({"carrier": "ZZ", "number": format!("ZZ{number}"), "origin": "MEX", "departure": "2020-03-01"});
+        let travellers = json!([{"surname": "Solano", "given_names": "Ivo", "birth_date": "1981-06-14"}]);
+        let answer =
+            at_port(&cluster, "Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": travellers}}));
+        (number, answer["receipts"][0]["flight"].as_str().unwrap().parse::<RecordId>().unwrap())
+    };
+    let routing = cluster.node(PORT).groups().routing().unwrap();
+    let (flights, flight) = (1..100).map(submit).find(|(_, id)| routing.taker(id.slot()) == Some(live)).unwrap();
+    drop(routing);
+    let preview = at_port(&cluster, "Retention/Preview", json!({}));
+    let stopped = cluster.lose(lost);
+    at_port(&cluster, "Retention/StartPurge", order(&preview));
+
+    cluster.pass(std::time::Duration::from_secs(367 * 86_400));
+    let replica = cluster.holders(live).into_iter().find(|node| !stopped.contains(node)).unwrap();
+    eventually(|| cluster.group(replica, live).read(|state| TOMBSTONES.get(state.0, &Slotted(flight))).unwrap());
+    let states = |cluster: &Cluster| {
+        let purges = cluster.group(PORT, GroupId::Directory).read(|state| PURGES.scan(state.0).values(9)).unwrap();
+        Vec::from_iter(purges.iter().map(|purge| purge.state()))
+    };
+    eventually(|| (states(&cluster) == ["running"; 2]).then_some(()));
+    for node in stopped {
+        cluster.restart(node);
+    }
+    eventually(|| (states(&cluster) == ["complete"; 2]).then_some(()));
+    assert_eq!(certified(&cluster), [format!("{} manifest purged", 2 * flights)]);
 }
 
 #[test]

@@ -17,6 +17,10 @@ pub mod purge;
 #[cfg(test)]
 mod account_test;
 #[cfg(test)]
+mod items_test;
+#[cfg(test)]
+mod progress_test;
+#[cfg(test)]
 mod retention_test;
 
 use crate::base::limits::CLOCK_AHEAD_MAX_MS;

@@ -45,7 +45,7 @@ Phases run in this order, whatever the order of the flag:
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
   manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
-  purge         expired crossings are purged, beside inspections at the first of --rates; only where it is asked for
+  purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
   targets       each performance target with its result, as bench/targets prints them; only where it is asked for
@@ -141,6 +141,9 @@ pub struct Args {
     /// Expired crossings of the phase purge.
     #[arg(long, default_value_t = 100_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub expired: u32,
+    /// Crossings of the phase purge that are within their term.
+    #[arg(long, default_value_t = 900_000, value_name = "N", value_parser = clap::value_parser!(u32).range(..=50_000_000))]
+    pub kept: u32,
     /// Inspections a second of the phase lane.
     #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "50,500", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub rates: Vec<u32>,

@@ -1,4 +1,4 @@
-//! `purge`: expired crossings are purged while the same travellers are inspected at a steady rate.
+//! `purge`: expired crossings among newer ones are purged while the same travellers are inspected at a steady rate.
 
 use std::path::Path;
 use std::time::Duration;
@@ -22,6 +22,8 @@ use crate::settle::settle;
 const LANES: usize = 6;
 /// Twenty years: past a resident's term.
 const WEEKS_AGO: u32 = 1_044;
+/// Ten years: within it.
+const KEPT_WEEKS: u32 = 522;
 /// Every node starts to compact its files within this time of a purge.
 const COMPACTION: Duration = Duration::from_secs(60);
 
@@ -45,12 +47,14 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
     load(cluster, &file, ("import --format ndjson", "lookouts"), border.lookouts()).await?;
     let calls: Vec<_> = border.calls().map(|call| call.crossing).collect();
     let travellers = calls.iter().flat_map(|call| call.travellers.iter().map(move |one| (call, one)));
-    let rows = travellers.cycle().take(args.expired as usize).enumerate().map(|(number, (call, one))| {
-        let mut row = crossing(number, call.clone(), one, WEEKS_AGO);
+    let (expired, kept) = (args.expired as usize, args.kept as usize);
+    let rows = travellers.cycle().take(expired + kept).enumerate().map(|(number, (call, one))| {
+        let weeks_ago = if number < expired { WEEKS_AGO } else { 1 + (number / expired) as u32 % KEPT_WEEKS };
+        let mut row = crossing(number, call.clone(), one, weeks_ago);
         row["class_of_admission"] = "LPR".into();
         row
     });
-    load(cluster, &file, ("crossing load", "expired"), rows).await?;
+    load(cluster, &file, ("crossing load", "history"), rows).await?;
     settle(cluster).await?;
 
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;

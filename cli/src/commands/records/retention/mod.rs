@@ -117,7 +117,7 @@ pub struct SetTerm {
 
 #[derive(Debug, clap::Args)]
 pub struct HoldArgs {
-    /// The id of a record of any kind, or account:USER.
+    /// The id of a record of any kind, account:USER, quarantine:ID or dead-letter:INTERFACE/ID.
     record: String,
     /// The case or proceeding, as a code without spaces.
     #[arg(long, value_name = "CODE")]

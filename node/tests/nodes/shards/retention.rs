@@ -101,7 +101,8 @@ fn manifests_are_purged_while_an_ordered_purge_waits_for_a_missing_group() {
     let submit = |number: usize| {
         let journey =
             json!({"carrier": "ZZ", "number": format!("ZZ{number}"), "origin": "MEX", "departure": "2020-03-01"});
-        let travellers = json!([{"surname": "Solano", "given_names": "Ivo", "birth_date": "1981-06-14"}]);
+        let travellers =
+            json!([{"surname": "Solano", "given_names": "Ivo", "birth_date": "1981-06-14", "reference": "A1"}]);
         let answer =
             at_port(&cluster, "Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": travellers}}));
         (number, answer["receipts"][0]["flight"].as_str().unwrap().parse::<RecordId>().unwrap())

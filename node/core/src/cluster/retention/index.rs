@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use model::cluster::level::Level;
+use model::cluster::slots::SlotSet;
 use model::command::later::Later;
 use model::command::retention::index::{IndexExpiry, RECORDS_MAX};
 use model::records::case::Day;
@@ -11,7 +12,7 @@ use model::records::record::RecordKind;
 use model::records::retention::PurgeScope;
 use model::storage::expiry::Unfiled;
 use model::storage::tables::EXPIRY_BUILD;
-use raft::routing::Share;
+use raft::routing::{Routing, Share};
 
 use super::findings::Findings;
 use super::{Result, RetentionWorker, paced, propose};
@@ -24,7 +25,7 @@ impl RetentionWorker {
     pub(super) async fn index_groups(&self) -> Duration {
         let (Ok(routing), mut rest) = (self.groups.routing(), INTERVAL) else { return INTERVAL };
         for share in Vec::from_iter(routing.shares()) {
-            match self.index_page(share).await {
+            match self.index_page(&routing, share).await {
                 Ok(true) => rest = Duration::ZERO,
                 Ok(false) => {}
                 Err(error) => tracing::info!(group = %share.id(), %error, "building the expiry index will be retried"),
@@ -34,12 +35,15 @@ impl RetentionWorker {
     }
 
     /// Returns whether the group had a slot to check.
-    async fn index_page(&self, share: &Share) -> Result<bool> {
+    async fn index_page(&self, routing: &Routing, share: &Share) -> Result<bool> {
         let group = share.group();
         if !group.leads() || group.machine().level() < Level::REPAIR {
             return Ok(false);
         }
-        if share.read(|state| state.unindexed(share.slots()))?.is_empty() {
+        let unindexed = share.read(|state| state.unindexed(share.slots()))?;
+        // A slot that is being handed over takes no write, and must not hold up the others.
+        let slots: SlotSet = unindexed.iter().filter(|slot| routing.taker(*slot) == Some(share.id())).collect();
+        if slots.is_empty() {
             return Ok(false);
         }
         // Every record that is written from here on gets its row, so a reading need not be the newest.
@@ -47,7 +51,7 @@ impl RetentionWorker {
         let scan = self.scan(async move {
             Ok(reader.read(|state| {
                 let build = EXPIRY_BUILD.get(state.0, &())?.unwrap_or_default();
-                Ok((build.steps, state.unfiled(state.unindexed(reader.slots())?, build.after, RECORDS_MAX)?))
+                Ok((build.steps, state.unfiled(state.unindexed(slots)?, build.after, RECORDS_MAX)?))
             })?)
         });
         let (follows, Unfiled { records, completes, after }) = scan.await?;

@@ -82,6 +82,9 @@ cases:
   one group has no backup:
     series: {'portcullis_cluster_backup_timestamp_seconds{group="records-0"}': 0x90}
     fires: {25: [], 40: [GroupBackupOld warning]}
+  a node is dead while repair is paused:
+    series: {portcullis_repair_paused: 1x90, portcullis_repair_dead_nodes: 0x9 1x80}
+    fires: {20: [], 30: [NodeDead warning], 65: [NodeDead warning, RepairPaused warning]}
   leaders come and go:
     series: {'portcullis_group_leader{group="audit-0"}': 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0x30}
     fires: {6: [], 14: [LeadersChange warning], 30: []}

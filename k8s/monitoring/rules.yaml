@@ -88,6 +88,20 @@ groups:
         annotations:
           summary: "{{ $labels.group }} cannot survive another node failure."
           runbook: docs/operate/runbooks.md#portcullisnofailuretolerated
+      - alert: PortcullisRepairPaused
+        expr: min by (job) (portcullis_repair_paused) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Automatic repair has been paused for an hour."
+          runbook: docs/operate/runbooks.md#portcullisrepairpaused
+      - alert: PortcullisNodeDead
+        expr: max by (job) (portcullis_repair_dead_nodes) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Members that have been declared dead: {{ $value }}."
+          runbook: docs/operate/runbooks.md#portcullisnodedead
       - alert: PortcullisNoNodeAnswers
         expr: max by (job) (up{job=~"portcullis.*"}) == 0 or absent(up{job=~"portcullis.*"})
         for: 1m

@@ -32,6 +32,7 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
     assert_eq!((&status["state"], &status["failures_tolerated"]), (&json!("healthy"), &json!(1)), "{status}");
     assert_eq!(status["limiting_groups"], json!(["directory", "records-0", "audit-0"]));
     assert_eq!(status["critical_zones"], json!(["local/default"]));
+    assert_eq!(status["repair"], json!({"state": "on", "dead": [], "moving": null}));
     assert!(status["backup"]["oldest_group"].is_string(), "{status}");
 
     // Node 4 replaces node 1.

@@ -19,7 +19,7 @@ const HELP: &str = r#"One node probes all the others and judges; no quorum is ne
 
 Exit codes: 0 healthy or only warnings; 1 degraded; 4 a group does not serve, or no node answers.
 JSON: {"state","node","connected","failures_tolerated","limiting_groups","critical_zones","critical_regions",
-       "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},
+       "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},"repair":{"state","dead","moving"|null},
        "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...]}"#;
 
 pub(crate) fn definition() -> clap::Command {
@@ -74,6 +74,7 @@ fn to_text(overview: &v1::OverviewResponse) -> String {
         ("Loss of a region", survives(&overview.critical_regions)),
         ("Nodes", nodes(&overview.nodes)),
         ("Groups", format!("{complete} of {} fully replicated", overview.groups.len())),
+        ("Automatic repair", repair(&overview.repair.clone().unwrap_or_default())),
         ("Last backup", backup(&overview.backup.clone().unwrap_or_default())),
     ];
     let mut text = columns(&[], rows.map(|(label, value)| vec![label.to_string(), value]));
@@ -91,6 +92,14 @@ fn nodes(nodes: &[v1::OverviewNode]) -> String {
         (!all.is_empty()).then(|| format!("{up} of {} {what} nodes up", all.len()))
     };
     Vec::from_iter(count(false, "core").into_iter().chain(count(true, "port"))).join(", ")
+}
+
+fn repair(repair: &v1::OverviewRepair) -> String {
+    let dead = Vec::from_iter(repair.dead.iter().map(u64::to_string)).join(", ");
+    let mut parts = vec![repair.state.clone()];
+    parts.extend((!dead.is_empty()).then(|| format!("dead nodes: {dead}")));
+    parts.extend((!repair.moving.is_empty()).then(|| repair.moving.clone()));
+    parts.join("; ")
 }
 
 fn backup(backup: &v1::OverviewBackup) -> String {
@@ -130,6 +139,7 @@ mod tests {
                 missing: vec!["audit-0".into()],
                 ..Default::default()
             }),
+            repair: Some(v1::OverviewRepair { state: "on".into(), dead: vec![3], moving: "a move".into() }),
             problems: vec![v1::OverviewProblem { next_step: "Start it".into(), ..Default::default() }],
             ..Default::default()
         });
@@ -139,6 +149,7 @@ mod tests {
             "1 of 2 core nodes up\n",
             "1 of 2 fully replicated",
             "(oldest: directory); none for audit-0",
+            "on; dead nodes: 3; a move",
             "-> Start it",
         ] {
             assert!(text.contains(part), "{part}: {text}");

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use model::audit::event::EventKind;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::overview::{Backup, GroupOverview, Observed, ObservedNode, Overview, Problem};
+use model::storage::tables::REPAIR;
 use node_core::audit::Released;
 use node_core::gate::Need;
 use node_core::rpcs;
@@ -44,7 +45,16 @@ impl OverviewService {
             return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
         }
         let observed = observe::cluster(&self.groups, Ports::Probed).await?;
+        let directory = self.groups.get(GroupId::Directory)?;
+        let (repair, applied) =
+            directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;
+        let repair = message::OverviewRepair {
+            state: observed.repair.code().to_string(),
+            dead: repair.dead.iter().map(|node| node.0).collect(),
+            moving: repair.current(applied.as_ref()).map(ToString::to_string).unwrap_or_default(),
+        };
         Ok(Released::without_record_data(message::OverviewResponse {
+            repair: Some(repair),
             node: router.me().0,
             connected: is_connected(&self.groups),
             ..response(&observed)

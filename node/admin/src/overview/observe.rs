@@ -6,8 +6,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::level::Level;
-use model::cluster::overview::{Backup, NodeState, Observed, ObservedGroup, ObservedNode};
+use model::cluster::overview::{Backup, NodeState, Observed, ObservedGroup, ObservedNode, RepairState};
 use model::cluster::placement::Site;
+use model::storage::tables::REPAIR;
 use node_core::backup::Backups;
 use node_core::backup::shards::exempt;
 use node_core::runtime::topology::site;
@@ -39,7 +40,12 @@ pub(crate) fn serve_backup_ages(groups: &Groups, backups: Option<Backups>) {
 pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, GroupError> {
     let (directory, layout) = (groups.get(GroupId::Directory)?, groups.layout()?);
     let (known, exempt, level) = directory.read(|state| Ok((state.nodes()?, exempt(state)?, state.level()?)))?;
-    let mut observed = Observed { is_sharded: layout.is_some(), ..Observed::default() };
+    let repair = match directory.read(|state| REPAIR.get(state.0, &()))? {
+        _ if level < Level::REPAIR => RepairState::Off,
+        Some(repair) if repair.is_paused => RepairState::Paused,
+        _ => RepairState::On,
+    };
+    let mut observed = Observed { is_sharded: layout.is_some(), repair, ..Observed::default() };
     let (mut addresses, mut voters) = (groups.members()?, BTreeSet::new());
     for group in groups.iter().filter(|group| !exempt.contains(&group.id())) {
         let status = group.status();

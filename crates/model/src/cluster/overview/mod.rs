@@ -28,6 +28,26 @@ crate::coded! {
     }
 }
 
+/// Whether dead nodes are replaced automatically.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum RepairState {
+    /// The feature level is too low.
+    #[default]
+    Off,
+    On,
+    Paused,
+}
+
+impl RepairState {
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::Off => "off",
+            Self::On => "on",
+            Self::Paused => "paused",
+        }
+    }
+}
+
 /// The newest backup of a group, ordered from best to worst.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Backup {
@@ -65,6 +85,7 @@ pub struct Observed {
     pub nodes: BTreeMap<NodeId, ObservedNode>,
     pub groups: BTreeMap<GroupId, ObservedGroup>,
     pub is_sharded: bool,
+    pub repair: RepairState,
 }
 
 /// The verdict on one group.

@@ -15,7 +15,7 @@ fn node(region: &str, zone: &str) -> ObservedNode {
 fn cluster() -> Observed {
     let sites = [("east", "a"), ("east", "a"), ("east", "b"), ("east", "b"), ("west", "a")];
     let nodes = (1..).map(NodeId).zip(sites.map(|(region, zone)| node(region, zone))).collect();
-    let mut observed = Observed { nodes, groups: BTreeMap::new(), is_sharded: true };
+    let mut observed = Observed { nodes, groups: BTreeMap::new(), is_sharded: true, repair: RepairState::On };
     for (group, voters) in [(GroupId::Directory, &[1, 2, 3, 4, 5][..]), (RECORDS, &[1, 3, 5]), (AUDIT, &[2, 4, 5])] {
         for voter in voters {
             let node = member(&mut observed, *voter);
@@ -76,6 +76,19 @@ fn a_lost_majority_names_the_group_and_the_voters_to_start() {
     assert_eq!((overview.state(), overview.tolerates()), (State::Unavailable, None));
     assert_eq!(overview.limiting_groups(), [RECORDS]);
     assert_eq!(overview.problems[0].nodes, [NodeId(1), NodeId(3)]);
+}
+
+#[test]
+fn the_next_step_depends_on_automatic_repair_and_a_pause_is_a_warning() {
+    for (repair, step) in [(RepairState::Off, "replace"), (RepairState::On, "wait"), (RepairState::Paused, "resume")] {
+        let overview = after(|it| {
+            it.repair = repair;
+            stop(it, 1);
+        });
+        assert!(overview.problems[0].next_step.contains(&format!(", or {step} ")), "{overview:?}");
+    }
+    let overview = after(|it| it.repair = RepairState::Paused);
+    assert_eq!((overview.state(), codes(&overview)), (State::Warning, vec!["repair-paused"]));
 }
 
 #[test]

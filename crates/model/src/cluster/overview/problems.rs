@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
-use super::{BACKUP_OLD_MS, Backup, GroupOverview, NodeState, Observed, ObservedNode, Overview};
+use super::{BACKUP_OLD_MS, Backup, GroupOverview, NodeState, Observed, ObservedNode, Overview, RepairState};
 use crate::base::ids::{GroupId, NodeId};
 
 /// A sentence names at most this many groups or nodes.
@@ -57,13 +57,29 @@ fn named(items: &[impl Display]) -> String {
 }
 
 pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
-    let all = replication(overview).into_iter().chain(nodes(observed)).chain(backups(observed, overview));
-    let mut problems: Vec<Problem> = all.flatten().collect();
+    let all = replication(observed, overview).into_iter().chain(nodes(observed)).chain(backups(observed, overview));
+    let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).collect();
     problems.sort_by_key(|problem| Reverse(problem.severity));
     problems
 }
 
-fn replication(overview: &Overview) -> [Option<Problem>; 4] {
+fn paused_repair(observed: &Observed) -> Option<Problem> {
+    (observed.repair == RepairState::Paused).then(|| Problem {
+        severity: State::Warning,
+        code: "repair-paused",
+        groups: Vec::new(),
+        nodes: Vec::new(),
+        text: "Automatic repair is paused".to_string(),
+        next_step: "Run `portcullis placement repair resume` when the maintenance is over".to_string(),
+    })
+}
+
+fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
+    let replacement = match observed.repair {
+        RepairState::Off => "replace them",
+        RepairState::On => "wait for automatic repair (`portcullis placement repair status`)",
+        RepairState::Paused => "resume automatic repair",
+    };
     let has_quorum = |group: &GroupOverview| group.tolerates().is_some();
     let without_quorum = overview.groups.values().filter(|group| !has_quorum(group));
     let absent: BTreeSet<NodeId> = without_quorum.flat_map(|group| &group.voters - &group.working).collect();
@@ -93,8 +109,7 @@ fn replication(overview: &Overview) -> [Option<Problem>; 4] {
             "under-replicated",
             overview.groups_where(|group| has_quorum(group) && group.missing() > 0),
             "Under-replicated",
-            "Stop no other node. Bring the missing voters back, or watch their replacement with `portcullis placement \
-             status`",
+            &format!("Stop no other node. Bring the missing voters back, or {replacement}"),
         ),
         Problem::of_groups(
             State::Warning,

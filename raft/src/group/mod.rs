@@ -323,7 +323,7 @@ impl Group {
         self.running().proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
         let stopped = |_| GroupError::Unknown { group, reason: "the replica has stopped".into() };
         let (outcome, index) = written.await.map_err(stopped)??;
-        self.require_current(index).map(|()| (outcome, index))
+        self.acknowledge(index).map(|()| (outcome, index))
     }
 
     /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
@@ -378,7 +378,7 @@ impl Group {
             };
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
-            self.require_current(reply.index)?;
+            self.acknowledge(reply.index)?;
             if self.is_mirror() {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }

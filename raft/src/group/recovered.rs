@@ -74,6 +74,12 @@ impl Group {
         }
     }
 
+    /// A write to a log that a recovery has replaced counts only if the recovery's source had it.
+    pub(super) fn acknowledge(&self, index: u64) -> Result<(), GroupError> {
+        let unknown = |_| GroupError::Unknown { group: self.id(), reason: "the group was recovered meanwhile".into() };
+        self.require_current(index).map_err(unknown)
+    }
+
     /// Other nodes answer from mirrors of the old log until the recovery is open, so the watch set must not change.
     pub(super) fn require_open(&self) -> Result<(), GroupError> {
         match self.recovery() {

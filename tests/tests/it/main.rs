@@ -72,6 +72,7 @@ mod power_cut;
 mod primary;
 mod privacy;
 mod readmit;
+mod recover_group;
 mod reference;
 mod referrals;
 mod released;

@@ -10,6 +10,7 @@ mod journal;
 mod lane;
 mod placement;
 mod records;
+mod recovery;
 mod repair;
 mod retention;
 

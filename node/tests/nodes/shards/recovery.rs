@@ -1,0 +1,343 @@
+//! A records group loses its majority for good, and is recovered while the rest serves.
+
+use std::cell::Cell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::join;
+use model::base::ids::{GroupId, NodeId, RecordId};
+use model::base::time::Clock;
+use model::cluster::backup::Wish;
+use model::cluster::placement;
+use model::cluster::recovery::{Plan, SignedPlan};
+use model::command::place::Rebalance;
+use model::command::{Command, Outcome};
+use model::records::record::Dataset;
+use portcullis_node::backup::{Archive, Directory, pick, rehearse};
+use portcullis_node::env::SystemClock;
+use proto::v1;
+use raft::storage::memory::MemoryEngine;
+use serde_json::{Value, json};
+
+use super::PORT;
+use crate::cluster::people::{Person, call};
+use crate::cluster::{Cluster, DEADLINE, keyring, new_id, until};
+
+const LOST: GroupId = GroupId::Records(1);
+const OTHER: GroupId = GroupId::Records(0);
+const EARLY: &str = "Ottilie Vandermolen";
+/// Only mirrors have this lookout.
+const LATE: &str = "Tancred Ishiguro-Bell";
+const LATE_DOCUMENT: &str = "T0000001";
+const PAUSE: Duration = Duration::from_millis(100);
+
+fn person(cluster: &Cluster, node: usize, user: &str) -> Person {
+    cluster.run(node, async |channel| Person::new(&channel, user))
+}
+
+fn try_call(cluster: &Cluster, node: usize, method: &str, request: Value) -> Result<Value, String> {
+    let caller = person(cluster, node, if method.starts_with("Audit/") { "auditor" } else { "officer" });
+    cluster.call_json(caller.channel(), &caller, method, request)
+}
+
+/// The state of the lost group on each node, for the message of a failure.
+fn state(cluster: &Cluster) -> String {
+    let line = |node: usize| {
+        let group = cluster.group(node, LOST);
+        format!("\nnode {node}: start {}, mirror {}, {:?}", group.log_start(), group.is_mirror(), group.status())
+    };
+    cluster.running().into_iter().map(line).collect()
+}
+
+#[track_caller]
+fn expect(cluster: &Cluster, node: usize, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
+    let begun = Instant::now();
+    loop {
+        match try_call(cluster, node, method, request.clone()) {
+            Ok(answer) if holds(&answer) => return answer,
+            other => assert!(begun.elapsed() < DEADLINE, "{method} at {node}: {other:?}{}", state(cluster)),
+        }
+        std::thread::sleep(PAUSE);
+    }
+}
+
+fn lookout(name: &str) -> Value {
+    json!({ "subject": "person", "names": [{ "kind": "primary", "full": name }], "action": "refer", "reason": "warrant" })
+}
+
+/// The request for a lookout in a group.
+fn creation(cluster: &Cluster, group: GroupId, lookout: Value) -> Value {
+    let routing = cluster.node(cluster.running()[0]).groups().routing().unwrap();
+    let is_placed = |id: &_| routing.holder(RecordId::of_request(*id).slot()).unwrap().id() == group;
+    let id = std::iter::repeat_with(new_id).find(is_placed).unwrap();
+    json!({ "request_id": id.to_string(), "lookout": lookout })
+}
+
+#[track_caller]
+fn create(cluster: &Cluster, node: usize, group: GroupId, lookout: Value) -> Value {
+    expect(cluster, node, "Lookouts/Create", creation(cluster, group, lookout), |_| true)["id"].take()
+}
+
+#[track_caller]
+fn expect_hit(cluster: &Cluster, node: usize, mut question: Value, id: &Value) {
+    question["freshness"] = "linearizable".into();
+    let has_hit = |answer: &Value| answer["hits"].as_array().unwrap().iter().any(|hit| hit["id"] == *id);
+    expect(cluster, node, "Screening/Screen", question, |answer| answer["partial"] == false && has_hit(answer));
+}
+
+#[track_caller]
+fn expect_event(cluster: &Cluster, node: usize, id: &Value, kind: &str) {
+    let begun = Instant::now();
+    let logs = Vec::from_iter(cluster.node(node).groups().ids().filter(|id| matches!(id, GroupId::Audit(_))));
+    loop {
+        let request = |log: &GroupId| json!({ "group": log.to_string(), "record": id, "kinds": [kind] });
+        let found = Vec::from_iter(logs.iter().map(|log| try_call(cluster, node, "Audit/Search", request(log))));
+        if found.iter().flatten().any(|answer| answer["events"] != json!([])) {
+            return;
+        }
+        assert!(begun.elapsed() < DEADLINE, "no {kind} event of {id}: {found:?}");
+        std::thread::sleep(PAUSE);
+    }
+}
+
+/// Creates the lookout that the source will lack, and waits until a mirror has it and its event is delivered.
+fn create_late(cluster: &Cluster, port: usize) -> (Value, Value) {
+    let mut body = lookout(LATE);
+    body["documents"] = json!([{ "kind": "passport", "number": LATE_DOCUMENT, "country": "DEU" }]);
+    let id = create(cluster, port, LOST, body.clone());
+    expect_hit(cluster, port, json!({ "name": LATE }), &id);
+    expect_event(cluster, port, &id, "create");
+    (id, body)
+}
+
+fn plan(cluster: &Cluster, node: usize, from: &[&Path]) -> (String, Plan) {
+    let request = json!({ "group": LOST.to_string(), "reason": "a fire", "from": from });
+    let answer = expect(cluster, node, "Recovery/Plan", request, |answer| answer["plan"] != "");
+    let text = answer["plan"].as_str().unwrap();
+    (text.to_string(), serde_json::from_str::<SignedPlan>(text).unwrap().plan)
+}
+
+async fn apply(cluster: &Cluster, operator: &Person, plan: &str) {
+    let begun = Instant::now();
+    loop {
+        let request = v1::ApplyRecoveryRequest { plan: plan.into() };
+        match call!(operator, recovery_client::RecoveryClient.apply(request)) {
+            Ok(answer) if answer.done => return,
+            other => assert!(begun.elapsed() < DEADLINE, "{other:?}{}", state(cluster)),
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Inspects a wanted and an innocent traveller until told to stop. Returns the wrong answers.
+async fn work_a_lane(officer: &Person, is_over: &Cell<bool>) -> Vec<String> {
+    let mut wrong = Vec::new();
+    while !is_over.get() {
+        for (name, advice) in [(LATE, "refer"), ("Ann Lee", "go")] {
+            let travellers = vec![v1::Traveller { name: name.into(), ..Default::default() }];
+            let request = v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() };
+            let answer = call!(officer, primary_client::PrimaryClient.inspect(request));
+            if !answer.as_ref().is_ok_and(|answer| answer.advice == advice) {
+                wrong.push(format!("{name}: {:?}", answer.map(|answer| (answer.advice, answer.unchecked))));
+            }
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    wrong
+}
+
+/// Checks that every node finds the carried lookout, and that its slot's next event is not dropped as seen.
+fn expect_carried(cluster: &Cluster, node: usize, (id, mut body): (Value, Value)) {
+    for node in cluster.running() {
+        expect_hit(cluster, node, json!({ "name": LATE }), &id);
+        expect_hit(cluster, node, json!({ "document": LATE_DOCUMENT }), &id);
+    }
+    body["names"].as_array_mut().unwrap().push(json!({ "kind": "alias", "full": "Persis Almqvist" }));
+    let update = json!({ "request_id": new_id().to_string(), "id": id, "expected_version": 1, "lookout": body });
+    expect(cluster, node, "Lookouts/Update", update, |_| true);
+    expect_event(cluster, node, &id, "update");
+}
+
+/// What a node that returned acknowledges must be in the new log, and it must come to read that log.
+fn expect_harmless(cluster: &Cluster, returned: &[usize], port: usize, late: &Value) {
+    for node in returned {
+        let name = ["Casimir Oyelaran", "Imre Kovacs", "Boris Quist"][node % 3];
+        let id = create(cluster, *node, LOST, lookout(name));
+        expect_hit(cluster, port, json!({ "name": name }), &id);
+        expect_hit(cluster, *node, json!({ "name": name }), &id);
+        expect_hit(cluster, *node, json!({ "name": LATE }), late);
+    }
+    expect_hit(cluster, port, json!({ "name": LATE }), late);
+    let is_mirror = async || returned.iter().all(|node| cluster.group(*node, LOST).is_mirror());
+    cluster.run(port, async |_| until("the old replicas are dropped", is_mirror).await);
+}
+
+#[test]
+fn only_a_records_group_without_a_majority_is_recovered() {
+    let cluster = Cluster::start();
+    for (group, reason, from, refusal) in [
+        ("records-1", "a fire", "/nowhere", "has a majority"),
+        ("records-7", "a fire", "/nowhere", "not a group of this cluster"),
+        ("directory", "a fire", "/nowhere", "whole restore"),
+        ("audit-0", "a fire", "/nowhere", "would fork"),
+        ("records-1", "two\nlines", "/nowhere", "one line"),
+        ("records-1", "a fire", "relative", "absolute path"),
+    ] {
+        let answer =
+            try_call(&cluster, 1, "Recovery/Plan", json!({ "group": group, "reason": reason, "from": [from] }));
+        assert!(answer.as_ref().is_err_and(|error| error.contains(refusal)), "{refusal}: {answer:?}");
+    }
+    let answer = try_call(&cluster, 1, "Recovery/Apply", json!({ "plan": "{}" }));
+    assert!(answer.as_ref().is_err_and(|error| error.contains("not a recovery plan")), "{answer:?}");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
+    let mut cluster = Cluster::start().sharded();
+    let [survivor, second, third] = cluster.holders(LOST)[..] else { panic!("three holders") };
+    let core = (1..=3).find(|node| ![survivor, second].contains(node)).unwrap();
+    let early = create(&cluster, PORT, LOST, lookout(EARLY));
+    expect_hit(&cluster, survivor, json!({ "name": EARLY }), &early);
+    cluster.cut_off(survivor);
+    let late = create_late(&cluster, PORT);
+    cluster.cut_off(second);
+    cluster.cut_off(third);
+    cluster.restart(survivor);
+
+    let (text, plan) = plan(&cluster, core, &[]);
+    assert_eq!((plan.source.node, &plan.source.backup), (NodeId(survivor as u64), &None));
+    assert_eq!(plan.lost_nodes, BTreeSet::from([second, third].map(|node| NodeId(node as u64))));
+    assert!(plan.watch.is_mark_reached && plan.watch.last > plan.source.last, "{text}");
+    assert!(plan.may_be_lost[0].starts_with("No acknowledged lookout"), "{text}");
+    create(&cluster, PORT, OTHER, lookout("Mia Solano"));
+    let innocent = json!({ "lane": "1", "travellers": [{ "name": "Ann Lee" }] });
+    expect(&cluster, PORT, "Primary/Inspect", innocent, |answer| answer["advice"] == "go");
+
+    let (operator, officer) = (person(&cluster, core, "operator"), person(&cluster, PORT, "officer"));
+    let is_over = Cell::new(false);
+    let recover = async {
+        apply(&cluster, &operator, &text).await;
+        is_over.set(true);
+    };
+    let ((), wrong) = cluster.run(PORT, async |_| join(recover, work_a_lane(&officer, &is_over)).await);
+    assert_eq!(Vec::from_iter(plan.holders.iter().map(|node| node.0 as usize)), cluster.holders(LOST));
+    assert!(plan.holders.len() == 3 && plan.holders.is_disjoint(&plan.lost_nodes), "{text}");
+    expect_hit(&cluster, PORT, json!({ "name": EARLY }), &early);
+    expect_carried(&cluster, core, late.clone());
+    let again = try_call(&cluster, core, "Recovery/Plan", json!({ "group": LOST.to_string(), "reason": "again" }));
+    assert!(again.as_ref().is_err_and(|error| error.contains("has a majority")), "{again:?}");
+
+    cluster.restart(second);
+    cluster.restart(third);
+    expect_harmless(&cluster, &[second, third], PORT, &late.0);
+    assert_eq!(wrong, Vec::<String>::new());
+}
+
+/// Gives the lost group to nodes 4 to 6, and every other group a majority on nodes 1 to 3.
+fn set_apart(cluster: &Cluster) {
+    let voters = |group| match group {
+        LOST => BTreeSet::from_iter((4..=6).map(NodeId)),
+        GroupId::Directory => BTreeSet::from_iter((1..=5).map(NodeId)),
+        _ => BTreeSet::from_iter((1..=3).map(NodeId)),
+    };
+    let applied = || cluster.group(1, GroupId::Directory).read(|state| state.placement()).unwrap().unwrap();
+    let (before, mut layout) = (applied(), (*cluster.node(1).groups().layout().unwrap().unwrap()).clone());
+    let mut placement = before.placement;
+    placement.voters.iter_mut().for_each(|(group, nodes)| *nodes = voters(GroupId::from_number(*group).unwrap()));
+    layout.holders.iter_mut().for_each(|(group, nodes)| *nodes = voters(*group));
+    let (id, plan) = (new_id(), placement::Plan { placement, layout, audit: BTreeMap::new() });
+    let command = Command::Rebalance(Rebalance { id, follows: Some(before.id), plan });
+    cluster.run(1, async |_| {
+        assert_eq!(cluster.inject(&raft::outbox::of_the_cluster(command)).await, Outcome::Done(()));
+        let is_placed =
+            |node: usize| cluster.group(node, LOST).is_mirror() == (node <= 3) && cluster.node(node).ready();
+        until("the group is apart", async || applied().id == id && applied().reached && (1..=6).all(is_placed)).await;
+    });
+}
+
+/// Whether a whole restore from these locations would have a lookout of the lost group.
+async fn would_restore(places: [&Path; 2], id: RecordId) -> Result<bool, Box<dyn std::error::Error>> {
+    let mut found = Vec::new();
+    for place in places {
+        let archive = Archive { vault: Arc::new(Directory(place.into())), ring: Arc::new(keyring()) };
+        for name in archive.backups()? {
+            found.extend(archive.find(&name)?.0);
+        }
+    }
+    let members = [(NodeId(100), "restored:1".to_string())].into();
+    let wish = Wish { reason: String::new(), planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
+    let picks = pick(&found, &wish)?;
+    let (restored, _) = rehearse(Arc::new(MemoryEngine::default()), &picks, wish, &|_, _| {}).await?;
+    Ok(restored.read(LOST, |state| state.record(Dataset::Tecs, id))?.is_some())
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
+    const FOUNDER: usize = 1;
+    const LANE: usize = 7;
+    let (mut cluster, stores) = (Cluster::start(), [(); 2].map(|()| tempfile::tempdir().unwrap()));
+    let (own, old) = (stores[0].path(), stores[1].path());
+    cluster.vaults.insert(FOUNDER, Arc::new(Directory(own.into())));
+    cluster.vaults.insert(4, Arc::new(Directory(old.into())));
+    cluster.power_cut();
+    cluster.power_on();
+    let mut cluster = cluster.grown(3, 1);
+    set_apart(&cluster);
+    let early = create(&cluster, LANE, LOST, lookout(EARLY));
+    let subject = json!({ "subject": "person", "names": [{ "kind": "primary", "full": "Ivo Brandt" }] });
+    let request = json!({ "request_id": creation(&cluster, LOST, Value::Null)["request_id"], "subject": subject });
+    let unwatched = expect(&cluster, LANE, "Subjects/Create", request, |_| true)["id"].take();
+    let now = SystemClock.now().0;
+    let has_it = |group: &Value| group["group"] == LOST.to_string() && group["complete_ms"].as_u64() > Some(now);
+    expect(&cluster, 4, "Backups/Status", json!({}), |it| it["groups"].as_array().unwrap().iter().any(has_it));
+    cluster.cut_off(4);
+    let late = create_late(&cluster, LANE);
+    cluster.cut_off(5);
+    cluster.cut_off(6);
+
+    let (text, plan) = plan(&cluster, FOUNDER, &[old]);
+    assert!(plan.source.backup.is_some() && plan.source.node == NodeId(FOUNDER as u64), "{text}");
+    assert!(plan.watch.is_mark_reached && plan.watch.last > plan.source.last && plan.lost_nodes.len() == 3, "{text}");
+    let without = try_call(&cluster, 2, "Recovery/Plan", json!({ "group": LOST.to_string(), "reason": "a fire" }));
+    assert!(without.as_ref().is_err_and(|error| error.contains("--from")), "{without:?}");
+    let operator = person(&cluster, 2, "operator");
+    cluster.run(2, async |_| {
+        tokio::select! {
+            () = apply(&cluster, &operator, &text) => {}
+            () = until("it is ordered", async || cluster.group(FOUNDER, LOST).log_start() > 0) => {}
+        }
+    });
+    cluster.cut_off(FOUNDER);
+    cluster.restart(FOUNDER);
+    // Nobody repeats the command.
+    expect_carried(&cluster, 2, late.clone());
+    cluster.run(2, async |_| apply(&cluster, &operator, &text).await);
+    assert_eq!(cluster.holders(LOST), [1, 2, 3]);
+    expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
+    expect(&cluster, 3, "Subjects/Get", json!({ "id": unwatched }), |_| true);
+
+    let after: RecordId = create(&cluster, LANE, LOST, lookout("Mia Solano")).as_str().unwrap().parse().unwrap();
+    cluster.run(2, async |_| {
+        let begun = Instant::now();
+        loop {
+            match would_restore([old, own], after).await {
+                Ok(true) => break,
+                other => assert!(begun.elapsed() < DEADLINE, "a restore takes the new log: {other:?}"),
+            }
+            tokio::time::sleep(5 * PAUSE).await;
+        }
+    });
+
+    // The old replicas return together with the port, and nobody can tell them of the recovery.
+    (1..=3).for_each(|node| cluster.cut_off(node));
+    (4..=6).for_each(|node| cluster.restart(node));
+    let refused = try_call(&cluster, 5, "Lookouts/Create", creation(&cluster, LOST, lookout("Ivo Brandt")));
+    std::thread::sleep(Duration::from_secs(3));
+    assert!(refused.is_err() && (4..=6).all(|node| !cluster.group(node, LOST).leads()), "{}", state(&cluster));
+    (1..=3).for_each(|node| cluster.restart(node));
+    expect_harmless(&cluster, &[4, 5, 6], LANE, &late.0);
+}

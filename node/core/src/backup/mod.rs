@@ -15,6 +15,7 @@ mod logs;
 #[cfg(feature = "rocksdb")]
 mod places;
 mod prune;
+#[doc(hidden)]
 pub mod recovery;
 mod restore;
 #[cfg(feature = "rocksdb")]

@@ -183,9 +183,6 @@ async fn await_moved(operator: &Person, count: u32) {
 
 #[test]
 fn logs_are_shipped_while_states_are_held_up_and_a_move_waits_for_the_backup_of_its_destination() {
-    if std::env::var_os("PORTCULLIS_TEST_SHARDED").is_some() {
-        return;
-    }
     let store = Store::default();
     let mut cluster = start(&store, &[1]);
     let (_release, old) = (Release(store.clone()), replicas(&cluster, 1));
@@ -231,9 +228,6 @@ fn logs_are_shipped_while_states_are_held_up_and_a_move_waits_for_the_backup_of_
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn backups_continue_through_a_rebalance_and_a_split_can_be_restored_at_every_step() {
-    if std::env::var_os("PORTCULLIS_TEST_SHARDED").is_some() {
-        return;
-    }
     let store = Store::default();
     let cluster = start(&store, &[1, 2, 3, 4, 5]);
     let firsts = [1, 2, 3].map(|node| await_backup(&cluster, node, &replicas(&cluster, node)));
@@ -277,8 +271,8 @@ fn backups_continue_through_a_rebalance_and_a_split_can_be_restored_at_every_ste
         call!(&operator, slots_client::SlotsClient.r#move(order)).unwrap();
         await_moved(&operator, 256).await;
         tokio::time::sleep(Duration::from_secs(8)).await;
-        let holdings = cluster.node(1).groups().routing().unwrap();
-        assert_eq!(holdings.holdings().restless().len(), 256);
+        let routing = cluster.node(1).groups().routing().unwrap();
+        assert_eq!(routing.holdings().restless().len(), 256);
         store.block(None);
         until("the move is done", async || slots(&operator).await.last.is_some_and(|it| it.state == "done")).await;
     });

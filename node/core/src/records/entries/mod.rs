@@ -2,6 +2,7 @@
 
 mod batch;
 mod expiry;
+#[doc(hidden)]
 pub mod queues;
 
 use std::collections::BTreeSet;

@@ -126,6 +126,7 @@ impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::AddAuditGroupResponse {}
 impl NoRecordDataHere for v1::SharesResponse {}
+impl NoRecordDataHere for v1::RepairResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}

@@ -15,7 +15,7 @@ use raft::group::Group;
 
 use super::chains::{Chains, Open, Round, assign};
 use super::keeper::{Running, Task};
-use super::shards::{Placed, copy_ledgers, exempt};
+use super::shards::{Placed, applied, copy_ledgers, exempt};
 use super::take::{IN_FLIGHT_MAX, Writer, beside};
 use super::{Archive, BackupError, Result};
 use crate::audit::is_in_reach;
@@ -130,7 +130,8 @@ impl Running {
 
     /// Waits until every acknowledged write is applied here, and notes where each replica then stands. Every message
     /// between groups that its sender had dropped by then has reached its receiver. A lost region's audit group, any
-    /// shard that is down, or a new group is listed as behind instead of blocking the others.
+    /// shard that is down, a new group or a replica that is being rebuilt is listed as behind instead of blocking the
+    /// others.
     async fn cut(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, Cut>)> {
         let (groups, time) = (&self.keeper.groups, self.now());
         let (directory, mut needed) = (groups.get(GroupId::Directory)?, BTreeSet::from_iter(groups.ids()));
@@ -138,7 +139,9 @@ impl Running {
         for group in &placed.local {
             let id = group.id();
             let is_new = added.contains_key(&id) && !ends.contains_key(&id);
-            barriers.push(barrier(group, id > FIRST || is_new || (placed.is_sharded && id != GroupId::Directory)));
+            let is_emptied = ends.contains_key(&id) && applied(group) == 0;
+            let may_lag = placed.is_sharded || id > FIRST || is_new || is_emptied;
+            barriers.push(barrier(group, may_lag && id != GroupId::Directory));
         }
         let (passed, mut behind, mut cuts) = (join_all(barriers).await, Vec::new(), BTreeMap::new());
         for (group, is_current) in placed.local.iter().zip(passed) {

@@ -43,6 +43,11 @@ pub fn exempt(directory: State<'_>) -> raft::storage::Result<BTreeSet<GroupId>> 
     Ok(groups)
 }
 
+/// The index of the last entry that a replica has applied; 0 if it is empty.
+pub(super) fn applied(group: &Group) -> u64 {
+    group.machine().progress().borrow().applied
+}
+
 /// The groups that run on this node, by whether it can back them up.
 pub(super) struct Placed {
     pub local: Vec<Group>,

@@ -14,7 +14,7 @@ use super::chains::{Chains, Open, append};
 use super::keeper::{LOOK, Running, Task, lock};
 use super::logs::Cut;
 use super::prune::Retention;
-use super::shards::{Placed, backed_up_elsewhere};
+use super::shards::{Placed, applied, backed_up_elsewhere};
 use super::take::{Stored, Writer, beside};
 use super::{BackupError, Result, Schedule, refused};
 
@@ -22,10 +22,6 @@ use super::{BackupError, Result, Schedule, refused};
 const CATCH_UP_PASSES: usize = 4;
 /// How long a draft waits for a quorum, or for the directory's backup.
 const SEAL_WAIT: Duration = Duration::from_secs(600);
-
-fn applied(group: &Group) -> u64 {
-    group.machine().progress().borrow().applied
-}
 
 impl Running {
     /// Backs up all groups together, if that was requested or is due.

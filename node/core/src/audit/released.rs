@@ -133,6 +133,7 @@ impl NoRecordDataHere for v1::BackupsResponse {}
 impl NoRecordDataHere for v1::PlanRecoveryResponse {}
 impl NoRecordDataHere for v1::ApplyRecoveryResponse {}
 impl NoRecordDataHere for v1::ReportResponse {}
+impl NoRecordDataHere for v1::OverviewResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
 
 impl<T> Released<T> {

@@ -63,6 +63,11 @@ impl Group {
         }
     }
 
+    /// Whether Raft was stopped that way, and not started again.
+    pub(crate) fn is_dismissed(&self) -> bool {
+        self.running().is_dismissed.load(Ordering::SeqCst)
+    }
+
     pub(crate) fn replace_raft(&self, raft: Raft) {
         *self.0.running.write().unwrap_or_else(PoisonError::into_inner) = Running::start(self.0.id, raft);
     }

@@ -121,23 +121,28 @@ impl Groups {
     /// Asks the peers in turn until one has sent a sound snapshot, and starts Raft on it.
     pub(super) async fn receive_state(&self, group: &Group) -> Result<()> {
         let (id, mut machine) = (group.id(), group.machine().clone());
-        let _transfer = loop {
-            match group.transfer_lock() {
-                Ok(transfer) => break transfer,
-                Err(_) => sleep(LOOK).await,
-            }
-        };
         let remains = self.remains(id)?;
         let needed = remains.needed.unwrap_or(0);
-        let (meta, manifest) = 'received: loop {
+        let (_transfer, (meta, manifest)) = 'received: loop {
+            // It is released between rounds, because a recovery of the group may need this node's store.
+            let Ok(transfer) = group.transfer_lock() else {
+                sleep(LOOK).await;
+                continue;
+            };
+            if !group.is_dismissed() {
+                self.note_rebuilt(id, Part::State)?;
+                machine.set_rebuilding(Part::State, false);
+                return Ok(());
+            }
             let mut refusals = Vec::new();
             for donor in self.donors(remains.members.as_ref()).await {
                 match self.fetch_state(group, &donor, needed).await {
-                    Ok(received) => break 'received received,
+                    Ok(received) => break 'received (transfer, received),
                     Err(error) => refusals.push(format!("node {}: {error}", donor.0)),
                 }
             }
             tracing::warn!(group = %id, needed, ?refusals, "no peer has sent a snapshot to replace the damaged state");
+            drop(transfer);
             sleep(RETRY).await;
         };
         machine.install_snapshot(&meta, SnapshotFiles::Received(manifest)).await.map_err(|error| failed(id, error))?;

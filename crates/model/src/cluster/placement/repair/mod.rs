@@ -72,7 +72,7 @@ impl Repair {
 pub enum Reason {
     /// A node is dead.
     Rebuild,
-    /// The directory has too few or too many voters.
+    /// The group has too few voters, or the directory too many.
     Resize,
     /// The group can span more regions or zones.
     Spread,

@@ -165,9 +165,11 @@ impl<'a> Planner<'a> {
     }
 
     fn moving(&self, reason: Reason, group: GroupId, before: &Nodes, after: Nodes) -> Decision {
+        // Under full replication only a group itself knows its voters, and they may be changing by other means.
+        let listed = self.wanted.iter().filter(|_| self.situation.layout.is_some());
         let mut placement = self.open.cloned().unwrap_or_else(|| Placement {
             members: self.situation.members.clone(),
-            voters: self.wanted.iter().map(|(group, voters)| (group.number(), voters.clone())).collect(),
+            voters: listed.map(|(group, voters)| (group.number(), voters.clone())).collect(),
             removed: Nodes::new(),
             wish: self.wish.clone(),
         });
@@ -220,10 +222,13 @@ impl<'a> Planner<'a> {
         reason.map(Decision::Wait)
     }
 
-    /// A group's voters with as few dead ones as possible, and for a sharded directory in the right number.
+    /// A group's voters with as few dead ones as possible, and in a sharded cluster in the right number.
     fn replaced(&self, group: GroupId, before: &Nodes) -> Nodes {
-        let is_resized = group == GroupId::Directory && self.situation.layout.is_some();
-        let size = is_resized.then(|| self.situation.repair.directory_voters(&self.wish, self.cores().count()));
+        let size = self.situation.layout.as_ref().map(|_| match group {
+            GroupId::Directory => self.situation.repair.directory_voters(&self.wish, self.cores().count()),
+            // A recovery may have found too few nodes.
+            _ => before.len().max(self.wish.voters as usize),
+        });
         let resized = size.and_then(|size| self.filled(group, before, size));
         resized.or_else(|| self.filled(group, before, before.len())).unwrap_or_else(|| before.clone())
     }
@@ -250,7 +255,7 @@ impl<'a> Planner<'a> {
         Some(chosen)
     }
 
-    /// Resizes the directory, spreads, balances or splits.
+    /// Resizes, spreads, balances or splits.
     fn improve(&self) -> Decision {
         if self.situation.layout.is_none() || self.open.is_some() {
             return Decision::Idle;
@@ -282,9 +287,10 @@ impl<'a> Planner<'a> {
     }
 
     fn resize(&self) -> Option<Decision> {
-        let before = self.wanted.get(&GroupId::Directory)?;
-        let after = self.replaced(GroupId::Directory, before);
-        (after != *before).then(|| self.moving(Reason::Resize, GroupId::Directory, before, after))
+        self.wanted.iter().find_map(|(group, before)| {
+            let after = self.replaced(*group, before);
+            (after != *before).then(|| self.moving(Reason::Resize, *group, before, after))
+        })
     }
 
     /// The best exchange of one voter. Each lowers the misfit, or keeps it and lowers the sum of the squared loads, so

@@ -215,6 +215,15 @@ fn a_full_node_and_a_port_get_no_replica_and_a_chosen_number_of_voters_holds() {
 }
 
 #[test]
+fn a_group_that_was_recovered_with_too_few_voters_gets_the_rest() {
+    let mut it = sharded(&[0; 3], &[GIB]);
+    it.layout.as_mut().expect("a layout").holders.insert(RECORDS, nodes([1]));
+    it.cluster.groups.insert(RECORDS, Members { voters: nodes([1]), leader: Some(NodeId(1)), ..Members::default() });
+    it.settle();
+    assert_eq!(it.voters(RECORDS), &nodes(1..=3));
+}
+
+#[test]
 fn under_full_replication_a_learner_replaces_a_dead_voter_and_nothing_else_happens() {
     let mut it = replicated(&[0, 1, 2, 0, 2], &[GIB; 2]);
     it.split_above = 1;

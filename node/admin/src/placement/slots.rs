@@ -84,7 +84,7 @@ impl PlacementService {
         let of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
         let mut body = message::SlotsResponse::default();
         for group in (0..cluster.map_or(0, |cluster| cluster.records_groups)).map(GroupId::Records) {
-            let is_receiving = scale.open().is_some_and(|order| order.to == group && !order.stopped);
+            let is_receiving = scale.open().is_some_and(|order| order.to == group);
             let lacks_backup = if is_receiving { self.lacks_backup(group).await? } else { None };
             let waits = match &split {
                 _ if removed.contains(&group) => continue,

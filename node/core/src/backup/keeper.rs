@@ -1,5 +1,5 @@
-//! Backs up a running node with independent tasks, and reports their status. One ships the logs (`logs.rs`); the others
-//! write states and prune (`states.rs`).
+//! Backs up a running node with independent tasks, and reports their status. Two ship the logs and ledgers
+//! (`logs.rs`); the others write states and prune (`states.rs`).
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64};
@@ -116,6 +116,8 @@ pub struct Keeper {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Task {
     Logs,
+    /// The retention ledgers of the groups on other nodes.
+    Ledgers,
     /// The scheduled or requested backup of all groups.
     AllStates,
     /// Backups of single groups that have none.
@@ -157,7 +159,9 @@ impl Keeper {
             failures: Default::default(),
         };
         let mut tasks = Vec::new();
-        for task in [Task::Logs, Task::AllStates, Task::MissingStates, Task::DirectoryState, Task::Pruning] {
+        for task in
+            [Task::Logs, Task::Ledgers, Task::AllStates, Task::MissingStates, Task::DirectoryState, Task::Pruning]
+        {
             tasks.push(running.repeat(task));
         }
         stopping.run_until_cancelled(join_all(tasks)).await;
@@ -171,7 +175,7 @@ impl Running {
             let begun = self.now();
             let result = self.attempt(task, is_asked).await;
             pause = match &result {
-                _ if task == Task::Logs => logs_every,
+                _ if matches!(task, Task::Logs | Task::Ledgers) => logs_every,
                 Ok(()) => LOOK,
                 Err(BackupError::Group(_)) => logs_every,
                 Err(_) => (pause * 2).max(logs_every).min(AGAIN_MAX),
@@ -195,7 +199,8 @@ impl Running {
         let do_logs_fail = lock(&self.failures).contains_key(&Task::Logs);
         match task {
             _ if directory.is_mirror() => Ok(()),
-            Task::Logs => self.ship_logs().await,
+            Task::Logs => self.ship(&mut None).await.map(drop),
+            Task::Ledgers => self.ship_ledgers().await,
             Task::Pruning => self.prune().await,
             // A new backup needs a round of logs to finish.
             _ if do_logs_fail && !is_asked => Ok(()),

@@ -56,14 +56,16 @@ impl Cut {
 }
 
 impl Running {
-    /// The periodic round, followed by the ledgers of the groups on other nodes.
-    pub async fn ship_logs(&self) -> Result<()> {
-        let shipped = self.ship(&mut None).await.map(drop);
-        // After any other error the store may not be this node's.
-        if !matches!(shipped, Ok(()) | Err(BackupError::Group(_))) {
-            return shipped;
+    /// Copies the ledgers of the groups on other nodes.
+    pub async fn ship_ledgers(&self) -> Result<()> {
+        if Placed::of(&self.keeper.groups)?.remote.is_empty() {
+            return Ok(());
         }
-        shipped.and(copy_ledgers(&self.keeper.groups, self.archive(), self.keeper.work).await)
+        // The store is claimed only between rounds.
+        let known = self.chains.lock().await;
+        self.is_intact(None).await?;
+        drop(known);
+        copy_ledgers(&self.keeper.groups, self.archive(), self.keeper.work).await
     }
 
     /// Extends the open backups, and with them a task's draft, which is taken once it has its first manifest. Returns

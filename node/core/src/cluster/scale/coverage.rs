@@ -16,6 +16,8 @@ const DESCRIBE: Duration = Duration::from_secs(1);
 /// How long the mover relies on a survey that lets it go on, and on one that makes it wait.
 const GO_FOR: Duration = Duration::from_secs(5);
 const WAIT_FOR: Duration = Duration::from_millis(500);
+/// How long the nodes that keep backups must all be silent before the mover goes on without them.
+const SILENT_FOR: Duration = Duration::from_secs(15);
 
 /// What the reachable nodes that keep backups have of one group. If none is reachable, no backup advances, so the
 /// existing ones stay consistent and nothing has to wait.
@@ -85,13 +87,18 @@ pub(super) struct BackupGate(Option<(GroupId, Coverage, Instant)>);
 impl BackupGate {
     /// Whether a group is backed up as far as an entry, or the cluster keeps no backups.
     pub async fn is_open(&mut self, groups: &Groups, group: GroupId, needed: u64) -> Result<bool, GroupError> {
-        if let Some((_, coverage, at)) = self.0.as_ref().filter(|(surveyed, ..)| *surveyed == group) {
+        let last = self.0.as_ref().filter(|(surveyed, ..)| *surveyed == group);
+        if let Some((_, coverage, at)) = last {
             let is_open = coverage.reaches(needed);
             if at.elapsed() < if is_open { GO_FOR } else { WAIT_FOR } {
                 return Ok(is_open);
             }
         }
         let coverage = Coverage::survey(groups, group, needed, DESCRIBE).await?;
+        let had_keepers = last.is_some_and(|(_, last, at)| !last.keepers.is_empty() && at.elapsed() < SILENT_FOR);
+        if had_keepers && coverage.keepers.is_empty() {
+            return Ok(false);
+        }
         let is_open = coverage.reaches(needed);
         if !is_open {
             tracing::info!(%group, needed, ?coverage, "a move waits for a backup");

@@ -177,7 +177,7 @@ impl Mover {
             if task == Task::Drop {
                 moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
             }
-            if let Some(order) = order.filter(|order| !order.stopped)
+            if let Some(order) = order
                 && !self.backup_allows(holdings, order.to, task, &moves).await?
             {
                 continue;
@@ -204,7 +204,7 @@ impl Mover {
     }
 
     /// Whether the destination's backup allows a task. Slots are not frozen before it has one, and the source keeps its
-    /// copy until the adoption is in it. Steps for which writes wait are never held up.
+    /// copy until the adoption is in it, even if the move was stopped. Steps for which writes wait are never held up.
     async fn backup_allows(
         &mut self,
         holdings: &Holdings,

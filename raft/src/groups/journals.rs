@@ -34,6 +34,11 @@ pub(super) struct Journals {
     open: Mutex<BTreeMap<GroupId, Option<Arc<DiskJournal>>>>,
 }
 
+/// A file that is not empty while the node may have a group's journal. Opening the store to look would create it.
+fn marker(group: GroupId) -> String {
+    format!("journal-{group}")
+}
+
 impl Groups {
     /// Keeps each group's changes to its watch set on disk, up to an age and a size in bytes.
     #[doc(hidden)]
@@ -45,20 +50,26 @@ impl Groups {
         self.0.journals.open.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// None without a layout.
+    fn is_port_by_layout(&self) -> Option<bool> {
+        Some(self.layout().ok()??.ports.contains_key(&self.router().me()))
+    }
+
     /// A group's journal, if this node keeps one. Nobody pulls from a port, and an audit group's watch set is a few rows.
     pub(crate) fn disk_journal(&self, group: &Group) -> Option<Arc<DiskJournal>> {
         let id = group.id();
         if let Some(known) = self.open_journals().get(&id) {
             return known.clone();
         }
-        let is_core = !self.layout().ok()??.ports.contains_key(&self.router().me());
+        let is_core = !self.is_port_by_layout()?;
         let is_wanted = !matches!(id, GroupId::Audit(_)) && !self.is_removed(id);
         // An older program would not scrub it.
         let is_allowed = self.0.journals.limits.get().is_some() && group.machine().level() >= Level::REPAIR;
         if !(is_core && is_wanted && is_allowed) {
             return None;
         }
-        let open = || match self.0.engine.mirror(id, SIDE) {
+        let engine = &self.0.engine;
+        let open = || match engine.write_file(&marker(id), &[1]).and_then(|()| engine.mirror(id, SIDE)) {
             Ok(store) => Some(Arc::new(DiskJournal::new(id, store))),
             Err(error) => {
                 tracing::error!(group = %id, %error, "the journal does not open; delete mirrors/{id}.{SIDE}");
@@ -70,9 +81,15 @@ impl Groups {
 
     /// Runs until it is dropped. A failure costs mirrors at most a new copy, so it does not stop the node.
     pub(super) async fn keep_journal(self, group: Group) {
-        let (id, shared) = (group.id(), group.shared());
+        let (id, shared, mut is_cleaned) = (group.id(), group.shared(), false);
         loop {
             let Some(disk) = self.disk_journal(&group) else {
+                if !is_cleaned && self.is_port_by_layout() == Some(true) {
+                    is_cleaned = true;
+                    if let Err(error) = self.erase_former_journal(id).await {
+                        tracing::warn!(group = %id, %error, "a journal from this node's time in the core was not emptied");
+                    }
+                }
                 let has_failed = self.open_journals().get(&id).is_some_and(Option::is_none);
                 sleep_until(shared.next_beat(if has_failed { RETRY } else { shared.heartbeat * 2 })).await;
                 self.open_journals().retain(|other, disk| *other != id || disk.is_some());
@@ -137,6 +154,17 @@ impl Groups {
                 tracing::warn!(group = %group.id(), %error, "the journal lacks the last changes");
             }
         }
+    }
+
+    /// Empties a journal that this port kept as a core node, and that nothing would scrub any more.
+    async fn erase_former_journal(&self, id: GroupId) -> storage::Result<()> {
+        if self.0.engine.read_file(&marker(id))?.is_none_or(|file| file.is_empty()) {
+            return Ok(());
+        }
+        let disk = DiskJournal::new(id, self.0.engine.mirror(id, SIDE)?);
+        disk.clear()?;
+        disk.compact().await?;
+        self.0.engine.write_file(&marker(id), &[])
     }
 
     /// Empties the journal of a removed group.

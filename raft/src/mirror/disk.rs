@@ -62,6 +62,7 @@ impl Stored for Step {
 #[derive(Clone, Copy)]
 pub(crate) struct Serving<'a> {
     pub journal: &'a Journal,
+    pub is_mirror: bool,
     pub has_all_documents: bool,
 }
 
@@ -85,6 +86,15 @@ impl Summary {
             (true, false) => Fit::Continued,
             (true, true) => Fit::Ahead,
             (false, _) => Fit::Unrelated,
+        }
+    }
+
+    /// Whether other nodes may be fed from it. A mirror that is behind it may have replaced one of another log.
+    fn feeds(&self, copy: Serving<'_>) -> bool {
+        match self.fit(copy) {
+            Fit::Continued => true,
+            Fit::Ahead => !copy.is_mirror,
+            Fit::Unrelated => false,
         }
     }
 }
@@ -217,7 +227,7 @@ impl DiskJournal {
 
     /// Whether the journal knows an entry to be in the copy's log.
     pub fn has_entry(&self, copy: Serving<'_>, id: StoredLogId) -> Result<bool> {
-        Ok(self.summary(&*self.store)?.is_some_and(|it| it.fit(copy) != Fit::Unrelated && it.leaders.covers(id)))
+        Ok(self.summary(&*self.store)?.is_some_and(|it| it.feeds(copy) && it.leaders.covers(id)))
     }
 
     /// The next changes after an index, and the position that they lead to. None if it does not have them.
@@ -225,7 +235,7 @@ impl DiskJournal {
         let mut found = None;
         self.store.view(&mut |rows| {
             let covers = |it: &Summary| (it.floor..it.position.index()).contains(&index);
-            if let Some(summary) = self.summary(rows)?.filter(|it| covers(it) && it.fit(copy) != Fit::Unrelated) {
+            if let Some(summary) = self.summary(rows)?.filter(|it| covers(it) && it.feeds(copy)) {
                 found = Some(self.merge_steps(rows, summary, index)?);
             }
             Ok(())

@@ -31,7 +31,7 @@ fn opened(position: Position, head: u64) -> Journal {
 }
 
 fn serving(journal: &Journal) -> Serving<'_> {
-    Serving { journal, has_all_documents: true }
+    Serving { journal, is_mirror: false, has_all_documents: true }
 }
 
 /// Applies an entry that writes the row named by its index, and stores it.
@@ -80,6 +80,7 @@ fn it_waits_for_a_state_that_is_replayed_after_a_crash() {
     change(&disk, &journal, at(1, 20), 1);
     assert_eq!(disk.unscrubbed(serving(&journal), b"fence").expect("reads"), None);
     assert_eq!(since(&disk, &journal, 10), Some((vec![20, 30, 40], 40)));
+    assert!(disk.since(Serving { is_mirror: true, ..serving(&journal) }, 10).expect("reads").is_none());
     // The replay cuts its batches differently.
     journal.record(at(1, 42), [30, 40, 42].map(|key| (vec![key], None)).into());
     change(&disk, &journal, at(1, 50), 1);
@@ -96,7 +97,7 @@ fn it_starts_again_unless_the_copy_provably_continues_it() {
         ("a copy with other rows", at(1, 60), 40, false),
     ] {
         let ((disk, ..), journal) = (filled(), opened(position.clone(), head));
-        let copy = Serving { journal: &journal, has_all_documents };
+        let copy = Serving { journal: &journal, is_mirror: false, has_all_documents };
         disk.append(copy).expect("appends");
         assert!(disk.since(copy, 15).expect("reads").is_none(), "{case}");
         journal.record(at(position.applied.expect("an entry").term, 70), [(vec![70], None)].into());

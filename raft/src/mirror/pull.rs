@@ -118,8 +118,12 @@ impl Group {
     /// Reads the journal in memory of the copy that serves.
     pub(crate) fn with_serving<T>(&self, read: impl FnOnce(Serving<'_>) -> T) -> T {
         match self.machine().serving_mirror() {
-            Some(mirror) => read(Serving { journal: &mirror.journal, has_all_documents: mirror.has_all_documents }),
-            None => read(Serving { journal: self.machine().replica_journal(), has_all_documents: true }),
+            Some(mirror) => {
+                read(Serving { journal: &mirror.journal, is_mirror: true, has_all_documents: mirror.has_all_documents })
+            }
+            None => {
+                read(Serving { journal: self.machine().replica_journal(), is_mirror: false, has_all_documents: true })
+            }
         }
     }
 

@@ -325,8 +325,10 @@ impl Client {
                 Ok(Ok((answer, worth, members))) => {
                     turn.found_room();
                     let is_final = worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island());
-                    if is_final {
-                        endpoints.worked(at);
+                    match (is_final, part) {
+                        (true, None) => endpoints.worked(at),
+                        (true, Some(_)) => endpoints.move_to(at),
+                        (false, _) => endpoints.prepare_fallbacks(),
                     }
                     if wants_members {
                         endpoints.learn(members.as_ref().and_then(|members| members.to_str().ok()));
@@ -365,7 +367,7 @@ impl Client {
             let may_renew = plan.session && renewed.iter().filter(|endpoint| **endpoint == at).count() < RENEWALS_MAX;
             if failure.error.code == SESSION_NEEDED && may_renew {
                 renewed.push(at);
-                endpoints.worked(at);
+                endpoints.move_to(at);
                 if island.is_some() {
                     // A connected node is worth a log-on.
                     until = end.min(Instant::now() + plan.attempt);

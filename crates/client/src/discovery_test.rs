@@ -7,7 +7,7 @@ use proto::v1;
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use crate::fake::Behaviour::{self, Down, Fail, Silent, Work};
+use crate::fake::Behaviour::{self, Down, Fail, Part, Silent, Work};
 use crate::fake::{Fake, Still};
 use crate::learned::LEARN_EVERY;
 use crate::{Client, Config, Discovery, Members};
@@ -106,6 +106,21 @@ async fn learned_addresses_that_cannot_be_reached_delay_no_call() {
     let begun = Instant::now();
     assert!(is_answered(&client).await);
     assert!(begun.elapsed() < client.config().connect / 2, "{:?}", begun.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn seeds_that_answer_only_in_part_are_left_for_a_learned_node() {
+    let fake = cluster(&[1, 2, 3]);
+    let client = client(&fake, &[1, 2]);
+    assert!(is_answered(&client).await);
+    set(&fake, &[1, 2], &[Part]);
+    assert!(is_answered(&client).await);
+    sleep(SHORT).await;
+    let is_partial = async || client.screen(v1::ScreenRequest::default()).await.expect("answered").partial;
+    assert!(!is_partial().await);
+    let before = calls(&fake);
+    assert!(!is_partial().await);
+    assert_eq!(calls(&fake)[..2], before[..2]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -186,7 +186,7 @@ impl Endpoints {
     }
 
     /// The learned endpoints that calls may go to.
-    fn fallbacks(&self) -> Vec<usize> {
+    pub(crate) fn fallbacks(&self) -> Vec<usize> {
         self.learned.iter().flat_map(Learned::reachable).map(|at| self.seeds.len() + at).collect()
     }
 
@@ -241,6 +241,11 @@ impl Endpoints {
             self.current.store(learned.position(&address).map_or(0, |at| first + at), Ordering::Relaxed);
         }
         learned.save();
+    }
+
+    /// An endpoint failed or gave an incomplete answer, so the learned ones may be needed.
+    pub(crate) fn prepare_fallbacks(self: &Arc<Self>) {
+        self.probe_every(PROBE_EVERY);
     }
 
     /// Starts a probe in the background, unless there was one within this time.
@@ -308,7 +313,7 @@ impl Endpoints {
     /// The endpoint after one that failed, skipping those already tried. When many calls fail at once, the first moves all and
     /// none moves twice.
     pub(crate) fn after_failure_of(self: &Arc<Self>, failed: usize, tried: &[usize]) -> usize {
-        self.probe_every(PROBE_EVERY);
+        self.prepare_fallbacks();
         let next = self.others(failed).into_iter().find(|at| !tried.contains(at)).unwrap_or(failed);
         let _ = self.current.compare_exchange(failed, next, Ordering::Relaxed, Ordering::Relaxed);
         next
@@ -318,13 +323,19 @@ impl Endpoints {
     pub(crate) fn worked(self: &Arc<Self>, at: usize) {
         self.set_silent(at, false);
         let is_seed = at < self.seeds.len();
-        // Only a failure moves the client off its seeds, not a late answer from before it returned to them.
+        // A late answer from before the client returned to its seeds does not move it off them again.
         if is_seed || self.current() >= self.seeds.len() {
             self.current.store(at, Ordering::Relaxed);
         }
         if !is_seed {
             self.probe_every(RETURN_EVERY);
         }
+    }
+
+    /// Later calls begin here, even if it is a learned endpoint and a seed has not failed.
+    pub(crate) fn move_to(self: &Arc<Self>, at: usize) {
+        self.current.store(at, Ordering::Relaxed);
+        self.worked(at);
     }
 
     /// Goes on with an island, since no connected node was found.

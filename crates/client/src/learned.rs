@@ -25,6 +25,8 @@ pub(crate) struct Learned {
 #[derive(Default)]
 struct State {
     nodes: Vec<Node>,
+    /// The addresses that `nodes` was made from, malformed ones included.
+    named: BTreeSet<String>,
     asked: Option<Instant>,
     probed: Option<Instant>,
 }
@@ -95,13 +97,14 @@ impl Learned {
         start: usize,
         open: impl Fn(&str) -> Option<Channel>,
     ) -> bool {
-        let named: BTreeSet<&str> = members.take(MEMBERS_MAX).filter(|it| !self.seeds.contains(*it)).collect();
+        let named = members.take(MEMBERS_MAX).filter(|it| !self.seeds.contains(*it));
+        let named = BTreeSet::from_iter(named.map(str::to_string));
         let mut state = self.state();
-        if state.nodes.len() == named.len() && state.nodes.iter().all(|node| named.contains(&*node.address)) {
+        if state.named == named {
             return false;
         }
         let mut before = std::mem::take(&mut state.nodes);
-        for address in named {
+        for address in named.iter().map(String::as_str) {
             let node = match before.iter().position(|node| *node.address == *address) {
                 Some(at) => Some(before.swap_remove(at)),
                 None => open(address).map(|channel| Node { address: address.into(), channel, is_reachable: false }),
@@ -110,7 +113,7 @@ impl Learned {
         }
         let by = start.checked_rem(state.nodes.len()).unwrap_or(0);
         state.nodes.rotate_left(by);
-        state.probed = None;
+        (state.named, state.probed) = (named, None);
         true
     }
 

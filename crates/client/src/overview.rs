@@ -3,11 +3,31 @@
 use proto::{rpc, v1};
 
 use crate::call::{Plan, Worth};
+use crate::discovery::probe_all;
 use crate::{Client, ClientError};
 
+/// Learned nodes that are asked if no seed is connected.
+const LEARNED_MAX: usize = 2;
+
 impl Client {
-    /// The health of the whole cluster. A node that is cut off is believed only if its neighbours are too.
+    /// The health of the whole cluster. A node that is cut off is believed only if some others are too.
     pub async fn overview(&self) -> Result<v1::OverviewResponse, ClientError> {
+        let (endpoints, answer) = (&self.shared.endpoints, self.ask_overview().await?);
+        if answer.connected || endpoints.learned().is_empty() {
+            return Ok(answer);
+        }
+        // All seeds may be on the small side of a partition.
+        probe_all(endpoints.clone()).await;
+        for at in endpoints.fallbacks().into_iter().take(LEARNED_MAX) {
+            let node = self.alone(endpoints.get(at), self.shared.config.attempt * 2);
+            if let Some(better) = node.ask_overview().await.ok().filter(|it| it.connected) {
+                return Ok(better);
+            }
+        }
+        Ok(answer)
+    }
+
+    async fn ask_overview(&self) -> Result<v1::OverviewResponse, ClientError> {
         let plan = self.look();
         let worth = |answer: &v1::OverviewResponse| if answer.connected { Worth::Whole } else { Worth::Part };
         // It waits for every node that does not answer.

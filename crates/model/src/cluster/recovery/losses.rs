@@ -10,9 +10,10 @@ impl Plan {
         let mut sentences = vec![
             lookouts(watch, last),
             format!(
-                "Other changes to {group} that were acknowledged after {until} (entry {last}): crossings, cases, \
-                 manifests, subject records, images, valid documents, pending edits and notices. A document that was \
-                 set back to valid since may be reported again."
+                "Other changes to {group} that were acknowledged after {until} (entry {last}): crossings \
+                 (including those that offline ports delivered), cases, manifests, subject records, images, valid \
+                 documents, pending edits and notices. A document that was set back to valid since may be reported \
+                 again."
             ),
             "The audit log may tell of changes that are lost, and lack the events of the last lookouts. A link may be \
              known at one end alone."

@@ -17,6 +17,7 @@ use crate::cluster::slots::SlotSet;
 use crate::command::remember::put;
 use crate::command::retention::erase::replay;
 use crate::records::record::{RecordState, StoredRecord};
+use crate::screening::overrides::StoredOverride;
 use crate::storage::ledger::{Fact, LedgerEntry};
 use crate::storage::tables::{
     CHANGE_HEADS, ENTRY_VERSIONS, FENCE, IMPORTS, LEDGER, LOOKOUT_CHANGES, OUTBOX, OVERRIDES, PENDING_EDITS, POSTED,
@@ -24,7 +25,7 @@ use crate::storage::tables::{
 };
 use crate::storage::view::{Read, View, Write, unreadable};
 use crate::storage::watch::Changes;
-use crate::storage::{Result, Slotted, State, Value, keys};
+use crate::storage::{Result, Slotted, State, Value, after_prefix, keys};
 
 /// Empty entries that are added to the ledger. A lost node's backups may have a few entries more than any that were
 /// found, and it would not copy later entries with the same numbers.
@@ -35,9 +36,10 @@ pub fn owned(holdings: &Holdings, group: GroupId) -> SlotSet {
     SlotSet::all().iter().filter(|slot| matches!(holdings.of(group, *slot).role, Role::Owner { .. })).collect()
 }
 
-/// Takes over a page of a watch set that is ahead of the source. Nothing is deleted for being absent there.
-pub fn carry(view: &dyn View, slots: &SlotSet, page: Changes) -> Read<Vec<Write>> {
-    let (mut records, mut rows) = (Vec::new(), Vec::new());
+/// Takes over the page of a watch set that lies between two keys, from a copy that is ahead of the source. No record is
+/// deleted for being absent there.
+pub fn carry(view: &dyn View, slots: &SlotSet, between: (&[u8], Option<&[u8]>), page: Changes) -> Read<Vec<Write>> {
+    let (mut records, mut rows) = (Vec::new(), deleted_overrides(view.state(), between, &page).map_err(unreadable)?);
     for (key, value) in page {
         let Some(value) = value.filter(|_| keys::slot_of(&key).is_none_or(|slot| slots.contains(slot))) else {
             continue;
@@ -52,6 +54,23 @@ pub fn carry(view: &dyn View, slots: &SlotSet, page: Changes) -> Read<Vec<Write>
     }
     records.extend(rows);
     Ok(records)
+}
+
+/// The overrides that a page lacks. They were ended and deleted since, and must not clear a traveller again.
+fn deleted_overrides(state: &State<'_>, (from, next): (&[u8], Option<&[u8]>), page: &Changes) -> Result<Vec<Write>> {
+    let end = after_prefix(OVERRIDES.tag);
+    let (from, to) = (from.max(OVERRIDES.tag), next.map_or(&end[..], |next| next.min(&end[..])));
+    let mut lacking = Vec::new();
+    if from < to {
+        state.scan(from, to, &mut |key, value| {
+            lacking.extend((!page.contains_key(key)).then(|| StoredOverride::from_row(key, value)));
+            true
+        })?;
+    }
+    let delete = |StoredOverride { header, .. }: StoredOverride| {
+        Write::DeleteOverride(header.dataset, header.lookout, header.id)
+    };
+    lacking.into_iter().map(|stored| stored.map(delete)).collect()
 }
 
 /// The record with its tokens, its deadlines and what else follows from it.

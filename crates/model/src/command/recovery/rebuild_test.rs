@@ -38,15 +38,19 @@ fn a_source_gets_the_lookouts_of_a_mirror_with_their_tokens_overrides_and_marks(
     for envelope in [update, begin, batch, overridden] {
         ahead.apply(&envelope);
     }
+    let deleted_since = source.record_override(changed, 1, 1_000_000);
+    source.apply(&deleted_since);
+    assert_eq!(source.overrides(Dataset::Tecs, changed).expect("reads").len(), 1);
     let (page, next) = watch::page(OTHER, ahead.state(), &[]).expect("reads");
     assert_eq!(next, None);
     for _ in 0..2 {
-        let writes = carry(&source, &SlotSet::all(), page.clone()).expect("reads");
+        let writes = carry(&source, &SlotSet::all(), (&[], None), page.clone()).expect("reads");
         source.write(writes);
         assert_eq!(source.all(TOKENS), ahead.all(TOKENS));
         assert_eq!(source.all(DEADLINES), ahead.all(DEADLINES));
         assert_eq!(source.all(LOOKOUT_CHANGES), ahead.all(LOOKOUT_CHANGES));
         assert_eq!(source.history(changed), ahead.history(changed));
+        assert_eq!(source.all(OVERRIDES), ahead.all(OVERRIDES));
         assert_eq!(source.overrides(Dataset::Tecs, kept).expect("reads").len(), 1);
         assert!(source.all(SOURCE_MARKS).contains_key(&(list(), source_id("a"))));
     }

@@ -206,7 +206,12 @@ impl Recoverer {
     /// As many voters as the placement wants, or as there are nodes.
     fn holders(&self, mut cluster: Cluster, group: GroupId, first: NodeId) -> Result<BTreeSet<NodeId>> {
         let applied = self.directory()?.read(|state| state.placement())?;
-        let wish = applied.map(|applied| applied.placement.wish).unwrap_or_default();
+        let mut wish = applied.as_ref().map(|applied| applied.placement.wish.clone()).unwrap_or_default();
+        if applied.is_none() {
+            wish.voters = self.directory()?.status().voters.len() as u32;
+        }
+        let drained = applied.map(|applied| applied.placement.removed).unwrap_or_default();
+        cluster.nodes.retain(|node, _| *node == first || !drained.contains(node));
         // An old replica saves no copying.
         cluster.groups.insert(group, Default::default());
         let of_size =

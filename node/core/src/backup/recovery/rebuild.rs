@@ -113,13 +113,14 @@ impl Recoverer {
     ) -> Result<()> {
         let mut next = Some(Vec::new());
         while let Some(from) = next {
-            let (position, rows, rest): WatchPage = self.ask(group, node, Request::Watch(from)).await?;
+            let (position, rows, rest): WatchPage = self.ask(group, node, Request::Watch(from.clone())).await?;
             if position != Some(at) {
                 return Err(unfit(format!("the copy on node {node} changed while it was read")));
             }
             let reseed = reseed.clone();
-            self.beside(move || Ok(reseed.write(|view| carry(view, &slots, rows))?)).await?;
-            next = rest;
+            next = rest.clone();
+            self.beside(move || Ok(reseed.write(|view| carry(view, &slots, (&from[..], rest.as_deref()), rows))?))
+                .await?;
         }
         Ok(())
     }

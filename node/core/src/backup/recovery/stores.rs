@@ -83,19 +83,28 @@ impl Findings {
         (cluster, epoch, group): (ClusterId, Epoch, GroupId),
         (node, place): (NodeId, &str),
     ) -> Result<()> {
+        // The newest backup is not always the one that is being extended.
+        let mut ranked = Vec::new();
+        for name in archive.backups().map_err(unreadable)? {
+            match archive.last_manifest(&name).map_err(unreadable)? {
+                Some(last) => ranked.push((false, last.groups.get(&group).map(|part| part.end), name)),
+                None => ranked.push((true, None, name)),
+            }
+        }
+        ranked.sort();
         let mut is_ours = false;
-        for name in archive.backups().map_err(unreadable)?.iter().rev() {
+        // Those whose end is unknown come first.
+        for (_, end, name) in ranked.iter().rev() {
             let (Some(found), fault) = archive.find(name).map_err(unreadable)? else { continue };
             if found.chain.last().is_none_or(|(_, last)| (last.cluster, last.epoch) != (cluster, epoch)) {
-                break;
+                continue;
             }
             is_ours = true;
             let Some(source) = source_in(&found, group, (node, place)) else { continue };
             if self.source.as_ref().is_none_or(|best| best.last < source.last) {
                 self.source = Some(source);
             }
-            // An older backup can only reach further than one that is damaged.
-            if fault.is_none() {
+            if fault.is_none() && end.is_some() {
                 break;
             }
         }

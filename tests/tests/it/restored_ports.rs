@@ -102,6 +102,7 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     };
     let sparse = (11..=14).find(|node| assigned(*node).len() < voters.len()).unwrap();
     let applied = restore.apply(sparse);
+    assert!(!playground.path(&format!("plan-{sparse}/RESTORING")).exists());
     let said = String::from_utf8_lossy(&applied.stderr).into_owned();
     let read =
         said.lines().filter(|line| line.contains("MiB of state")).map(|line| line.split(':').next().unwrap().into());

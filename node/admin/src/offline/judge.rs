@@ -188,6 +188,8 @@ impl IslandService {
         versions: Versions,
     ) -> Result<(Vec<Case>, Vec<(u64, String)>), ApiError> {
         self.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
+        // A failure to load the keys must not make an answer look unreadable.
+        self.records.keys().unwrapped()?;
         let routing = self.groups.linearize(DEADLINE).await?;
         let (mut cases, mut questions, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
         for (index, was_offline) in answers {

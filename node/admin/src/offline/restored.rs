@@ -32,13 +32,15 @@ const PAUSE_MAX: Duration = Duration::from_secs(6 * 60 * 60);
 /// One pass over the answers, newest first.
 pub(super) struct Pass {
     starts: Instant,
+    /// The time that its steps have taken.
+    busy: Duration,
     /// The answers from this leaf on are done.
     before: u64,
 }
 
 impl Pass {
     pub fn after(pause: Duration) -> Self {
-        Self { starts: Instant::now() + pause, before: u64::MAX }
+        Self { starts: Instant::now() + pause, busy: Duration::ZERO, before: u64::MAX }
     }
 }
 
@@ -50,7 +52,8 @@ impl IslandService {
 
     /// Takes the next step of a pass, if one is due. Returns whether more remain.
     pub(super) async fn continue_pass(&self, audit: &Group, node: &Caller, pass: &mut Pass) -> Result<bool, ApiError> {
-        if Instant::now() < pass.starts {
+        let begun = Instant::now();
+        if begun < pass.starts {
             return Ok(false);
         }
         let (oldest, before) = (self.gate.now().before(WINDOW_MS).0, pass.before);
@@ -65,7 +68,7 @@ impl IslandService {
             Ok(())
         })?;
         let Some(last) = last else {
-            *pass = Pass::after((pass.starts.elapsed() * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX));
+            *pass = Pass::after((pass.busy * PAUSE_FACTOR).clamp(PAUSE_MIN, PAUSE_MAX));
             return Ok(false);
         };
         let (mut cases, _) = self.screened(audit, answers, Versions::InForce).await?;
@@ -87,7 +90,7 @@ impl IslandService {
             }
         }
         self.raise_alarm(late_hits);
-        pass.before = last;
+        (pass.before, pass.busy) = (last, pass.busy + begun.elapsed());
         Ok(true)
     }
 

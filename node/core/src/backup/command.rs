@@ -1,6 +1,7 @@
 //! The offline commands `portcullis-node backup` and `portcullis-node restore`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -8,7 +9,7 @@ use std::sync::Arc;
 use clap::Parser;
 use model::audit::groups::FIRST;
 use model::audit::note::Note;
-use model::base::ids::{GroupId, NodeId};
+use model::base::ids::{Epoch, GroupId, NodeId};
 use model::base::limits::CLOCK_AHEAD_MAX_MS;
 use model::base::time::{Clock, UnixMillis};
 use model::cluster::backup::sharded::{Assignment, PlanText, split_file};
@@ -35,6 +36,9 @@ const MEMORY_MIB: u32 = 256;
 
 /// Plans expire, so that approval of one loss cannot be reused for a later one.
 const PLAN_GOOD_MS: u64 = 3 * 24 * 3_600_000;
+
+/// Marks a data directory while it is being restored, and holds the new epoch.
+const RESTORING_FILE: &str = "RESTORING";
 
 const EXIT_CODES: &str = "Exit codes: 0 done, 1 failed, 2 wrong usage or refused, 3 a backup or a store is damaged.";
 
@@ -328,13 +332,14 @@ async fn apply(path: &Path, from: From, node_id: u64, data_dir: PathBuf) -> Resu
     let ((plan, layout), ring) = (plan_in(&note, path)?, from.key.ring().await?);
     let archives = from.archives().await?;
     let ledgers = Vec::from_iter(&archives);
-    let (found, place) = (gather(&archives, None)?, Empty::at(data_dir)?);
+    let (found, (place, _lock)) = (gather(&archives, None)?, Empty::for_restore(data_dir, epoch_of(&note))?);
     let (node, backups) = ((place.engine()?, NodeId(node_id)), (&found[..], &ledgers[..], &ring));
     let done = match &layout {
         Some(layout) => sharded::carry_out(node, backups, (&note, &plan, layout, repairs.as_str()), &begins).await,
         None => carry_out_with(node, backups, &note, &begins).await.map(|(_, epoch)| epoch),
     };
     let epoch = done.or_else(|error| place.clear().and(Err(error)))?;
+    place.remove(RESTORING_FILE)?;
     let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
     let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
     let added = added.map(key).collect::<std::result::Result<Vec<_>, _>>().map_err(refused)?;
@@ -390,6 +395,23 @@ impl Empty {
         }
     }
 
+    /// A data directory that is empty, or that an interrupted restore of the same plan has left. Returns its locked
+    /// marker as well.
+    fn for_restore(path: PathBuf, epoch: Epoch) -> Result<(Self, File)> {
+        let (marker, epoch) = (path.join(RESTORING_FILE), epoch.to_string());
+        let is_marked = std::fs::read_to_string(&marker).is_ok_and(|marked| marked == epoch);
+        let place = if is_marked && !path.join(identity::FILE).exists() { Self(path) } else { Self::at(path)? };
+        let mut file = at(&marker, File::options().create(true).write(true).truncate(false).open(&marker))?;
+        file.try_lock().map_err(|error| refused(format!("{} is being restored: {error}", place.0.display())))?;
+        at(&marker, file.write_all(epoch.as_bytes()).and_then(|()| file.sync_all()))?;
+        place.entries()?.iter().filter(|name| *name != RESTORING_FILE).try_for_each(|name| place.remove(name))?;
+        Ok((place, file))
+    }
+
+    fn remove(&self, name: &str) -> Result<()> {
+        at(&self.0, super::Vault::remove(&Directory(self.0.clone()), name))
+    }
+
     fn entries(&self) -> Result<Vec<String>> {
         let names = at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
         // The root of a file system has this.
@@ -401,7 +423,7 @@ impl Empty {
     }
 
     fn clear(&self) -> Result<()> {
-        self.entries()?.iter().try_for_each(|name| at(&self.0, super::Vault::remove(&Directory(self.0.clone()), name)))
+        self.entries()?.iter().try_for_each(|name| self.remove(name))
     }
 }
 
@@ -546,4 +568,23 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     };
     writer.archive.seal(&writer.name, 0, &manifest)?;
     verify(&[writer.archive])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_what_an_interrupted_restore_of_the_same_plan_has_left_is_cleared() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let begin = |epoch: u8| Empty::for_restore(dir.path().into(), Epoch([epoch; 16]));
+        let (running, partial) = (begin(1).expect("is empty"), dir.path().join("groups"));
+        std::fs::create_dir(&partial).expect("creates");
+        assert!(begin(1).is_err() && partial.exists(), "the first restore still runs");
+        drop(running);
+        assert!(begin(2).is_err() && partial.exists(), "it is of another plan");
+        assert!(begin(1).is_ok() && !partial.exists());
+        std::fs::write(dir.path().join(identity::FILE), "").expect("writes");
+        assert!(begin(1).is_err(), "the restore was complete");
+    }
 }

@@ -95,6 +95,25 @@ fn a_missing_group_is_named_and_a_purge_waits_for_it() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
+fn a_purge_that_is_stopped_while_it_waits_deletes_no_more_and_gets_its_certificate() {
+    let mut cluster = with_expired_crossings();
+    let preview = at_port(&cluster, "Retention/Preview", json!({}));
+    let stopped = cluster.lose(GroupId::Records(1));
+    at_port(&cluster, "Retention/StartPurge", order(&preview));
+    at_port(&cluster, "Retention/StopPurge", json!({"number": 1}));
+    for node in stopped {
+        cluster.restart(node);
+    }
+    let newest = || try_call(&cluster, (PORT, "ann"), "Retention/ListCertificates", json!({})).ok();
+    let certificate = eventually(|| Some(newest()?["certificates"][0].take()).filter(|it| it["state"] == "stopped"));
+    // The page that a group had begun may still go.
+    let left = eventually(|| try_call(&cluster, (PORT, "ann"), "Retention/Preview", json!({})).ok());
+    let records = |answer: &Value| answer["counts"][0]["records"].as_u64().unwrap_or(0);
+    assert!(records(&left) > 0 && records(&left) + records(&certificate) == 40, "{left} {certificate}");
+}
+
+#[test]
 fn manifests_are_purged_while_an_ordered_purge_waits_for_a_missing_group() {
     let mut cluster = with_expired_crossings();
     let (live, lost) = (GroupId::Records(0), GroupId::Records(1));

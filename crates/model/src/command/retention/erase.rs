@@ -57,6 +57,7 @@ pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)>
                 purged.extend(header.filter(|header| header.updated.at <= tombstone.at));
             }
             Fact::Account((user, it)) if it.purged.is_some() => writes.extend(super::account::erase(view, user)?),
+            Fact::Holds((id, it)) if !it.holds.is_empty() => writes.extend(super::items::keep_held(view, *id)?),
             // The backup is older than the key.
             Fact::Key(key) if view.data_key(key.id)?.is_none_or(|stored| stored.made != key.made) => continue,
             Fact::Schedule(_) | Fact::Holds(_) | Fact::Tally(_) | Fact::Purge(_) | Fact::Key(_) | Fact::Account(_) => {}

@@ -23,7 +23,7 @@ use crate::records::job::PartId;
 use crate::records::retention::{Class, Term};
 use crate::storage::Slotted;
 use crate::storage::ledger::Fact;
-use crate::storage::tables::{ENTRIES, JOB_PARTS, JOBS, LEGAL_HOLDS};
+use crate::storage::tables::{ENTRIES, ENTRY_EXPIRIES, JOB_PARTS, JOBS, LEGAL_HOLDS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 crate::coded! {
@@ -100,6 +100,15 @@ pub fn change_hold(view: &dyn View, context: Context, envelope: &Envelope, comma
     })
 }
 
+/// Takes the expiry from an item whose hold a restore replays. The keys of its other entries start with its head's.
+pub(super) fn keep_held(view: &dyn View, hold: RecordId) -> Read<Vec<Write>> {
+    let expiring = ENTRY_EXPIRIES.under(view.state(), &(hold.slot(),)).keys(usize::MAX, |(_, _, id)| id);
+    let mut ids = expiring.map_err(unreadable)?;
+    let Some(head) = ids.iter().find(|id| id.hold_id() == hold).cloned() else { return Ok(Vec::new()) };
+    ids.retain(|id| id.key.starts_with(&head.key));
+    entries::keep(view, hold.slot(), &ids)
+}
+
 /// Leaves an item that has changed meanwhile, or is held.
 pub fn expire(view: &dyn View, context: Context, envelope: &Envelope, command: &ExpireItem) -> Read<Effects> {
     let slot = match &command.item {
@@ -115,10 +124,7 @@ pub fn expire(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let today = Day::of(majority_time(envelope));
     let deleted = match &command.item {
         Item::Job((owner, job)) => delete_job(view, *owner, *job, today)?,
-        // A restore replays a hold onto entries that still have their expiry.
-        Item::Entries((_, ids)) if view.state().has_legal_hold(ids[0].hold_id()).map_err(unreadable)? => {
-            return done(entries::keep(view, slot, ids)?);
-        }
+        Item::Entries((_, ids)) if view.state().has_legal_hold(ids[0].hold_id()).map_err(unreadable)? => None,
         Item::Entries((kind, ids)) => match ENTRIES.read(view, &ids[0])? {
             Some(head) if kind.is_due(head.updated, today) => {
                 Some((head.id.object(), entries::delete(view, slot, ids)?))

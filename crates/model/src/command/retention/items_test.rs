@@ -16,7 +16,7 @@ use crate::storage::Slotted;
 use crate::storage::tables::{ENTRIES, ENTRY_EXPIRIES, JOBS, LEDGER};
 use crate::storage::view::View;
 
-const KEYS: [&str; 2] = ["head", "piece"];
+const KEYS: [&str; 2] = ["head", "head/0"];
 
 fn queue() -> Collection {
     Collection::new(RecordId([1; 16]), "queue")
@@ -61,14 +61,14 @@ fn a_held_message_is_neither_deleted_nor_expired_until_two_people_release_it() {
     assert_eq!(run(&mut world, "ann", hold(false)), None);
     assert_eq!(write(&mut world, Action::Delete(())), Some(RefusalCode::WrongState));
     assert_eq!(world.state().held_entries(queue()).expect("reads"), ["head"]);
-    assert!(world.all(ENTRY_EXPIRIES).is_empty());
 
     for entry in world.all(LEDGER).values() {
         backup.write(replay(&backup, &Vec::from_iter(&entry.0)).expect("replays").0);
     }
     for mut world in [world, backup] {
+        assert!(world.all(ENTRY_EXPIRIES).is_empty());
         expire(&mut world, item.clone(), late);
-        assert_eq!((world.all(ENTRIES).len(), world.all(ENTRY_EXPIRIES).len()), (2, 0));
+        assert_eq!(world.all(ENTRIES).len(), 2);
         assert_eq!(run(&mut world, "ann", hold(true)), None);
         expire(&mut world, item.clone(), late.after(60_000));
         assert_eq!((world.all(ENTRIES).len(), run(&mut world, "bob", hold(true))), (2, None));

@@ -57,7 +57,7 @@ impl RetentionWorker {
         })?;
         let routing = self.groups.routing()?;
         let Some(((pass, schedule, purge), share)) = order.zip(routing.share(group).cloned()) else { return Ok(None) };
-        if pass == Pass::Closed || (pass == Pass::Records && purge.stopped) {
+        if pass == Pass::Closed {
             return Ok(None);
         }
         let (progress, unindexed) = share
@@ -96,6 +96,10 @@ impl RetentionWorker {
     async fn plan_page(&self, task: &Task) -> Result<(Vec<Work>, Reached)> {
         let Task { purge, schedule, routing, share, progress, slots } = task;
         let is_first_pass = progress.stage.pass == Pass::Records;
+        if is_first_pass && purge.stopped {
+            // The next pass still waits for this step, after which no record goes whose links it has already read.
+            return Ok((vec![Work::Refile(Vec::new())], Reached { completes: *slots, after: None, incomplete: false }));
+        }
         let reach = if is_first_pass { Reach::of(schedule, &purge.scope) } else { Reach::dependents() };
         // A lower slot that has arrived comes first, and the cursor's own slot then begins again.
         let after = progress.after.filter(|after| slots.iter().next() == Some(after.id.slot()));

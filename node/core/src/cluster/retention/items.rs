@@ -54,12 +54,7 @@ impl RetentionWorker {
         let (heads, kind) = (queue.heads(), queue.kind());
         let held = self.entries.held(heads).await?;
         for head in self.entries.all(heads, "").await? {
-            // The command takes the expiry from a held item that has one again after a restore.
-            let is_wanted = match held.contains(&head.key) {
-                true => head.expires.is_some(),
-                false => head.expires.is_none() && kind.is_due(head.updated, on),
-            };
-            if is_wanted {
+            if head.expires.is_none() && kind.is_due(head.updated, on) && !held.contains(&head.key) {
                 let share = self.groups.routing()?.holder(heads.id.slot())?.clone();
                 self.expire(&share, Item::Entries((kind, queue.entries(&head)?)), kind, queue.name(&head.key)).await?;
             }

@@ -42,12 +42,11 @@ impl RetentionWorker {
                 done = done.iter().chain(progress.done.iter()).collect();
             }
         }
-        // Even a stopped purge leaves no orphans. Manifests have no attachments or links.
-        let is_first = stage.pass == Pass::Records;
-        let is_through = done == SlotSet::all() || (is_first && purge.stopped);
-        if !is_through {
+        if done != SlotSet::all() {
             return Ok(POLL);
         }
+        // Even a stopped purge leaves no orphans. Manifests have no attachments or links.
+        let is_first = stage.pass == Pass::Records;
         stage.pass = if is_first && track == Track::Ordered { Pass::Dependents } else { Pass::Closed };
         propose(&self.directory, Later::EnterPass(EnterPass { purge: number, stage }).into()).await?;
         tracing::info!(event = "retention", purge = number, pass = %stage.pass, "a purge has entered its next pass");

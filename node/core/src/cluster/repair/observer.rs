@@ -33,12 +33,13 @@ pub(super) struct Observer {
     nodes: BTreeMap<NodeId, Found>,
     reports: BTreeMap<NodeId, Report>,
     inventories: BTreeMap<NodeId, Inventory>,
+    keepers: BTreeSet<NodeId>,
 }
 
 impl Observer {
     pub fn new(grace: Duration) -> Self {
         let (liveness, (nodes, reports, inventories)) = (Liveness::new(grace.as_millis() as u64), Default::default());
-        Self { started: Instant::now(), liveness, nodes, reports, inventories }
+        Self { started: Instant::now(), liveness, nodes, reports, inventories, keepers: BTreeSet::new() }
     }
 
     pub fn now_ms(&self) -> u64 {
@@ -58,7 +59,7 @@ impl Observer {
             probes.push(ask(groups, (*node, found.address.clone()), is_sharded));
         }
         let (replies, mut answers) = (join_all(probes).await, BTreeMap::new());
-        (self.reports, self.inventories) = Default::default();
+        (self.reports, self.inventories, self.keepers) = Default::default();
         for ((node, found), reply) in nodes.iter_mut().zip(replies) {
             answers.insert(*node, reply.is_some());
             let Some((said, inventory)) = reply else {
@@ -67,6 +68,7 @@ impl Observer {
             };
             self.reports.insert(*node, report(&said));
             self.inventories.extend(inventory.map(|inventory| (*node, inventory)));
+            self.keepers.extend((!said.backed_up.is_empty()).then_some(*node));
             // A node in a drill is of no use, but it is not dying either.
             found.alive = !said.cut_off;
             let port = Some(said.port).filter(|port| !port.is_empty());
@@ -108,7 +110,7 @@ impl Observer {
             Ok(stored)
         })?;
         (situation.members, situation.reports) = (groups.members()?, self.reports.clone());
-        situation.cluster.nodes = self.nodes.clone();
+        (situation.cluster.nodes, situation.keepers) = (self.nodes.clone(), self.keepers.clone());
         situation.room = self.inventories.iter().filter_map(|(node, it)| Some((*node, it.room?))).collect();
         let routing = groups.routing()?;
         for copy in groups.iter() {

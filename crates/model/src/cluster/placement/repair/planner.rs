@@ -36,6 +36,8 @@ pub struct Situation {
     pub bytes: BTreeMap<GroupId, u64>,
     /// The bytes that a node can still receive, if it knows.
     pub room: BTreeMap<NodeId, u64>,
+    /// The nodes that keep backups.
+    pub keepers: Nodes,
     /// The number of slots of each records group.
     pub slots: BTreeMap<GroupId, u32>,
     /// The last slot move, and its split if it is an unfinished one.
@@ -190,13 +192,17 @@ impl<'a> Planner<'a> {
         (is_stuck || !awaited.is_disjoint(self.dead)).then_some(Decision::Abandon(order.id))
     }
 
-    /// The group of the last automatic move, if that move is unfinished and can finish.
+    /// The group that is being rebuilt, if that can finish. Any other move, and one that is stuck, holds up no rebuild.
     fn busy_group(&self) -> Option<GroupId> {
-        let group = self.open.and(self.situation.repair.last.as_ref())?.1.group;
-        let (wanted, voters) = (self.wanted.get(&group)?, self.voters(group));
-        let is_copying = wanted.difference(&voters).any(|node| !self.dead.contains(node));
-        let is_shrinking = *wanted != voters && wanted.is_disjoint(self.dead);
-        (self.tolerance(group).is_some() && (is_copying || is_shrinking)).then_some(group)
+        let (_, last) = self.open.and(self.situation.repair.last.as_ref())?;
+        let (wanted, voters) = (self.wanted.get(&last.group)?, self.voters(last.group));
+        let is_well = |node: &NodeId| {
+            self.cluster.is_alive(*node) && self.situation.reports.get(node).is_some_and(|it| !it.is_ailing)
+        };
+        let is_copying = wanted.difference(&voters).any(is_well);
+        let is_shrinking = *wanted != voters && wanted.is_subset(&voters) && wanted.is_disjoint(self.dead);
+        let can_finish = self.tolerance(last.group).is_some() && (is_copying || is_shrinking);
+        (last.reason == Reason::Rebuild && can_finish).then_some(last.group)
     }
 
     /// Replaces the dead voters of the group that is closest to losing its quorum. None if no dead node is wanted.
@@ -245,8 +251,15 @@ impl<'a> Planner<'a> {
         }
         while chosen.len() < size {
             let best = self.candidates(group, &chosen).into_iter().min_by_key(|node| {
-                let fit = misfit(self.cluster, group, &swapped(&chosen, None, Some(*node)));
-                (fit, !self.is_fit(*node), !self.is_in(group, *node), self.load(*node))
+                let after = swapped(&chosen, None, Some(*node));
+                let lacks_backup = after.is_disjoint(&self.situation.keepers);
+                (
+                    misfit(self.cluster, group, &after),
+                    !self.is_fit(*node),
+                    lacks_backup,
+                    !self.is_in(group, *node),
+                    self.load(*node),
+                )
             });
             // A dead voter that nobody can replace stays, since it may return.
             let node = best.or_else(|| before.difference(&chosen).next().copied())?;
@@ -307,7 +320,11 @@ impl<'a> Planner<'a> {
             };
             for to in self.candidates(group, before).into_iter().filter(|it| fit.contains(it) && !is_stale(*it)) {
                 for &from in before {
-                    let after = misfit(self.cluster, group, &swapped(before, Some(from), Some(to)));
+                    let (voters, keepers) = (swapped(before, Some(from), Some(to)), &self.situation.keepers);
+                    if keepers.contains(&from) && voters.is_disjoint(keepers) {
+                        continue;
+                    }
+                    let after = misfit(self.cluster, group, &voters);
                     let gap = self.load(from).saturating_sub(self.load(to));
                     let margin = (weight / 2).max(self.load(from) / MARGIN_DIVISOR);
                     if after < present {

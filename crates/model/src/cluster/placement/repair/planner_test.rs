@@ -177,6 +177,9 @@ fn one_group_moves_at_a_time_and_a_dead_target_is_replaced() {
     assert!(it.waits_for("is next"), "{:?}", decide(&it));
 
     let target = *(&first.after - &first.before).first().expect("a new voter");
+    let mut stuck = it.clone();
+    stuck.reports.entry(target).and_modify(|report| report.is_ailing = true);
+    assert!(matches!(decide(&stuck), Decision::Move(next, _) if next.group != first.group));
     it.kill(target.0);
     it.settle();
     assert!(it.voters(first.group).len() == 3 && it.voters(first.group).is_disjoint(&it.repair.dead));
@@ -221,6 +224,15 @@ fn a_group_that_was_recovered_with_too_few_voters_gets_the_rest() {
     it.cluster.groups.insert(RECORDS, Members { voters: nodes([1]), leader: Some(NodeId(1)), ..Members::default() });
     it.settle();
     assert_eq!(it.voters(RECORDS), &nodes(1..=3));
+}
+
+#[test]
+fn no_group_is_moved_away_from_its_last_backup() {
+    let mut it = sharded(&[0; 3], &[GIB; 4]);
+    it.keepers = nodes([1]);
+    (4..=6).for_each(|id| it.admit(id, 0));
+    it.settle();
+    assert!(it.held(1) == 5 && it.held(6) > 0, "{:?}", it.cluster);
 }
 
 #[test]

@@ -22,6 +22,7 @@ use raft::storage::memory::MemoryEngine;
 use serde_json::{Value, json};
 
 use super::PORT;
+use crate::cases::retention::{eventually, hold};
 use crate::cluster::people::{Person, call};
 use crate::cluster::{Cluster, DEADLINE, keyring, new_id, until};
 
@@ -112,8 +113,8 @@ fn create_late(cluster: &Cluster, port: usize) -> (Value, Value) {
     (id, body)
 }
 
-fn plan(cluster: &Cluster, node: usize, from: &[&Path]) -> (String, Plan) {
-    let request = json!({ "group": LOST.to_string(), "reason": "a fire", "from": from });
+fn plan(cluster: &Cluster, node: usize, group: GroupId, from: &[&Path]) -> (String, Plan) {
+    let request = json!({ "group": group.to_string(), "reason": "a fire", "from": from });
     let answer = expect(cluster, node, "Recovery/Plan", request, |answer| answer["plan"] != "");
     let text = answer["plan"].as_str().unwrap();
     (text.to_string(), serde_json::from_str::<SignedPlan>(text).unwrap().plan)
@@ -207,7 +208,7 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     cluster.cut_off(third);
     cluster.restart(survivor);
 
-    let (text, plan) = plan(&cluster, core, &[]);
+    let (text, plan) = plan(&cluster, core, LOST, &[]);
     assert_eq!((plan.source.node, &plan.source.backup), (NodeId(survivor as u64), &None));
     assert_eq!(plan.lost_nodes, BTreeSet::from([second, third].map(|node| NodeId(node as u64))));
     assert!(plan.watch.is_mark_reached && plan.watch.last > plan.source.last, "{text}");
@@ -236,10 +237,10 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     assert_eq!(wrong, Vec::<String>::new());
 }
 
-/// Gives the lost group to nodes 4 to 6, and every other group a majority on nodes 1 to 3.
-fn set_apart(cluster: &Cluster) {
-    let voters = |group| match group {
-        LOST => BTreeSet::from_iter((4..=6).map(NodeId)),
+/// Gives these groups to nodes 4 to 6, and every other group a majority on nodes 1 to 3.
+fn set_apart(cluster: &Cluster, lost: &[GroupId]) {
+    let voters = |group: GroupId| match group {
+        _ if lost.contains(&group) => BTreeSet::from_iter((4..=6).map(NodeId)),
         GroupId::Directory => BTreeSet::from_iter((1..=5).map(NodeId)),
         _ => BTreeSet::from_iter((1..=3).map(NodeId)),
     };
@@ -286,7 +287,7 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     cluster.power_cut();
     cluster.power_on();
     let mut cluster = cluster.grown(3, 1);
-    set_apart(&cluster);
+    set_apart(&cluster, &[LOST]);
     let early = create(&cluster, LANE, LOST, lookout(EARLY));
     let subject = json!({ "subject": "person", "names": [{ "kind": "primary", "full": "Ivo Brandt" }] });
     let request = json!({ "request_id": creation(&cluster, LOST, Value::Null)["request_id"], "subject": subject });
@@ -296,10 +297,14 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     expect(&cluster, 4, "Backups/Status", json!({}), |it| it["groups"].as_array().unwrap().iter().any(has_it));
     cluster.cut_off(4);
     let late = create_late(&cluster, LANE);
+    // Only the founder's copy of the retention ledger has this hold.
+    expect(&cluster, LANE, "Retention/ChangeHold", hold(&unwatched, false), |_| true);
+    let is_copied = |file: std::fs::DirEntry| file.file_name().to_string_lossy().starts_with(&format!("{LOST}.0"));
+    eventually(|| std::fs::read_dir(own.join("ledger")).ok()?.flatten().any(is_copied).then_some(()));
     cluster.cut_off(5);
     cluster.cut_off(6);
 
-    let (text, plan) = plan(&cluster, FOUNDER, &[old]);
+    let (text, plan) = plan(&cluster, FOUNDER, LOST, &[old]);
     assert!(plan.source.backup.is_some() && plan.source.node == NodeId(FOUNDER as u64), "{text}");
     assert!(plan.watch.is_mark_reached && plan.watch.last > plan.source.last && plan.lost_nodes.len() == 3, "{text}");
     let without = try_call(&cluster, 2, "Recovery/Plan", json!({ "group": LOST.to_string(), "reason": "a fire" }));
@@ -319,6 +324,8 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     assert_eq!(cluster.holders(LOST), [1, 2, 3]);
     expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
     expect(&cluster, 3, "Subjects/Get", json!({ "id": unwatched }), |_| true);
+    let held: RecordId = unwatched.as_str().unwrap().parse().unwrap();
+    assert!(cluster.group(FOUNDER, LOST).read(|state| state.has_legal_hold(held)).unwrap(), "{text}");
 
     let after: RecordId = create(&cluster, LANE, LOST, lookout("Mia Solano")).as_str().unwrap().parse().unwrap();
     cluster.run(2, async |_| {
@@ -340,4 +347,27 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     assert!(refused.is_err() && (4..=6).all(|node| !cluster.group(node, LOST).leads()), "{}", state(&cluster));
     (1..=3).for_each(|node| cluster.restart(node));
     expect_harmless(&cluster, &[4, 5, 6], LANE, &late.0);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn two_groups_that_are_lost_together_are_recovered_together() {
+    const LANE: usize = 7;
+    let mut cluster = Cluster::start().grown(3, 1);
+    set_apart(&cluster, &[LOST, OTHER]);
+    let early = create(&cluster, LANE, OTHER, lookout(EARLY));
+    expect_hit(&cluster, 4, json!({ "name": EARLY }), &early);
+    cluster.cut_off(4);
+    let late = create_late(&cluster, LANE);
+    cluster.cut_off(5);
+    cluster.cut_off(6);
+    cluster.restart(4);
+
+    let [(first, plan), (second, _)] = [LOST, OTHER].map(|group| plan(&cluster, 1, group, &[]));
+    assert!(plan.may_be_lost.iter().any(|sentence| sentence.contains("waits for records-0")), "{first}");
+    let operator = person(&cluster, 1, "operator");
+    cluster.run(1, async |_| join(apply(&cluster, &operator, &first), apply(&cluster, &operator, &second)).await);
+    expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
+    expect_carried(&cluster, 1, late);
+    expect_event(&cluster, 1, &create(&cluster, LANE, OTHER, lookout("Mia Solano")), "create");
 }

@@ -103,6 +103,7 @@ fn states_that_do_not_open_are_rebuilt_at_the_same_start() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_port_copies_its_damaged_mirrors_again() {
     let mut cluster = Cluster::start().behind_a_port();
     let port = cluster.serving(1);

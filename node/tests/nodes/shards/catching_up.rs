@@ -269,6 +269,7 @@ fn a_port_that_crashes_during_a_switch_has_a_mirror_with_its_index() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_port_that_missed_a_split_keeps_the_slots_in_the_old_group_until_the_new_one_is_indexed() {
     let (site, parent, child) = (Site::start(), GroupId::Records(1), GroupId::Records(2));
     site.go_offline();

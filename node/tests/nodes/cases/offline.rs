@@ -229,6 +229,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
     chief.lookout("Ivo Brandt", "armed-and-dangerous", "1");
     let (backup, groups) = (cluster.copy_of_states(), Vec::from_iter(cluster.node(1).groups().ids()));
+    let same_backup = cluster.copy_of_states();
     // Twice, so that the restored cluster does not by chance store the newest key under its old id.
     rotate(&cluster);
     rotate(&cluster);
@@ -246,8 +247,8 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let decided = ann.call("Primary/Dispose", request.clone());
     assert_eq!(decided["pending"], true);
 
-    let restored = cluster.restore(backup, groups, 2);
-    assert_eq!(User(&cluster, session).advice(&json!({"name": "Ivo Brandt"})), "refer", "the lanes go on");
+    let restored = cluster.restore(backup, groups.clone(), 2);
+    assert_eq!(User(&cluster, session.clone()).advice(&json!({"name": "Ivo Brandt"})), "refer", "the lanes go on");
     status_when(&cluster, |it| !it.connected && it.spooled == 0);
     let refusal = upload_forged(&cluster, PORT, 2).unwrap_err();
     assert!(refusal.contains("only its own events"), "{refusal}");
@@ -281,4 +282,19 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
         });
         assert_eq!(found, expected, "each is reported once");
     }
+
+    // A second restore loses all that was uploaded. The gap is reported and does not hold back the next decision.
+    cluster.cut_off(restored);
+    cluster.serve_from(PORT);
+    let request = party();
+    assert_eq!(User(&cluster, session).call("Primary/Dispose", request.clone())["pending"], true);
+    let restored = cluster.restore(same_backup, groups, 2);
+    cluster.serve_from(restored);
+    let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
+    retention::eventually(|| {
+        let found = ann.try_call("Primary/Crossings", json!({"encounter": request["encounter"]})).ok()?;
+        (each(&found["crossings"], "lane") == json!(["4", "4"])).then_some(())
+    });
+    let status = chief.call("Islands/Status", json!({}));
+    assert!(total(&status, "incidents") > 0, "{status}");
 }

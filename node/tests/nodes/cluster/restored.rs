@@ -36,7 +36,7 @@ impl Cluster {
         restoring.mend().unwrap();
         let members = [(node, address.clone())].into();
         self.runtime.block_on(restoring.begin(&members, (self.clock(1).now(), Vec::new()))).unwrap();
-        let (epoch, key_check) = (Epoch([7; 16]), keyring().check());
+        let (epoch, key_check) = (Epoch([node.0 as u8; 16]), keyring().check());
         Identity { format: self.level, cluster: CLUSTER, epoch, node, key_check, groups }.write(&disk).unwrap();
 
         self.runtime.block_on(until("the address is free", async || TcpListener::bind(&address).is_ok()));

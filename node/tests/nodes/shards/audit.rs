@@ -217,6 +217,7 @@ fn rows_stay_local_until_every_voter_can_read_the_archive() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_year_waits_for_a_second_place_and_the_check_fills_damaged_and_new_places() {
     let mut cluster = in_2100();
     let [first, second, third] = [(); 3].map(|()| Arc::new(Memory::default()));

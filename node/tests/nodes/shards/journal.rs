@@ -106,6 +106,7 @@ fn a_port_catches_up_without_a_new_copy_after_its_sources_restart_and_a_fenced_k
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_step_that_the_journals_have_lost_leads_to_a_new_copy() {
     let mut cluster = with_journals();
     let sides = sides_with(&cluster, 0..0);

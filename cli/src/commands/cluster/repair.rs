@@ -26,8 +26,9 @@ pub enum Verb {
 }
 
 const HELP: &str = "\
-A node is dead once it has been unreachable for the nodes' --repair-after-seconds. Other nodes then take its replicas,
-one group at a time. A sharded cluster also balances its nodes by bytes and splits large groups. Needs feature level 13.
+A node is dead once it has been unreachable for the nodes' --repair-after-seconds. Other nodes then \
+take its replicas, one group at a time. A sharded cluster also balances its nodes by bytes and \
+splits large groups. Needs feature level 13.
 
 JSON: {\"state\",\"paused\",\"dead\",\"moving\",\"waits\"}.
 

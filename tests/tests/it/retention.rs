@@ -114,14 +114,14 @@ fn only_a_purge_that_deletes_something_rewrites_table_files() {
         run(&playground.cli_of(1), "cluster snapshot");
         is_on_disk(&playground, "data/node-1/groups").then_some(())
     });
-    let before = tables();
-    assert!(!before.is_empty());
 
     assert_eq!(run(&cli, "retention purge --class subject --reason nothing --yes")["state"], "complete");
-    // Node 1 would begin within 20 s.
-    std::thread::sleep(Duration::from_secs(25));
+    // RocksDB rewrites a first table file by itself, soon after the next write. A scrub on node 1 begins after 10 to 20 s.
+    std::thread::sleep(Duration::from_secs(3));
+    let before = tables();
+    std::thread::sleep(Duration::from_secs(22));
     let after = tables();
-    assert!(before.iter().all(|file| after.contains(file)), "{before:?} became {after:?}");
+    assert!(!before.is_empty() && before.iter().all(|file| after.contains(file)), "{before:?} became {after:?}");
 
     assert_eq!(run(&cli, "retention purge --reason disposal --yes")["counts"][0]["records"], 1);
     let is_scrubbed = |group| home.join(format!("scrubbed-records-{group}-order")).exists();

@@ -829,6 +829,26 @@ mod tests {
     }
 
     #[test]
+    fn a_store_that_is_set_aside_opens_empty_and_is_kept_once() {
+        let (home, group) = (tempfile::tempdir().expect("directory"), GroupId::Records(0));
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let kept = || dir_names(&home.path().join(ASIDE)).expect("lists");
+        for _ in 0..2 {
+            let mirror = engine.mirror(group, 1).expect("opens");
+            assert_eq!(mirror.get(&[1]).expect("reads"), None);
+            mirror.write(vec![Op::Put(vec![1], vec![2])]).expect("writes");
+            drop((mirror, engine.state(group).expect("opens")));
+            // Twice, as after a crash.
+            for part in [Part::ALL, Part::ALL].concat() {
+                engine.set_aside(group, part).expect("moves");
+            }
+            assert_eq!(kept(), ["records-0", "records-0.1"]);
+        }
+        engine.delete_aside(group, Part::Mirror).expect("deletes");
+        assert_eq!(kept(), ["records-0"]);
+    }
+
+    #[test]
     fn what_is_missing_is_never_taken_for_new() {
         let home = tempfile::tempdir().expect("directory");
         let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");

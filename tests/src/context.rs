@@ -23,7 +23,9 @@ impl Context {
         let mut copy = self.clone();
         copy.value[field] = value;
         copy.path = self.path.with_file_name(format!("context-{name}.json"));
-        std::fs::write(&copy.path, copy.value.to_string()).expect("writes");
+        // Another thread's command may be reading the file.
+        let new = copy.path.with_extension(format!("{:?}", std::thread::current().id()));
+        std::fs::write(&new, copy.value.to_string()).and_then(|()| std::fs::rename(&new, &copy.path)).expect("writes");
         copy
     }
 

@@ -572,7 +572,8 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
         let (mut rows, among) = (Vec::new(), [slot].into_iter().collect());
         let seen = crate::machine::Among(&**machine.store(), &among);
         let mut visit = |key: &[u8], value: &[u8]| {
-            rows.extend((key[0] < 0x30 && key != keys::SLOT_MAP).then(|| (key.to_vec(), value.to_vec())));
+            let is_of_group = key == keys::SLOT_MAP || key.starts_with(model::storage::tables::UNSCRUBBED.tag);
+            rows.extend((key[0] < 0x30 && !is_of_group).then(|| (key.to_vec(), value.to_vec())));
             true
         };
         crate::storage::Reader::scan(&seen, &[0x11], &[0xff], &mut visit).expect("reads");

@@ -9,6 +9,7 @@ crate::numbered! {
     /// A command of feature level 12 or later. Its number must not be one of [`Command`]'s.
     #[derive(Debug, Clone, PartialEq, Eq)]
     #[non_exhaustive]
+    #[allow(clippy::large_enum_variant, reason = "it is only held in a `Command`, which is about as large")]
     pub enum Later {
         305 => ProposeEdit(Box<edit_lookout::ProposeEdit>),
         /// As `ProposeEdit`, for a request to take an approved lookout off primary.

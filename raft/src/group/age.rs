@@ -183,7 +183,7 @@ impl Group {
     }
 
     fn watch_fresh_at(&self) -> impl Iterator<Item = (Instant, Duration)> {
-        let (own, applied) = (self.fresh_at(), self.applied_now());
+        let (own, applied) = (self.fresh_at(), self.applied_for_mark());
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
         own.into_iter().chain(vouched.take(applied).map(|at| (at, vouched.round_trip)))
     }
@@ -209,9 +209,10 @@ impl Group {
 
     /// The directory had this watch mark at a moment.
     pub(crate) fn vouched(&self, at: Instant, mark: u64, round_trip: Duration) {
+        let applied = self.applied_for_mark();
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
         vouched.round_trip = round_trip;
-        vouched.heard(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, self.applied_now());
+        vouched.heard(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, applied);
     }
 
     /// What a member was seen to have of the committed log while this replica led; it must never have less again.

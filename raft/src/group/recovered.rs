@@ -23,8 +23,9 @@ pub trait RecoveryPeer: Send + Sync {
     fn answer(self: Arc<Self>, group: GroupId, request: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, GroupError>>;
 }
 
-/// By group, where its log begins and whether its watch set may change.
-type Known = BTreeMap<GroupId, (u64, bool)>;
+/// By group, where its log begins, whether its watch set may change, and the last index of the old log that this node's
+/// replica can take for committed.
+type Known = BTreeMap<GroupId, (u64, bool, u64)>;
 
 /// What all groups of a node share about recoveries.
 #[derive(Default)]
@@ -41,7 +42,7 @@ impl Group {
         self.shared().recoveries.directory.get().filter(|_| self.id().is_records())?.upgrade()
     }
 
-    fn recovery(&self) -> Option<(u64, bool)> {
+    fn recovery(&self) -> Option<(u64, bool, u64)> {
         let directory = self.recovering_directory()?;
         let powers = Some(directory.machine().progress().borrow().powers);
         let mut known = self.shared().recoveries.known.lock().unwrap_or_else(PoisonError::into_inner);
@@ -49,7 +50,12 @@ impl Group {
         if known.0 != powers
             && let Ok(all) = directory.read(|state| recoveries(state.0))
         {
-            *known = (powers, all.into_iter().map(|it| (it.plan.group, (it.first, it.is_open))).collect());
+            *known = (powers, Known::new());
+            for it in all {
+                let is_source = it.plan.source.node == self.router().me() && it.plan.source.backup.is_none();
+                let committed = if is_source { it.plan.source.committed } else { u64::MAX };
+                known.1.insert(it.plan.group, (it.first, it.is_open, committed));
+            }
         }
         known.1.get(&self.id()).copied()
     }
@@ -57,13 +63,23 @@ impl Group {
     /// The term and the index at which the group's log began after its last recovery; 0 if it had none.
     #[doc(hidden)]
     pub fn log_start(&self) -> u64 {
-        self.recovery().map_or(0, |(first, _)| first)
+        self.recovery().map_or(0, |(first, ..)| first)
     }
 
     /// Whether the copy that this node reads is from before the group's recovery.
     #[doc(hidden)]
     pub fn is_superseded(&self) -> bool {
         self.applied_now() < self.log_start()
+    }
+
+    /// The index that is compared with the watch mark. The source of a recovery applies the rest of its log, which may be
+    /// that of a replaced leader: it can pass the mark and still lack acknowledged lookouts.
+    pub(super) fn applied_for_mark(&self) -> u64 {
+        let applied = self.applied_now();
+        match self.recovery() {
+            Some((first, _, committed)) if applied < first && !self.is_mirror() => applied.min(committed),
+            _ => applied,
+        }
     }
 
     /// Refuses a term or an index of a log that a recovery has replaced.
@@ -83,7 +99,7 @@ impl Group {
     /// Other nodes answer from mirrors of the old log until the recovery is open, so the watch set must not change.
     pub(super) fn require_open(&self) -> Result<(), GroupError> {
         match self.recovery() {
-            Some((_, false)) => Err(self.unavailable("it is being recovered")),
+            Some((_, false, _)) => Err(self.unavailable("it is being recovered")),
             _ => Ok(()),
         }
     }

@@ -45,7 +45,7 @@ pub fn spread(cluster: &Cluster, wish: &Wish, removed: &Nodes, repair: Option<&R
         });
     }
     if let Some((repair, kept)) = repair.zip(holders.get(&GroupId::Directory).cloned()) {
-        let size = repair.directory_voters(wish, chooser.sites.len());
+        let size = repair.directory_voters(wish, &Vec::from_iter(chooser.sites.values().copied()));
         // A silent node gets no new vote, so there may be too few. Repair adds them later.
         if let Ok(voters) = chooser.fill(GroupId::Directory, kept, size, &holders) {
             holders.insert(GroupId::Directory, voters);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 pub use liveness::{Liveness, Round};
 pub use planner::{Decision, Situation, decide};
 
-use super::{Applied, Cluster, Wish};
+use super::{Applied, Cluster, Site, Wish};
 use crate::base::codec::Stored;
 use crate::base::ids::{GroupId, NodeId, RequestId};
 use crate::cluster::layout::Layout;
@@ -60,11 +60,26 @@ impl Repair {
         })
     }
 
-    /// The number of the directory's voters in a sharded cluster with so many core nodes that are not dead.
-    pub(super) fn directory_voters(&self, wish: &Wish, cores: usize) -> usize {
+    /// The number of the directory's voters in a sharded cluster, given the sites of the core nodes that are not dead.
+    pub(super) fn directory_voters(&self, wish: &Wish, cores: &[&Site]) -> usize {
         let is_default = !self.has_chosen_voters && wish.voters == Wish::default().voters;
-        if is_default && cores >= DIRECTORY_VOTERS { DIRECTORY_VOTERS } else { wish.voters as usize }
+        let is_lopsided = is_lopsided(cores.iter().map(|site| (site.region.as_str(), "")))
+            || is_lopsided(cores.iter().map(|site| (site.region.as_str(), site.zone.as_str())));
+        if is_default && cores.len() >= DIRECTORY_VOTERS && !is_lopsided {
+            DIRECTORY_VOTERS
+        } else {
+            wish.voters as usize
+        }
     }
+}
+
+/// Whether three voters would survive the loss of any of the nodes' failure domains, and five would not.
+fn is_lopsided<'a>(domains: impl Iterator<Item = (&'a str, &'a str)>) -> bool {
+    let mut nodes = BTreeMap::<_, usize>::new();
+    for domain in domains {
+        *nodes.entry(domain).or_default() += 1;
+    }
+    nodes.len() == 3 && nodes.values().filter(|count| **count == 1).count() >= 2
 }
 
 /// Why a group's voters change.

@@ -231,7 +231,10 @@ impl<'a> Planner<'a> {
     /// A group's voters with as few dead ones as possible, and in a sharded cluster in the right number.
     fn replaced(&self, group: GroupId, before: &Nodes) -> Nodes {
         let size = self.situation.layout.as_ref().map(|_| match group {
-            GroupId::Directory => self.situation.repair.directory_voters(&self.wish, self.cores().count()),
+            GroupId::Directory => {
+                let sites = Vec::from_iter(self.cores().filter_map(|node| Some(&self.cluster.nodes.get(&node)?.site)));
+                self.situation.repair.directory_voters(&self.wish, &sites)
+            }
             // A recovery may have found too few nodes.
             _ => before.len().max(self.wish.voters as usize),
         });

@@ -166,6 +166,15 @@ fn five_nodes_outlive_two_deaths_and_a_node_that_returns_takes_a_share_again() {
 }
 
 #[test]
+fn the_directory_keeps_three_voters_where_five_would_not_survive_the_loss_of_a_zone() {
+    let mut it = sharded(&[0, 1, 2, 0, 0], &[GIB]);
+    assert_eq!(it.voters(GroupId::Directory).len(), 3);
+    it.admit(6, 1);
+    it.settle();
+    assert_eq!(it.voters(GroupId::Directory).len(), 5);
+}
+
+#[test]
 fn one_group_moves_at_a_time_and_a_dead_target_is_replaced() {
     let mut it = sharded(&[0; 7], &[GIB; 7]);
     it.kill(1);
@@ -318,8 +327,10 @@ proptest! {
             prop_assert_eq!(decide(&it), Decision::Idle);
             let living = &nodes(1..=zones.len() as u64) - &it.repair.dead;
             let spanned = |nodes: &BTreeSet<NodeId>| BTreeSet::from_iter(nodes.iter().map(|it| zones[it.0 as usize - 1])).len();
+            let in_zone = |zone| living.iter().filter(|it| zones[it.0 as usize - 1] == zone).count();
+            let is_lopsided = spanned(&living) == 3 && (0..4).any(|zone| in_zone(zone) + 2 == living.len());
             for (group, members) in &it.cluster.groups {
-                let size = if *group == GroupId::Directory && living.len() >= 5 { 5 } else { 3 };
+                let size = if *group == GroupId::Directory && living.len() >= 5 && !is_lopsided { 5 } else { 3 };
                 prop_assert!(members.voters.len() == size && members.voters.is_subset(&living), "{group}: {members:?}");
                 prop_assert_eq!(spanned(&members.voters), spanned(&living).min(size), "{}", group);
             }

@@ -2,7 +2,7 @@
 
 use model::records::job::owner_of;
 use model::storage::tables::JOBS;
-use node_core::records::entries::queues::Letters;
+use node_core::records::entries::queues::{Letters, expiry_notice};
 
 use super::inbound::item;
 use super::*;
@@ -50,6 +50,11 @@ fn dead_letters_and_jobs_expire_after_90_days_unless_they_are_held() {
     };
     eventually(|| Some(left()).filter(|(letters, owners)| (letters.len(), owners.len()) == (2, 2)));
     cluster.pass(Duration::from_secs(92 * 86_400));
+    let notices = || cluster.run(1, async |_| cluster.node(1).entries().all(expiry_notice(), "").await.unwrap());
+    eventually(|| notices().pop());
+    let (letters, owners) = left();
+    assert_eq!((letters.len(), owners.len()), (2, 2), "the first to fall due get 14 more days");
+    cluster.pass(Duration::from_secs(15 * 86_400));
     let kept = eventually(|| Some(left()).filter(|(letters, owners)| letters.len() < 2 && owners.len() < 2));
     assert_eq!(kept, (vec![held], vec![owner_of(&model::base::ids::UserId::new("clerk").unwrap())]));
 }

@@ -16,8 +16,12 @@ use model::storage::tables::{ACCOUNT_RETENTION, JOBS, PROFILES};
 use raft::routing::Share;
 
 use super::{DEADLINE, Result, RetentionWorker, paced, propose};
-use crate::records::entries::queues::Queue;
+use crate::records::entries::queues::{Queue, expiry_notice};
+use crate::records::entries::{Batch, Expect};
 use crate::runtime::queries::queries;
+
+const NOTICE_KEY: &str = "first-due";
+const NOTICE_MS: u64 = 14 * 86_400_000;
 
 /// A job's owner and id.
 type JobId = (RecordId, RecordId);
@@ -55,6 +59,9 @@ impl RetentionWorker {
         let held = self.entries.held(heads).await?;
         for head in self.entries.all(heads, "").await? {
             if head.expires.is_none() && kind.is_due(head.updated, on) && !held.contains(&head.key) {
+                if !self.may_expire(kind).await? {
+                    break;
+                }
                 let share = self.groups.routing()?.holder(heads.id.slot())?.clone();
                 self.expire(&share, Item::Entries((kind, queue.entries(&head)?)), kind, queue.name(&head.key)).await?;
             }
@@ -69,7 +76,7 @@ impl RetentionWorker {
             if !due.is_empty() {
                 let held = self.held_owners().await?;
                 for (owner, job) in due {
-                    if !held.contains(&owner) {
+                    if !held.contains(&owner) && self.may_expire(ItemKind::Job).await? {
                         self.expire(share, Item::Job((owner, job)), ItemKind::Job, job.to_string()).await?;
                     }
                 }
@@ -79,6 +86,22 @@ impl RetentionWorker {
             }
             after = next;
         }
+    }
+
+    /// Dead letters and jobs had no term before feature level 13. So the first that falls due starts a period in which
+    /// none is deleted, and holds can be placed.
+    async fn may_expire(&self, kind: ItemKind) -> Result<bool> {
+        if matches!(kind, ItemKind::Quarantine) {
+            return Ok(true);
+        }
+        if let Some(notice) = self.entries.get(expiry_notice(), NOTICE_KEY).await? {
+            return Ok(self.groups.router().clock().now().since(notice.updated) >= NOTICE_MS);
+        }
+        let mut batch = Batch::default();
+        batch.put(expiry_notice(), NOTICE_KEY, Expect::Absent, b"{}".to_vec(), None);
+        self.entries.write(batch, None, DEADLINE).await?;
+        tracing::warn!(event = "retention", "dead letters and batch jobs past their term will be deleted in 14 days");
+        Ok(false)
     }
 
     /// The owners of jobs whose account is under a legal hold or an internal investigation.

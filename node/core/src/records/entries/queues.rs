@@ -21,6 +21,11 @@ fn quarantine(name: &str) -> Collection {
     Collection::new(RecordId::of_object("manifests", "quarantine"), name)
 }
 
+/// Holds one entry, from the time when a dead letter or a batch job first fell due.
+pub fn expiry_notice() -> Collection {
+    Collection::new(RecordId::of_object("retention", "items"), "notice")
+}
+
 /// The quarantined messages without their input, by id.
 pub fn quarantine_index() -> Collection {
     quarantine("index").limited(50_000, 32 << 20)

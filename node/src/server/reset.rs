@@ -28,12 +28,13 @@ const PEERS_LOOK: Duration = Duration::from_secs(1);
 const ASK_DEADLINE: Duration = Duration::from_secs(5);
 /// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot
 /// start.
-const MOVED: [&str; 10] = [
+const MOVED: [&str; 11] = [
     "raft-log",
     "mirror-",
     "mirrors",
     "snapshot-",
     "scrubbed-",
+    "committed-",
     "repair-",
     "REPAIRS",
     "set-aside",

@@ -13,6 +13,7 @@ use proto::transport::BoxFuture;
 use super::{Group, WeakGroup};
 use crate::error::GroupError;
 use crate::remote::Call;
+use crate::types::Position;
 
 /// The name of the call between nodes.
 pub(crate) const RECOVERY: &str = "recovery";
@@ -23,9 +24,12 @@ pub trait RecoveryPeer: Send + Sync {
     fn answer(self: Arc<Self>, group: GroupId, request: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, GroupError>>;
 }
 
-/// By group, where its log begins, whether its watch set may change, and the last index of the old log that this node's
-/// replica can take for committed.
-type Known = BTreeMap<GroupId, (u64, bool, u64)>;
+/// By group, where its log begins and whether its watch set may change.
+type Known = BTreeMap<GroupId, (u64, bool)>;
+
+/// Where a recovery's log begins, and the position of its source before that applied the uncommitted end of the old log.
+/// That end may be a replaced leader's: it can pass the watch mark and still lack acknowledged lookouts.
+type Cap = (u64, Arc<Position>);
 
 /// What all groups of a node share about recoveries.
 #[derive(Default)]
@@ -34,6 +38,20 @@ pub(crate) struct Recoveries {
     pub peer: OnceLock<Weak<dyn RecoveryPeer>>,
     /// With the directory's `powers` when it was read.
     known: Mutex<(Option<u64>, Known)>,
+    caps: Mutex<BTreeMap<GroupId, Cap>>,
+}
+
+impl Recoveries {
+    pub fn set_cap(&self, group: GroupId, cap: Cap) {
+        self.caps.lock().unwrap_or_else(PoisonError::into_inner).insert(group, cap);
+    }
+
+    /// The last position that is known to be committed, if a replica at this index has applied more.
+    pub fn cap(&self, group: GroupId, applied: u64) -> Option<Arc<Position>> {
+        let caps = self.caps.lock().unwrap_or_else(PoisonError::into_inner);
+        let (first, committed) = caps.get(&group)?;
+        (committed.index() < applied && applied < *first).then(|| committed.clone())
+    }
 }
 
 impl Group {
@@ -42,7 +60,7 @@ impl Group {
         self.shared().recoveries.directory.get().filter(|_| self.id().is_records())?.upgrade()
     }
 
-    fn recovery(&self) -> Option<(u64, bool, u64)> {
+    fn recovery(&self) -> Option<(u64, bool)> {
         let directory = self.recovering_directory()?;
         let powers = Some(directory.machine().progress().borrow().powers);
         let mut known = self.shared().recoveries.known.lock().unwrap_or_else(PoisonError::into_inner);
@@ -50,12 +68,7 @@ impl Group {
         if known.0 != powers
             && let Ok(all) = directory.read(|state| recoveries(state.0))
         {
-            *known = (powers, Known::new());
-            for it in all {
-                let is_source = it.plan.source.node == self.router().me() && it.plan.source.backup.is_none();
-                let committed = if is_source { it.plan.source.committed } else { u64::MAX };
-                known.1.insert(it.plan.group, (it.first, it.is_open, committed));
-            }
+            *known = (powers, all.into_iter().map(|it| (it.plan.group, (it.first, it.is_open))).collect());
         }
         known.1.get(&self.id()).copied()
     }
@@ -63,7 +76,7 @@ impl Group {
     /// The term and the index at which the group's log began after its last recovery; 0 if it had none.
     #[doc(hidden)]
     pub fn log_start(&self) -> u64 {
-        self.recovery().map_or(0, |(first, ..)| first)
+        self.recovery().map_or(0, |(first, _)| first)
     }
 
     /// Whether the copy that this node reads is from before the group's recovery.
@@ -72,14 +85,20 @@ impl Group {
         self.applied_now() < self.log_start()
     }
 
-    /// The index that is compared with the watch mark. The source of a recovery applies the rest of its log, which may be
-    /// that of a replaced leader: it can pass the mark and still lack acknowledged lookouts.
-    pub(super) fn applied_for_mark(&self) -> u64 {
+    fn cap(&self, applied: u64) -> Option<Arc<Position>> {
+        self.shared().recoveries.cap(self.id(), applied).filter(|_| !self.is_mirror())
+    }
+
+    /// The index that is compared with the watch mark: the last applied one that is known to be committed.
+    pub(crate) fn applied_for_mark(&self) -> u64 {
         let applied = self.applied_now();
-        match self.recovery() {
-            Some((first, _, committed)) if applied < first && !self.is_mirror() => applied.min(committed),
-            _ => applied,
-        }
+        self.cap(applied).map_or(applied, |committed| committed.index())
+    }
+
+    /// A position of the copy that this node reads, without the uncommitted entries that a recovery has applied.
+    #[doc(hidden)]
+    pub fn committed_part(&self, position: Position) -> Position {
+        self.cap(position.index()).map_or(position, Arc::unwrap_or_clone)
     }
 
     /// Refuses a term or an index of a log that a recovery has replaced.
@@ -99,7 +118,7 @@ impl Group {
     /// Other nodes answer from mirrors of the old log until the recovery is open, so the watch set must not change.
     pub(super) fn require_open(&self) -> Result<(), GroupError> {
         match self.recovery() {
-            Some((_, false, _)) => Err(self.unavailable("it is being recovered")),
+            Some((_, false)) => Err(self.unavailable("it is being recovered")),
             _ => Ok(()),
         }
     }

@@ -292,6 +292,9 @@ impl Groups {
             let Inner { router, groups, shared, .. } = &*self.0;
             let failed = |reason: String| StartError::Group { group: machine.group(), reason };
             let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
+            if machine.group().is_records() {
+                self.load_cap(machine.group())?;
+            }
             let (own, lacks_state) = (Arc::new(OnceLock::new()), machine.is_rebuilding(Part::State));
             let log = if lacks_state { refill::blank_log(machine.group())? } else { log };
             let raft = self.start_raft(&machine, log, own.clone()).await.map_err(failed)?;

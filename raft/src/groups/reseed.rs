@@ -50,6 +50,7 @@ impl Groups {
     pub async fn copy_report(&self, group: &Group) -> Result<CopyReport, GroupError> {
         let position = group.machine().with_journal(Journal::position);
         let applied = position.applied.map(Mark::from);
+        let committed = group.committed_part(Position::clone(&position));
         let mut voters = position.members.as_ref().map(|members| members.voters.clone()).unwrap_or_default();
         let mut last_in_log = None;
         if !group.is_mirror() && applied.is_some() {
@@ -63,13 +64,24 @@ impl Groups {
             }
         }
         Ok(CopyReport {
-            applied,
-            time: position.time,
+            applied: committed.applied.map(Mark::from),
+            time: committed.time,
             last_in_log,
             has_all_documents: group.has_all_documents(),
             is_port: self.layout()?.is_some_and(|layout| layout.ports.contains_key(&self.router().me())),
             voters: voters.into_iter().map(|set| set.into_iter().map(NodeId).collect()).collect(),
         })
+    }
+
+    /// Reads what [`Reseed::apply_own_log`] stored before a restart.
+    pub(super) fn load_cap(&self, id: GroupId) -> storage::Result<()> {
+        let file = self.0.engine.read_file(&cap_file(id))?.unwrap_or_default();
+        if let Some((first, row)) = file.split_first_chunk::<8>() {
+            let committed: Position =
+                codec::decode(row).map_err(|error| StorageError::of_codec(cap_file(id), error))?;
+            self.0.shared.recoveries.set_cap(id, (u64::from_be_bytes(*first), Arc::new(committed)));
+        }
+        Ok(())
     }
 
     /// Stops this node's replica of a group, to give it a log that begins at `first`. None if it has that log already.
@@ -102,12 +114,24 @@ impl Reseed {
 
     /// Applies the rest of this node's log. It cannot know which of those entries were acknowledged.
     pub async fn apply_own_log(&self) -> Result<(), GroupError> {
+        self.store_cap()?;
         let replica = self.groups.for_backup(&self.group);
         loop {
             let Some(segment) = replica.segment(self.applied(), u64::MAX)? else { return Ok(()) };
             self.apply(&segment.bytes).await?;
             tokio::task::yield_now().await;
         }
+    }
+
+    /// Notes how much of the state is committed. That outlasts a restart and a later plan, until the replica has a new log.
+    fn store_cap(&self) -> storage::Result<()> {
+        let (id, recoveries) = (self.group.id(), &self.group.shared().recoveries);
+        let position = self.group.machine().replica_position();
+        let committed = recoveries.cap(id, position.index()).unwrap_or(position);
+        let row = codec::encode(&*committed).map_err(|error| StorageError::of_codec(cap_file(id), error))?;
+        self.groups.0.engine.write_file(&cap_file(id), &[&self.first.to_be_bytes()[..], &row[..]].concat())?;
+        recoveries.set_cap(id, (self.first, committed));
+        Ok(())
     }
 
     /// Brings the state to the end of a backup.
@@ -263,6 +287,11 @@ impl Reseed {
     fn or_fail<T>(&self, result: storage::Result<T>) -> Result<T, GroupError> {
         Ok(result.inspect_err(|error| self.group.machine().fail(error))?)
     }
+}
+
+/// Holds the first index of a recovery's log, and the last position of the old log that is known to be committed.
+fn cap_file(id: GroupId) -> String {
+    format!("committed-{id}")
 }
 
 fn put<T: Stored>(key: Vec<u8>, value: &T) -> storage::Result<Op> {

@@ -89,7 +89,7 @@ fn vouch(groups: &Groups, directory: &Group) -> Result<bool, GroupError> {
     let (routing, mut may_lack_a_slot) = (groups.routing()?, false);
     for (id, mark) in &marks.0 {
         let group = groups.get(*id).ok();
-        if group.is_none_or(|group| group.applied_now() < *mark) {
+        if group.is_none_or(|group| group.applied_for_mark() < *mark) {
             // A group that queries do not ask yet may have taken a slot, with new lookouts in it.
             may_lack_a_slot |= routing.share(*id).is_none();
             if let Some(group) = group {

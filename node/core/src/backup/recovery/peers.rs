@@ -71,7 +71,7 @@ impl Recoverer {
                 let read = move || -> Result<WatchPage> {
                     Ok(group.read_watch(|state| {
                         let (rows, next) = watch::page(id, state.0, &from)?;
-                        Ok((state.position()?.applied.map(Mark::from), rows, next))
+                        Ok((group.committed_part(state.position()?).applied.map(Mark::from), rows, next))
                     })?)
                 };
                 encode(&self.beside(read).await?)

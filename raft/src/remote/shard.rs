@@ -20,7 +20,7 @@ use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::machine::{Among, State};
-use crate::storage;
+use crate::storage::{self, Part};
 
 /// When a second replica is asked, and when one is given up.
 const LIGHT: (Duration, Duration) = (Duration::from_millis(25), Duration::from_secs(2));
@@ -161,6 +161,7 @@ impl Group {
         // that, because under load it might never happen.
         let (is_local, written) =
             (!self.is_mirror() && !self.is_superseded(), self.upstream().written.load(Ordering::Relaxed));
+        let is_local = is_local && !self.lacks_rows();
         let is_local =
             is_local && (self.applied_now() >= written || Box::pin(self.applied(written, CATCH_UP)).await.is_ok());
         match is_local.then(locally) {
@@ -177,6 +178,9 @@ impl Group {
         let handler =
             self.host()?.handler(name).ok_or_else(|| self.unavailable("this node does not know the query"))?;
         let Shard::Local(replica) = self.shard() else { return Err(GroupError::NoReplica { group: id }) };
+        if self.lacks_rows() {
+            return Err(self.unavailable("its copy here is being rebuilt"));
+        }
         self.applied(at_least, CATCH_UP).await?;
         let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {
@@ -201,6 +205,13 @@ impl Group {
         };
         // A larger message would end the stream, with the other calls on it.
         (output.len() <= MESSAGE_BYTES_MAX).then_some(output).ok_or_else(|| self.unavailable("the answer is too large"))
+    }
+
+    /// Whether the replica is being rebuilt, or is only the unused one behind a mirror that is.
+    fn lacks_rows(&self) -> bool {
+        let (machine, me) = (self.machine(), self.router().me());
+        machine.is_rebuilding(Part::State)
+            || (machine.is_rebuilding(Part::Mirror) && !machine.replica_position().has_member(me))
     }
 
     /// Whether a route is stale: the state no longer has one of the slots.

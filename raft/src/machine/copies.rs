@@ -76,6 +76,16 @@ fn carry_feed(old: &dyn Store, new: &dyn Store) -> Result<()> {
     if batch.len() <= CARRIED_FEED_MAX { new.write(batch) } else { Ok(()) }
 }
 
+/// Reads the rows that a switch between copies needs.
+fn read_for_switch(store: &dyn Store) -> Result<()> {
+    State(store).position()?;
+    State(store).level()?;
+    State(store).moved()?;
+    has_backlog(store, State(store).feed_trimmed()?)?;
+    store.scan(&keys::feed(0, 0), &keys::feed(u64::MAX, 0), &mut |_, _| true)?;
+    Ok(())
+}
+
 impl Machine {
     fn current(&self) -> Current {
         self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner).clone()
@@ -279,11 +289,23 @@ impl Machine {
 
     /// Deletes the mirrors of a group whose replica serves.
     pub(crate) async fn drop_mirrors(&self) -> Result<()> {
-        self.flush().await?;
+        if let Some(mirror) = self.mirror() {
+            mirror.store.sync().await?;
+        }
+        self.0.store.sync().await.inspect_err(|error| self.fail_in(Part::State, error))?;
         self.unstage()?;
         self.0.engine.write_file(&self.mirror_file(), &[])?;
         self.serve(None, false)?;
         self.wipe_mirrors().await
+    }
+
+    /// Stops the node for an error of the follower, which uses both stores. The mirror is blamed only if the replica's
+    /// rows that a switch needs can be read.
+    pub(crate) fn fail_in_either(&self, error: &StorageError) {
+        match read_for_switch(&*self.0.store) {
+            Ok(()) => self.fail_in(Part::Mirror, error),
+            Err(own) => self.fail_in(Part::State, &own),
+        }
     }
 
     /// Deletes the mirrors of a records group that are of another log. No new one is built until the search index is empty.

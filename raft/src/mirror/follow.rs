@@ -150,7 +150,7 @@ pub(crate) async fn follow(groups: Groups, group: Group) {
                 let directory = follower.groups.get(GroupId::Directory).ok();
                 return match directory.and_then(|directory| directory.machine().damage()) {
                     Some(_) => follower.group.machine().fail(&error),
-                    None => follower.group.machine().fail_in(Part::Mirror, &error),
+                    None => follower.group.machine().fail_in_either(&error),
                 };
             }
             Err(error) => {

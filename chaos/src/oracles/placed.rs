@@ -1,6 +1,7 @@
 //! Placed: at the end of a sharded run, each records and audit group is on three nodes, and none is on the port. Every
 //! other node has deleted its replica, and has a current mirror with the right documents and no history. Where the
-//! cluster repairs itself, no lost node votes, and the directory has five voters if five core nodes are left.
+//! cluster repairs itself, no lost node votes, and the directory has five voters if five core nodes are left and
+//! their regions allow it.
 
 use std::collections::BTreeSet;
 
@@ -38,8 +39,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 fn unrepaired(case: &Case<'_>, Stand { node, group, status, .. }: &Stand) -> Option<String> {
     let (world, voters) = (&case.run.world, &status.voters);
-    let cores = status.addresses.keys().filter(|it| !world.loses(it.0) && !world.is_port(it.0)).count();
-    let wanted = if *group == GroupId::Directory && cores >= 5 { 5 } else { 3 };
+    let cores = Vec::from_iter(status.addresses.keys().filter(|it| !world.loses(it.0) && !world.is_port(it.0)));
+    // Two of three regions have one core node each. Zones add no such case: a region has two, and too few nodes.
+    let in_region = |region: u64| cores.iter().filter(|it| world.region(it.0) == region).count();
+    let is_lopsided = (0..world.regions).filter(|region| in_region(*region) == 1).count() >= 2;
+    let wanted = if *group == GroupId::Directory && cores.len() >= 5 && !is_lopsided { 5 } else { 3 };
     let is_wrong = voters.len() != wanted || voters.iter().any(|voter| world.loses(voter.0));
     is_wrong.then(|| format!("{group} was not repaired: node {node} has the voters {voters:?}"))
 }

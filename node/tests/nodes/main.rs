@@ -34,3 +34,7 @@ mod stolen_disk;
 mod subjects;
 mod verdict;
 mod visibility;
+
+/// As in the node's own program.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

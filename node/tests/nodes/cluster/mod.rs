@@ -2,8 +2,8 @@
 //! has a runtime of its own, so that it can be cut off alone, and a disk whose syncs can be held up.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
 use futures_util::Stream;
@@ -30,6 +30,9 @@ use tokio::runtime::Runtime;
 use tokio::sync::{mpsc, watch};
 use tonic::Request;
 use tonic::transport::Channel;
+
+/// Gives all nodes one copy of the matching tables and the parsed policies, which take long to build and never change.
+static SHARED_ENV: LazyLock<Env> = LazyLock::new(|| Env::in_memory(Arc::new(MemoryEngine::default())));
 
 pub mod certified;
 mod json;
@@ -466,7 +469,9 @@ impl Cluster {
             vault: self.vaults.get(&node).cloned(),
             // A vault may block.
             work: if self.vaults.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
-            ..Env::in_memory(Arc::new(disk.clone()))
+            storage: Arc::new(disk.clone()),
+            journal: Default::default(),
+            ..SHARED_ENV.clone()
         };
         let mut options = self.options.clone();
         if let Some((directory, gate)) = self.port_indexes.clone().filter(|_| self.ports.contains(id)) {

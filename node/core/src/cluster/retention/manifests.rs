@@ -49,7 +49,7 @@ impl RetentionWorker {
         Ok(())
     }
 
-    /// None while an index is incomplete. One group that has a due manifest is enough, whatever ails the others.
+    /// None while an index is incomplete. One group that has a due manifest is enough, even if the others fail.
     async fn is_an_indexed_manifest_due(&self, on: Day) -> Result<Option<bool>> {
         let Ok(routing) = self.groups.routing() else { return Ok(None) };
         let schedule = self.directory.read(|state| state.schedule())?;

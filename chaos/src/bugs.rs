@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
-use model::base::known_bugs::KnownBug;
+use model::base::known_bugs::{self, KnownBug};
 
 use crate::ledger::Ledger;
 use crate::outcome::Outcome;
 use crate::pool::{self, Job};
+use crate::topics;
+use crate::world::World;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
@@ -18,13 +20,71 @@ const SEEDS_MAX: u64 = 100;
 /// Lines of `bug seed oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
 const RECORDED: &str = include_str!("../bug-seeds.txt");
 
+/// A bug of the bank.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Bug {
+    Known(KnownBug),
+    OfTopic { name: &'static str, topic: &'static str, aims: &'static [&'static str] },
+}
+
+impl Bug {
+    fn all() -> impl Iterator<Item = Self> {
+        let of_topics = topics::ALL.iter().flat_map(|topic| {
+            topic.bugs.iter().map(|bug| Self::OfTopic { name: bug.name, topic: topic.name, aims: bug.aims })
+        });
+        KnownBug::ALL.iter().copied().map(Self::Known).chain(of_topics)
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Self::Known(bug) => bug.name(),
+            Self::OfTopic { name, .. } => name,
+        }
+    }
+
+    /// Switches the bug on for the rest of the process.
+    pub fn plant(self) {
+        match self {
+            Self::Known(bug) => known_bugs::plant(bug),
+            Self::OfTopic { name, .. } => known_bugs::inject(name),
+        }
+    }
+
+    fn aims(self) -> &'static [&'static str] {
+        match self {
+            Self::Known(bug) => aims(bug),
+            Self::OfTopic { aims, .. } => aims,
+        }
+    }
+
+    /// The seeds in which to search for it.
+    fn seeds(self) -> Vec<u64> {
+        let Self::OfTopic { topic, .. } = self else { return (1..=SEEDS_MAX).collect() };
+        let seeds = topics::FIRST_SEED..topics::FIRST_SEED + 200 * SEEDS_MAX;
+        seeds.filter(|seed| World::of(*seed).topic.as_deref() == Some(topic)).take(SEEDS_MAX as usize).collect()
+    }
+
+    fn kept_world(self) -> Option<&'static str> {
+        match self {
+            Self::Known(bug) => kept_world(bug),
+            Self::OfTopic { .. } => None,
+        }
+    }
+}
+
+impl std::fmt::Display for Bug {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
 /// The seed that last caught a bug.
-fn recorded_seed(bug: KnownBug) -> Option<u64> {
+fn recorded_seed(bug: Bug) -> Option<u64> {
     RECORDED.lines().find_map(|line| line.strip_prefix(bug.name())?.strip_prefix(' ')?.split(' ').next()?.parse().ok())
 }
 
 /// Replaces or adds a bug's line in a file of recorded seeds.
-fn record(file: &Path, bug: KnownBug, seed: u64, oracle: &str) -> std::io::Result<()> {
+fn record(file: &Path, bug: Bug, seed: u64, oracle: &str) -> std::io::Result<()> {
     let (text, own) = (std::fs::read_to_string(file)?, format!("{bug} {seed} {oracle}"));
     let others = text.lines().filter(|line| line.split(' ').next() != Some(bug.name()));
     let mut lines: Vec<&str> = others.chain([own.as_str()]).collect();
@@ -33,13 +93,13 @@ fn record(file: &Path, bug: KnownBug, seed: u64, oracle: &str) -> std::io::Resul
 }
 
 /// The first oracle that fired among those that a bug is made for.
-fn catcher(bug: KnownBug, outcome: &Outcome) -> Option<String> {
-    outcome.broken.iter().map(|it| it.promise.clone()).find(|it| aims(bug).contains(&it.as_str()))
+fn catcher(bug: Bug, outcome: &Outcome) -> Option<String> {
+    outcome.broken.iter().map(|it| it.promise.clone()).find(|it| bug.aims().contains(&it.as_str()))
 }
 
 /// Runs each bug at its recorded seed, in parallel. Returns seed and oracle of those that are still caught there.
-fn caught_as_recorded(bugs: &[KnownBug]) -> Result<BTreeMap<KnownBug, (u64, String)>> {
-    let job = |bug: &KnownBug| Some(Job { seed: recorded_seed(*bug)?, bug: Some(bug.to_string()), world: None });
+fn caught_as_recorded(bugs: &[Bug]) -> Result<BTreeMap<Bug, (u64, String)>> {
+    let job = |bug: &Bug| Some(Job { seed: recorded_seed(*bug)?, bug: Some(bug.to_string()), world: None });
     let mut caught = BTreeMap::new();
     pool::run(bugs.iter().filter_map(job), |job, outcome| {
         let bug = job.bug.and_then(|name| find(&name).ok());
@@ -50,9 +110,9 @@ fn caught_as_recorded(bugs: &[KnownBug]) -> Result<BTreeMap<KnownBug, (u64, Stri
 }
 
 /// The first seed that catches a bug, with the oracle. Alarms of other oracles go to `others`.
-fn search(bug: KnownBug, others: &mut Vec<String>) -> Result<Option<(u64, String)>> {
+fn search(bug: Bug, others: &mut Vec<String>) -> Result<Option<(u64, String)>> {
     let mut caught = None;
-    let jobs = (1..=SEEDS_MAX).map(|seed| Job { seed, bug: Some(bug.to_string()), world: None });
+    let jobs = bug.seeds().into_iter().map(|seed| Job { seed, bug: Some(bug.to_string()), world: None });
     pool::run(jobs, |job, outcome| {
         let Some(oracle) = catcher(bug, &outcome) else {
             others.extend(outcome.broken.first().map(|broken| format!("{} at seed {}", broken.promise, job.seed)));
@@ -66,7 +126,7 @@ fn search(bug: KnownBug, others: &mut Vec<String>) -> Result<Option<(u64, String
 }
 
 /// The oracles that a bug is made for: caught by another one, it may be something else that was caught.
-pub fn aims(bug: KnownBug) -> &'static [&'static str] {
+fn aims(bug: KnownBug) -> &'static [&'static str] {
     use KnownBug as Bug;
     match bug {
         Bug::AnswerBeforeSync => {
@@ -155,10 +215,10 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
 }
 
 /// The bug of a name.
-pub fn find(name: &str) -> Result<KnownBug> {
-    let found = KnownBug::ALL.iter().find(|bug| bug.name() == name).copied();
+pub fn find(name: &str) -> Result<Bug> {
+    let found = Bug::all().find(|bug| bug.name() == name);
     found.ok_or_else(|| {
-        let names: Vec<&str> = KnownBug::ALL.iter().map(|bug| bug.name()).collect();
+        let names: Vec<&str> = Bug::all().map(|bug| bug.name()).collect();
         format!("there is no known bug `{name}`; there are {}", names.join(", ")).into()
     })
 }
@@ -211,7 +271,7 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
 }
 
 /// The oracle that catches a bug in a world which passes without it.
-fn caught_in(world: &str, bug: KnownBug) -> Result<Option<String>> {
+fn caught_in(world: &str, bug: Bug) -> Result<Option<String>> {
     let jobs = [Some(bug.name().to_string()), None].map(|bug| Job { seed: 0, bug, world: Some(world.to_string()) });
     let (mut caught, mut passes) = (None, false);
     pool::run(jobs.into_iter(), |job, outcome| {
@@ -236,7 +296,7 @@ pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Pat
         bugs.push(find(name)?);
     }
     if names.is_empty() {
-        bugs = KnownBug::ALL.to_vec();
+        bugs = Bug::all().collect();
     }
     if let Some(count) = rotate {
         let days = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_secs() / 86_400;
@@ -248,7 +308,7 @@ pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Pat
     let mut ledger = Ledger::open()?;
     let mut recorded = caught_as_recorded(&bugs)?;
     for bug in bugs {
-        if let Some(promise) = kept_world(bug).map(|world| caught_in(world, bug)).transpose()?.flatten() {
+        if let Some(promise) = bug.kept_world().map(|world| caught_in(world, bug)).transpose()?.flatten() {
             writeln!(out, "{bug}: caught by {promise} in the world that is kept for it")?;
             continue;
         }
@@ -285,7 +345,7 @@ mod tests {
 
     #[test]
     fn every_bug_has_a_recorded_seed_or_a_saved_world() {
-        let missing = KnownBug::ALL.iter().filter(|bug| recorded_seed(**bug).is_none() && kept_world(**bug).is_none());
+        let missing = Bug::all().filter(|bug| recorded_seed(*bug).is_none() && bug.kept_world().is_none());
         assert_eq!(
             missing.map(|bug| bug.name()).collect::<Vec<_>>(),
             [""; 0],

@@ -25,6 +25,7 @@ pub mod process;
 pub mod rng;
 pub mod sharding;
 pub mod sight;
+pub mod topics;
 pub mod totals;
 pub mod trace;
 pub mod vault;

@@ -10,6 +10,7 @@ use chaos::ledger::Ledger;
 use chaos::minimise;
 use chaos::outcome::Outcome;
 use chaos::pool::{self, Job};
+use chaos::topics::{self, Topic};
 use chaos::totals::Totals;
 use chaos::trace::Trace;
 use chaos::world::World;
@@ -29,6 +30,35 @@ struct Arguments {
     command: Command,
 }
 
+/// Which worlds to take.
+#[derive(clap::Args, Clone, Copy, Default)]
+struct Selection {
+    /// Only sharded worlds, which start at seed 10101
+    #[arg(long)]
+    sharded: bool,
+    /// Only worlds that are not sharded
+    #[arg(long, conflicts_with = "sharded")]
+    unsharded: bool,
+    /// Only worlds with this topic, which start at seed 30001
+    #[arg(long, value_parser = topics::find)]
+    topic: Option<&'static Topic>,
+}
+
+impl Selection {
+    /// The first `count` seeds of such worlds, from `first` on.
+    fn seeds(self, first: u64, count: u64) -> impl Iterator<Item = u64> {
+        let lowest = [(self.sharded, chaos::sharding::FIRST_SEED), (self.topic.is_some(), topics::FIRST_SEED)];
+        let first = lowest.into_iter().filter_map(|(applies, seed)| applies.then_some(seed)).fold(first, u64::max);
+        let admits = move |world: World| {
+            (if world.sharded.is_some() { !self.unsharded } else { !self.sharded })
+                && self.topic.is_none_or(|topic| world.topic.as_deref() == Some(topic.name))
+        };
+        // Some selections have no world at all.
+        let end = first.saturating_add(count.saturating_mul(2_000));
+        (first..end).filter(move |seed| admits(World::of(*seed))).take(count as usize)
+    }
+}
+
 #[derive(Subcommand)]
 enum Command {
     /// Runs many seeds, one process a processor, until one fails; seeds that this program has passed before are not run again
@@ -42,9 +72,11 @@ enum Command {
         /// Begin no more seeds after so many minutes
         #[arg(long)]
         minutes: Option<u64>,
-        /// Only the seeds of sharded worlds, which start at 10101
+        /// Go on after a seed has failed
         #[arg(long)]
-        sharded: bool,
+        keep_going: bool,
+        #[command(flatten)]
+        only: Selection,
     },
     /// Runs one seed, and prints its world and the hash of its trace
     Replay {
@@ -97,9 +129,8 @@ enum Command {
     World { seed: u64 },
     /// Runs each seed in two processes and compares the hashes of their traces (Replayable)
     Twice {
-        /// Only the seeds of sharded worlds, which start at 10101
-        #[arg(long)]
-        sharded: bool,
+        #[command(flatten)]
+        only: Selection,
         #[arg(long, default_value_t = 20)]
         seeds: u64,
         #[arg(long, default_value_t = 1)]
@@ -114,9 +145,8 @@ enum Command {
     },
     /// Says what the seeds that this program has passed reached
     Report {
-        /// Only the seeds of sharded worlds, which start at 10101
-        #[arg(long)]
-        sharded: bool,
+        #[command(flatten)]
+        only: Selection,
         #[arg(long, default_value_t = 500)]
         seeds: u64,
         #[arg(long, default_value_t = 1)]
@@ -148,12 +178,13 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 fn run(command: Command) -> Result<bool> {
     match command {
-        Command::Run { seeds, first_seed, minutes, sharded } => {
+        Command::Run { seeds, first_seed, minutes, keep_going, only } => {
             let until = minutes.map(|minutes| Instant::now() + Duration::from_secs(60 * minutes));
-            many(first_seed, sharded, Some(seeds), until)
+            many(first_seed, only, Some(seeds), until, keep_going)
         }
         Command::Soak { hours, first_seed } => {
-            many(first_seed, false, None, Some(Instant::now() + Duration::from_secs_f64(hours * 3_600.0)))
+            let until = Instant::now() + Duration::from_secs_f64(hours * 3_600.0);
+            many(first_seed, Selection::default(), None, Some(until), false)
         }
         Command::Replay { seed, verbose, log, bug } => replay(World::of(seed), verbose, log, bug),
         Command::Scenario { file, verbose, log, bug } => {
@@ -175,8 +206,8 @@ fn run(command: Command) -> Result<bool> {
             say(&serde_json::to_string_pretty(&World::of(seed))?)?;
             Ok(true)
         }
-        Command::Report { seeds, first_seed, sharded } => report(first_seed, sharded, seeds),
-        Command::Twice { seeds, first_seed, sharded } => twice(first_seed, sharded, seeds),
+        Command::Report { seeds, first_seed, only } => report(first_seed, only, seeds),
+        Command::Twice { seeds, first_seed, only } => twice(first_seed, only, seeds),
         Command::One { seed, bug, world_on_stdin } => {
             plant(bug)?;
             let world = if world_on_stdin {
@@ -204,7 +235,7 @@ fn say(line: &str) -> std::io::Result<()> {
 
 fn plant(bug: Option<String>) -> Result<()> {
     if let Some(name) = bug {
-        model::base::known_bugs::plant(bugs::find(&name)?);
+        bugs::find(&name)?.plant();
     }
     Ok(())
 }
@@ -234,17 +265,17 @@ fn replay(world: World, verbose: bool, log: Option<String>, bug: Option<String>)
     Ok(outcome.passed())
 }
 
-/// So many seeds from one on: all, or those of sharded worlds.
-fn chosen(first: u64, sharded: bool, count: u64) -> impl Iterator<Item = u64> {
-    let first = if sharded { first.max(chaos::sharding::FIRST_SEED) } else { first };
-    (first..u64::MAX).filter(move |seed| !sharded || World::of(*seed).sharded.is_some()).take(count as usize)
-}
-
-fn many(first_seed: u64, sharded: bool, seeds: Option<u64>, until: Option<Instant>) -> Result<bool> {
+fn many(
+    first_seed: u64,
+    only: Selection,
+    seeds: Option<u64>,
+    until: Option<Instant>,
+    keep_going: bool,
+) -> Result<bool> {
     let mut ledger = Ledger::open()?;
     let mut totals = Totals::default();
-    let mut failed: Option<Outcome> = None;
-    let all = || chosen(first_seed, sharded, seeds.unwrap_or(u64::MAX));
+    let mut failed = Vec::new();
+    let all = || only.seeds(first_seed, seeds.unwrap_or(u64::MAX));
     let known: Vec<u64> = all().take_while(|seed| seeds.is_some() || ledger.passed(*seed).is_some()).collect();
     for seed in known.iter().filter(|seed| ledger.passed(**seed).is_some()) {
         ledger.passed(*seed).into_iter().for_each(|outcome| totals.add(outcome));
@@ -261,8 +292,9 @@ fn many(first_seed: u64, sharded: bool, seeds: Option<u64>, until: Option<Instan
     let mut problem: std::io::Result<()> = Ok(());
     pool::run(jobs, |job, outcome| {
         if !outcome.passed() {
-            failed = Some(outcome);
-            return false;
+            problem = say_broken(&outcome);
+            failed.push(outcome.seed);
+            return keep_going && problem.is_ok();
         }
         totals.add(&outcome);
         problem = ledger.note(&outcome);
@@ -273,31 +305,29 @@ fn many(first_seed: u64, sharded: bool, seeds: Option<u64>, until: Option<Instan
     })?;
     problem?;
     say(&totals.line())?;
-    let Some(outcome) = failed else { return Ok(true) };
-    for broken in &outcome.broken {
-        say(&format!("broken: {} at {} ms: {}", broken.promise, broken.at_ms, broken.what))?;
+    for seed in &failed {
+        say(&format!("seed {seed} FAILED; replay it with: cargo run --release -p chaos -- replay {seed} --verbose"))?;
     }
-    say(&format!(
-        "seed {} FAILED; replay it with: cargo run --release -p chaos -- replay {} --verbose",
-        outcome.seed, outcome.seed
-    ))?;
-    Ok(false)
+    Ok(failed.is_empty())
 }
 
-fn twice(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
+fn say_broken(outcome: &Outcome) -> std::io::Result<()> {
+    outcome.broken.iter().try_for_each(|broken| {
+        say(&format!("seed {}: broken: {} at {} ms: {}", outcome.seed, broken.promise, broken.at_ms, broken.what))
+    })
+}
+
+fn twice(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
     let mut first: std::collections::BTreeMap<u64, Outcome> = Default::default();
     let (mut equal, mut different) = (0, Vec::new());
-    pool::run(
-        chosen(first_seed, sharded, seeds).flat_map(|seed| [Job::seed(seed), Job::seed(seed)]),
-        |job, outcome| {
-            match first.remove(&job.seed) {
-                None => drop(first.insert(job.seed, outcome)),
-                Some(other) if !outcome.trace_hash.is_empty() && other.trace_hash == outcome.trace_hash => equal += 1,
-                Some(_) => different.push(job.seed),
-            }
-            true
-        },
-    )?;
+    pool::run(only.seeds(first_seed, seeds).flat_map(|seed| [Job::seed(seed), Job::seed(seed)]), |job, outcome| {
+        match first.remove(&job.seed) {
+            None => drop(first.insert(job.seed, outcome)),
+            Some(other) if !outcome.trace_hash.is_empty() && other.trace_hash == outcome.trace_hash => equal += 1,
+            Some(_) => different.push(job.seed),
+        }
+        true
+    })?;
     say(&format!("{equal} pairs of equal hashes, {} different", different.len()))?;
     for seed in &different {
         say(&format!("seed {seed} DIFFERS: compare `replay {seed} --verbose` of two processes"))?;
@@ -305,10 +335,10 @@ fn twice(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
     Ok(different.is_empty() && equal == seeds)
 }
 
-fn report(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
+fn report(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
     let ledger = Ledger::open()?;
     let mut totals = Totals::default();
-    chosen(first_seed, sharded, seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
+    only.seeds(first_seed, seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
     if totals.seeds == 0 {
         say(
             "this program has passed none of these seeds yet; run them first: cargo run --release -p chaos -- run --seeds 500",
@@ -320,9 +350,12 @@ fn report(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
     for (mark, (seeds, times)) in &totals.marks {
         say(&format!("{seeds:>8} {times:>10}  {mark}"))?;
     }
-    let missing = match sharded {
-        true => Vec::from_iter(chaos::marks::SHARDED.iter().copied().filter(|it| !totals.marks.contains_key(*it))),
-        false => chaos::marks::missing(&totals),
+    let missing_of =
+        |marks: &[&'static str]| Vec::from_iter(marks.iter().copied().filter(|it| !totals.marks.contains_key(*it)));
+    let missing = match only.topic {
+        Some(topic) => missing_of(topic.marks),
+        None if only.sharded => missing_of(chaos::marks::SHARDED),
+        None => chaos::marks::missing(&totals),
     };
     for mark in &missing {
         say(&format!("{:>8} {:>10}  {mark}: NOT REACHED", 0, 0))?;

@@ -71,6 +71,9 @@ pub struct World {
     /// Set if the cluster is rebalanced to three replicas per group.
     #[serde(default)]
     pub sharded: Option<Sharding>,
+    /// The name of the topic that was added to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -175,6 +178,7 @@ impl World {
             edits: false,
             manifests: false,
             sharded: None,
+            topic: None,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -252,6 +256,8 @@ impl World {
         world.manifests = seed >= sharding::FIRST_SEED
             && !world.gated
             && (world.sharded.is_some() || Rng::new(seed, MANIFESTS_STREAM).percent(MANIFESTS_PERCENT));
+        world.faults.sort_by_key(|fault| fault.at_ms);
+        crate::topics::draw(&mut world);
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
     }
@@ -361,6 +367,9 @@ impl fmt::Display for World {
         }
         if let Some(sharding) = &self.sharded {
             writeln!(f, "  {sharding:?}")?;
+        }
+        if let Some(topic) = &self.topic {
+            writeln!(f, "  topic: {topic}")?;
         }
         if self.backed_up {
             writeln!(f, "  {} keep backups", if self.sharded.is_some() { "all nodes" } else { "nodes 1 and 2" })?;

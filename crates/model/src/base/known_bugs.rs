@@ -252,3 +252,28 @@ pub fn planted(bug: KnownBug) -> bool {
 pub const fn planted(_: KnownBug) -> bool {
     false
 }
+
+#[cfg(feature = "known-bugs")]
+static INJECTED: std::sync::OnceLock<&'static str> = std::sync::OnceLock::new();
+
+/// Injects a bug by name for the rest of the process. [`KnownBug`] is released and cannot grow, so later bugs have only names.
+#[doc(hidden)]
+#[cfg(feature = "known-bugs")]
+pub fn inject(name: &'static str) {
+    INJECTED.get_or_init(|| name);
+}
+
+/// Whether the bug with this name is injected.
+#[doc(hidden)]
+#[cfg(feature = "known-bugs")]
+pub fn injected(name: &str) -> bool {
+    INJECTED.get() == Some(&name)
+}
+
+/// Whether the bug with this name is injected: never, in this program.
+#[doc(hidden)]
+#[cfg(not(feature = "known-bugs"))]
+#[inline(always)]
+pub const fn injected(_: &str) -> bool {
+    false
+}

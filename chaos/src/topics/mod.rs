@@ -1,0 +1,73 @@
+//! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
+
+use crate::rng::Rng;
+use crate::world::World;
+
+/// Lower seeds have no topic, so their worlds do not change.
+pub const FIRST_SEED: u64 = 30_001;
+/// The share of the later worlds that get a topic, if one fits.
+const PERCENT: u64 = 80;
+
+/// A feature with a workload, faults and an oracle of its own.
+pub struct Topic {
+    pub name: &'static str,
+    /// Whether it can be added to a world.
+    pub fits: fn(&World) -> bool,
+    /// Adds it, and removes the faults that it cannot go with.
+    pub draw: fn(&mut World, &mut Rng),
+    /// What a run of several such worlds must reach.
+    pub marks: &'static [&'static str],
+    pub bugs: &'static [Bug],
+}
+
+/// A bug that the product commits where `injected(name)` holds.
+pub struct Bug {
+    pub name: &'static str,
+    /// The oracles that must catch it.
+    pub aims: &'static [&'static str],
+}
+
+/// All topics.
+pub const ALL: &[&Topic] = &[];
+
+/// The topic with this name.
+pub fn find(name: &str) -> Result<&'static Topic, String> {
+    ALL.iter().copied().find(|topic| topic.name == name).ok_or_else(|| {
+        let names = Vec::from_iter(ALL.iter().map(|topic| topic.name));
+        format!("unknown topic `{name}`; choose from {}", names.join(", "))
+    })
+}
+
+/// Gives some worlds a topic. Each topic draws its own lot, so that a new one changes only the worlds that it wins.
+pub fn draw(world: &mut World) {
+    if world.seed < FIRST_SEED || !Rng::new(world.seed, 26).percent(PERCENT) {
+        return;
+    }
+    let rng_of = |topic: &Topic| Rng::new(world.seed, topic.name.bytes().map(u64::from).fold(27, crate::rng::mix));
+    let Some(topic) = ALL.iter().filter(|topic| (topic.fits)(world)).max_by_key(|topic| rng_of(topic).number()) else {
+        return;
+    };
+    let mut rng = rng_of(topic);
+    rng.number();
+    world.topic = Some(topic.name.to_string());
+    (topic.draw)(world, &mut rng);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_topic_is_drawn_often_and_only_for_later_seeds() {
+        assert!((FIRST_SEED - 300..FIRST_SEED).all(|seed| World::of(seed).topic.is_none()));
+        let worlds = Vec::from_iter((FIRST_SEED..FIRST_SEED + 1_000).map(World::of));
+        for topic in ALL {
+            let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();
+            assert!(drawn >= 5, "{}: {drawn}", topic.name);
+        }
+        for world in worlds {
+            let text = serde_json::to_string(&world).expect("serializes");
+            assert_eq!(serde_json::from_str::<World>(&text).expect("parses"), world);
+        }
+    }
+}

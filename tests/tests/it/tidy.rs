@@ -118,13 +118,14 @@ const BANNED_IN_MODEL: [(&str, &str); 14] = [
 const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node", "proto", "client", "channel", "rest"];
 
 /// What is declared `static` all the same, with the reason.
-const STATICS: [(&str, &str); 6] = [
+const STATICS: [(&str, &str); 7] = [
     // The same table for everybody, never changed.
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
     ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
     ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),
+    ("crates/model/src/base/known_bugs.rs", "static INJECTED: "),
     // There is one allocator a process.
     ("node/src/main.rs", "static ALLOCATOR: "),
     // The key of a `task_local!`: its value belongs to the tasks of one node.
@@ -529,7 +530,10 @@ fn the_node_is_built_with_storage_and_without_known_bugs() {
         sources().into_iter().filter(|source| source.crate_dir() != "chaos" && !source.path.ends_with("tidy.rs"));
     let users = others
         .filter(|source| source.path != "crates/model/src/base/known_bugs.rs" && source.text.contains("known_bugs"));
-    nowhere(users.flat_map(|source| source.names("plant")).collect(), "only the simulation injects a bug");
+    nowhere(
+        users.flat_map(|source| [source.names("plant"), source.names("inject")].concat()).collect(),
+        "only the simulation injects a bug",
+    );
 
     // scripts/package relies on this list.
     let run = Command::new(binary("portcullis-node")).args(["--version", "--output", "json"]).output().unwrap();

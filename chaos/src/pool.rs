@@ -95,7 +95,8 @@ fn finish(running: Running, hung: bool) -> (Job, Outcome) {
 /// Runs jobs, as many at a time as there are processors, until they are through or `take` says that it is enough: then those
 /// of smaller seeds still come to their end, so that which one is the first does not depend on which was the fastest.
 pub fn run(mut jobs: impl Iterator<Item = Job>, mut take: impl FnMut(Job, Outcome) -> bool) -> std::io::Result<()> {
-    let places = std::thread::available_parallelism().map_or(1, usize::from);
+    let wanted = std::env::var("CHAOS_JOBS").ok().and_then(|jobs| jobs.parse().ok());
+    let places = wanted.or(std::thread::available_parallelism().ok()).map_or(1, usize::from);
     let mut running: Vec<Running> = Vec::new();
     let mut enough: Option<u64> = None;
     loop {

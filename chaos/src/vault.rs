@@ -15,7 +15,7 @@ pub struct Vault {
     trace: Trace,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Inner {
     files: BTreeMap<String, Vec<u8>>,
     /// The files that were removed.
@@ -51,6 +51,11 @@ impl Vault {
     /// A true time after everything that a manifest has.
     pub fn written_ms(&self, manifest: Digest) -> u64 {
         self.inner().written_ms.get(&manifest).copied().unwrap_or(0)
+    }
+
+    /// A copy that later writes do not reach.
+    pub fn copy(&self) -> Self {
+        Self { inner: Arc::new(Mutex::new(self.inner().clone())), trace: self.trace.clone() }
     }
 
     /// Its files with all that were removed, as in an off-site copy that nobody prunes.

@@ -3,11 +3,13 @@
 mod disks;
 mod faults;
 mod repair;
+mod second_act;
 mod shards;
 mod steady;
 mod watch;
 
 use faults::Heal;
+pub use second_act::{Act, Stage};
 pub use steady::{STEADY_AFTER_MS, Steady};
 pub use watch::{WATCH_SAMPLE_MS, WatchSample};
 
@@ -178,6 +180,7 @@ pub fn run(world: World, trace: Trace) -> Run {
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
     let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
     let (closed, splitting_ms) = (driver.closed_ms.is_some(), driver.splitting_ms);
+    driver.play_second_act(&mut sim, &machine_clock);
     driver.end();
     let Driver { trace, history, sight, steady, bridged, watch, office, vaults, .. } = driver;
     drop(sim);
@@ -213,6 +216,8 @@ struct Driver {
     connections: Connections,
     nodes: BTreeMap<u64, NodeHost>,
     vaults: BTreeMap<u64, Vault>,
+    /// By node, how a second act has it started.
+    setups: BTreeMap<u64, second_act::Setup>,
     clients: Vec<Process>,
     rng: Rng,
     faults: std::collections::VecDeque<Fault>,
@@ -274,6 +279,7 @@ impl Driver {
             orders: Orders::default(),
             connections: Connections::new(),
             nodes: BTreeMap::new(),
+            setups: BTreeMap::new(),
             clients: Vec::new(),
             heals: BTreeMap::new(),
             cuts: BTreeMap::new(),
@@ -421,6 +427,9 @@ impl Driver {
             env.spools = node.disk.spools();
         }
         env.vault = self.vaults.get(&id).map(|vault| Arc::new(vault.clone()) as _);
+        if let Some(setup) = self.setups.get(&id) {
+            setup(&mut config, &mut env);
+        }
         let queues = std::mem::take(&mut node.slot.inside().queues);
         node.slot = Slot::default();
         node.slot.inside().queues = queues;

@@ -74,6 +74,11 @@ impl Sight {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Takes away all that was seen. The disks go on showing their writes to this one.
+    pub fn split_off(&self) -> Self {
+        Self { inner: Arc::new(Mutex::new(std::mem::take(&mut *self.seen()))), trace: self.trace.clone() }
+    }
+
     /// A promise was broken.
     pub fn violated(&self, promise: &'static str, what: String) {
         event!(self.trace, "violated {promise} {what}");

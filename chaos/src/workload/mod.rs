@@ -265,10 +265,15 @@ pub struct Means {
 
 /// A client of the whole cluster, with a certificate of its user in a gated world.
 pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -> Option<Client> {
+    client_at(world, (user, (1..=world.nodes).collect()), means, deadline)
+}
+
+/// The same of some nodes.
+pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, deadline: Duration) -> Option<Client> {
     let config = Config {
         acknowledges: world.gated.then(people::banner),
         signing_key: people::signing_key(user).filter(|_| world.gated),
-        ..config_of(world, user, (1..=world.nodes).collect(), deadline)
+        ..config_of(world, user, nodes, deadline)
     };
     let network: Arc<dyn Network> = match people::certificate_name(user).filter(|_| world.gated) {
         Some(name) => means.network.shows(&name),

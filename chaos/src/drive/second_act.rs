@@ -1,0 +1,196 @@
+//! A second act: what some topics do after the usual run has ended, because it breaks the monitors' assumption that each
+//! group has one history. The usual oracles judge the first act as it ended; the second judges itself.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use client::Client;
+use model::base::ids::GroupId;
+use node::config::Config;
+use node::env::{BoxFuture, Env};
+use raft::groups::Groups;
+use raft::storage::memory::MemoryEngine;
+use tokio::sync::{mpsc, oneshot};
+
+use super::{Driver, Sim};
+use crate::clock::{SeededEntropy, WallClock};
+use crate::event;
+use crate::fault::{Fault, Kind};
+use crate::machine_clock::MachineClock;
+use crate::process::Process;
+use crate::rng::mix;
+use crate::sight::{Sight, Violation};
+use crate::vault::Vault;
+use crate::wire::wire;
+use crate::workload::{Means, Office, client_at};
+
+/// The second act of a topic.
+pub struct Act {
+    pub topic: &'static str,
+    /// The oracle that an error of `play` is reported under.
+    pub promise: &'static str,
+    /// It fails if it takes longer.
+    pub limit_ms: u64,
+    /// Runs in a client process of its own.
+    pub play: fn(Stage) -> BoxFuture<'static, Result<(), String>>,
+}
+
+const ACTS: &[&Act] = &[];
+
+const HOST: &str = "second-act";
+const STREAM: u64 = 4_000;
+/// Requests to the driver that may wait for the next millisecond.
+const REQUESTS_MAX: usize = 64;
+
+/// Changes what a node is started with.
+pub(super) type Setup = Box<dyn Fn(&mut Config, &mut Env) + Send>;
+
+type Request = Box<dyn FnOnce(&mut Driver, &mut Sim<'_>, u64) + Send>;
+
+/// What a second act works with. The nodes run on; the clients and operators of the first act are gone.
+#[derive(Clone)]
+pub struct Stage {
+    /// Its history is that of the first act, and must not grow.
+    pub office: Office,
+    pub means: Means,
+    /// What the disks showed in the first act.
+    pub first: Sight,
+    requests: mpsc::Sender<Request>,
+}
+
+impl Stage {
+    /// Has the driver do something before the next millisecond.
+    async fn ask<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Driver, &mut Sim<'_>, u64) -> T + Send + 'static,
+    ) -> T {
+        let (done, answer) = oneshot::channel();
+        let request: Request = Box::new(move |driver, sim, now| drop(done.send(work(driver, sim, now))));
+        // The driver outlives this process.
+        drop(self.requests.send(request).await);
+        match answer.await {
+            Ok(answer) => answer,
+            Err(_) => std::future::pending().await,
+        }
+    }
+
+    /// Runs a command that needs no cluster, while time stands still. It is in no runtime, so it may start its own.
+    pub async fn offline<T: Send + 'static>(&self, command: impl FnOnce() -> T + Send + 'static) -> T {
+        self.ask(|_, _, _| command()).await
+    }
+
+    /// Begins a fault, unless it needs the operators. `LoseNode` ends a node for good.
+    pub async fn fault(&self, kind: Kind) {
+        self.ask(|driver, _, at_ms| driver.faults.push_back(Fault { at_ms, kind })).await;
+    }
+
+    /// The nodes whose process runs.
+    pub async fn living(&self) -> Vec<u64> {
+        self.ask(|driver, _, _| driver.living()).await
+    }
+
+    /// The voters of each group, by its most advanced copy on a running node.
+    pub async fn voters(&self) -> BTreeMap<GroupId, BTreeSet<u64>> {
+        self.ask(|driver, _, _| driver.voters()).await
+    }
+
+    /// A running node's replicas and mirrors, to read their states. Do not keep them, and call nothing that waits.
+    pub async fn groups(&self, node: u64) -> Option<Groups> {
+        self.ask(move |driver, _, _| driver.nodes.get(&node)?.slot.inside().groups.clone()).await
+    }
+
+    /// By node, where it keeps or kept backups.
+    pub async fn vaults(&self) -> BTreeMap<u64, Vault> {
+        self.ask(|driver, _, _| driver.vaults.clone()).await
+    }
+
+    /// Changes what a node is started with from now on.
+    pub async fn set_up(&self, node: u64, setup: impl Fn(&mut Config, &mut Env) + Send + 'static) {
+        self.ask(move |driver, _, _| drop(driver.setups.insert(node, Box::new(setup)))).await;
+    }
+
+    /// Starts a new node on a disk with this content. Call [`Stage::set_up`] first, or it founds a cluster.
+    pub async fn start_on(&self, node: u64, content: MemoryEngine) {
+        self.ask(move |driver, sim, now| {
+            driver.add_host(sim, node, false);
+            driver.nodes.get(&node).into_iter().for_each(|host| host.disk.replace_content(&content));
+            driver.set_latencies(sim);
+            driver.wall_out(sim, node, now);
+            driver.start(sim, node);
+        })
+        .await;
+    }
+
+    /// A user's client of these nodes.
+    pub fn client(&self, user: &str, nodes: Vec<u64>, deadline: Duration) -> Result<Client, String> {
+        client_at(&self.office.world, (user, nodes), &self.means, deadline)
+            .ok_or_else(|| format!("{user} has no client"))
+    }
+}
+
+impl Driver {
+    /// Plays the second act, if the world has one and the first ended well. Afterwards all that the oracles read is as the
+    /// first act left it, except for the second's violations.
+    pub(super) fn play_second_act(&mut self, sim: &mut Sim<'_>, machine_clock: &MachineClock) {
+        let Some(act) = ACTS.iter().find(|act| self.world.topic.as_deref() == Some(act.topic)) else { return };
+        if self.closed_ms.is_none() || !self.sight.seen().violations.is_empty() {
+            return;
+        }
+        event!(self.trace, "second act");
+        self.clients.iter_mut().for_each(Process::end);
+        let (first, ended_ms) = (self.sight.split_off(), self.trace.now_ms());
+        let spans = (self.steady.clone(), self.bridged.clone(), self.watch.clone());
+        let vaults = self.vaults.iter().map(|(node, vault)| (*node, vault.copy())).collect();
+        let (mut requests, mut result) = self.begin_act(sim, act, first.clone());
+        let broken = loop {
+            let now = self.trace.now_ms() + 1;
+            machine_clock.set_now_ms(now);
+            self.step(sim, now);
+            while let Ok(request) = requests.try_recv() {
+                request(self, sim, now);
+            }
+            let found = std::mem::take(&mut self.sight.seen().violations);
+            if let Some(Violation { promise, what, .. }) = found.into_iter().find(is_of_the_driver) {
+                break Some((promise, what));
+            }
+            match result.try_recv() {
+                Ok(Ok(())) => break None,
+                Ok(Err(what)) => break Some((act.promise, what)),
+                Err(_) if now < ended_ms + act.limit_ms => {}
+                Err(_) => break Some((act.promise, format!("it did not end within {} ms", act.limit_ms))),
+            }
+        };
+        if let Some((promise, what)) = broken {
+            first.violated(promise, what);
+        }
+        self.end();
+        self.trace.set_now_ms(ended_ms);
+        (self.sight, self.vaults) = (first, vaults);
+        (self.steady, self.bridged, self.watch) = spans;
+    }
+
+    fn begin_act(
+        &mut self,
+        sim: &mut Sim<'_>,
+        act: &Act,
+        first: Sight,
+    ) -> (mpsc::Receiver<Request>, oneshot::Receiver<Result<(), String>>) {
+        let (bridge, (network, side)) = (self.host(sim, HOST), wire());
+        *bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);
+        sim.bounce(HOST);
+        let clock = Arc::new(WallClock::default());
+        let means = Means { network, clock: clock.clone(), entropy: SeededEntropy::new(self.world.seed, STREAM) };
+        let ((sender, requests), (done, result)) = (mpsc::channel(REQUESTS_MAX), oneshot::channel());
+        let played = (act.play)(Stage { office: self.office.clone(), means, first, requests: sender });
+        let mut process = Process::new(HOST.to_string(), clock);
+        process.start(mix(self.world.seed, STREAM), 1, async move { drop(done.send(played.await)) });
+        self.clients.push(process);
+        (requests, result)
+    }
+}
+
+/// The monitors have lost their past, so only a node that ends without cause and a failure of the network count.
+fn is_of_the_driver(Violation { promise, what, .. }: &Violation) -> bool {
+    *promise == "Simulation" || (*promise == "Running" && what.contains(" ended: "))
+}

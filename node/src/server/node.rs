@@ -156,10 +156,11 @@ impl Node {
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
-        let archive = options
-            .archive
-            .clone()
-            .map(|vault| Arc::new(Objects::new(vault, options.archive_copy.clone(), &config.keyring)));
+        let archiving = options.archiving;
+        let archive = options.archive.clone().map(|vault| {
+            let objects = Objects::new(vault, options.archive_copy.clone(), &config.keyring);
+            Arc::new(objects.with_cache(archiving.cached_segments))
+        });
         let replicas = Replicas::default();
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
@@ -284,10 +285,16 @@ impl Node {
                 storage: env.storage.clone(),
                 work: env.work,
                 metrics: metrics.publish.archive.clone(),
+                settings: archiving,
             };
             tasks.spawn(stopping.clone().run_until_cancelled_owned(checker.keep()).boxed());
-            let archiver =
-                Archiver { groups: groups.clone(), objects, work: env.work, metrics: metrics.publish.archive.clone() };
+            let archiver = Archiver {
+                groups: groups.clone(),
+                objects,
+                work: env.work,
+                metrics: metrics.publish.archive.clone(),
+                settings: archiving,
+            };
             tasks.spawn(stopping.clone().run_until_cancelled_owned(archiver.keep()).boxed());
         }
         let logs = LogKeeper {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::id_token::TokenVerifier;
+use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
 
@@ -25,6 +26,9 @@ pub struct Options {
     pub archive: Option<Arc<dyn Vault>>,
     /// A second place for them, independent of the first. Without it no year leaves the replicas.
     pub archive_copy: Option<Arc<dyn Vault>>,
+    /// For the simulation: shorter periods and smaller steps for the archive.
+    #[doc(hidden)]
+    pub archiving: archive::Settings,
     /// How long a node must be unreachable before its replicas are rebuilt on other nodes.
     pub repair_after: Duration,
     /// How long the membership must be stable before a balance or a split. None: `repair_after`, up to a minute.
@@ -49,6 +53,7 @@ impl Default for Options {
             id_tokens: None,
             archive: None,
             archive_copy: None,
+            archiving: archive::Settings::default(),
             repair_after: Duration::from_secs(600),
             balance_after: None,
             split_above: 64 << 30,

@@ -18,13 +18,9 @@ use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
 use raft::remote::Probe;
 
-use super::{ArchiveMetrics, Objects};
+use super::{ArchiveMetrics, Objects, Settings};
 use crate::runtime::env::Work;
 
-/// A year stays local this long after its end, so that reads of recent events never need the archive.
-const LOCAL_MS: u64 = 100 * 24 * 60 * 60 * 1_000;
-/// Rows that one step examines, and so the most that one command deletes.
-const STEP_ROWS: usize = 4_096;
 /// The pause between steps, and while there is nothing to do.
 const PAUSE: Duration = Duration::from_millis(20);
 const IDLE: Duration = Duration::from_secs(2);
@@ -35,6 +31,7 @@ pub struct Archiver {
     pub objects: Arc<Objects>,
     pub work: Work,
     pub metrics: ArchiveMetrics,
+    pub settings: Settings,
 }
 
 impl Archiver {
@@ -59,8 +56,8 @@ impl Archiver {
     async fn archive(&self, log: &Group) -> Result<(), GroupError> {
         let mut is_first = true;
         while let Some((year, from)) = self.next_step(log)? {
-            let (group, objects) = (log.clone(), self.objects.clone());
-            let step = self.work.run(move || export(&group, &objects, &year, from, is_first)).await;
+            let (group, objects, limit) = (log.clone(), self.objects.clone(), self.settings.step_rows.get());
+            let step = self.work.run(move || export(&group, &objects, &year, from, limit, is_first)).await;
             let step = step.ok_or_else(|| StorageError::Archive("the export panicked".into()))??;
             if let Some(segment) = &step.segment {
                 // A folder that only this node sees is no copy. Each voter reads both of its places.
@@ -87,7 +84,8 @@ impl Archiver {
         if !log.leads() || log.machine().level() < Level::SHARDS || self.objects.need_two_places().is_err() {
             return Ok(None);
         }
-        let first_local = year_of(self.groups.router().clock().now().before(LOCAL_MS));
+        let local_ms = self.settings.local_for.as_millis() as u64;
+        let first_local = year_of(self.groups.router().clock().now().before(local_ms));
         Ok(log.read(|state| due(state.0))?.filter(|(year, _)| year.number < first_local))
     }
 }
@@ -98,6 +96,7 @@ fn export(
     objects: &Objects,
     year: &Year,
     from: Vec<u8>,
+    limit: usize,
     is_first: bool,
 ) -> Result<ArchiveRows, GroupError> {
     let id = log.id();
@@ -105,7 +104,7 @@ fn export(
     if is_first && let Some(newest) = log.read(|state| SEGMENTS.scan(state.0).reversed().values(1))?.pop() {
         objects.read(id, &newest)?;
     }
-    let Export { rows, next } = log.read(|state| Export::read(state.0, year, &from, STEP_ROWS))?;
+    let Export { rows, next } = log.read(|state| Export::read(state.0, year, &from, limit))?;
     let fetch = |segment: &Segment| objects.fetch(id, segment);
     log.read(|state| verify(&Archived { local: state.0, fetch: Some(&fetch) }, year, &rows))?;
     Ok(ArchiveRows { year: year.number, from, next, segment: objects.write(id, year.number, &rows)? })

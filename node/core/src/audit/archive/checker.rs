@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use model::audit::archive::Segment;
 use model::base::ids::GroupId;
+use model::base::known_bugs::injected;
 use model::base::time::UnixMillis;
 use model::storage::StorageError;
 use raft::error::GroupError;
@@ -16,14 +17,9 @@ use raft::groups::Groups;
 use raft::storage::Engine;
 use serde::{Deserialize, Serialize};
 
-use super::{ArchiveMetrics, Findings, Objects, segments_after};
+use super::{ArchiveMetrics, Findings, Objects, Settings, segments_after};
 use crate::runtime::env::Work;
 
-/// The time from the end of a pass to the next, and the same after a fault or for a new leader.
-const PERIOD_MS: u64 = 7 * 24 * 3_600_000;
-const SOON_MS: u64 = 10 * 60_000;
-/// Segments between two saves of the cursor.
-const BATCH: usize = 64;
 /// The pause after each segment, and while no pass is running.
 const PAUSE: Duration = Duration::from_millis(50);
 const IDLE: Duration = Duration::from_secs(2);
@@ -47,9 +43,10 @@ struct Pass {
 
 impl Progress {
     /// The pass to work on now. A new leader does not know what its predecessor found, so it checks soon.
-    fn due(&self, now: UnixMillis, is_new_leader: bool) -> Option<Pass> {
-        let wait = if is_new_leader || self.last.bad > 0 { SOON_MS } else { PERIOD_MS };
-        let is_due = now.since(self.ended) >= wait || now.after(SOON_MS) < self.ended;
+    fn due(&self, now: UnixMillis, is_new_leader: bool, settings: &Settings) -> Option<Pass> {
+        let [period, soon] = [settings.check_every, settings.recheck_after].map(|it| it.as_millis() as u64);
+        let wait = if is_new_leader || self.last.bad > 0 { soon } else { period };
+        let is_due = now.since(self.ended) >= wait || now.after(soon) < self.ended;
         self.running.clone().or_else(|| is_due.then(Pass::default))
     }
 
@@ -66,6 +63,7 @@ pub struct Checker {
     pub storage: Arc<dyn Engine>,
     pub work: Work,
     pub metrics: ArchiveMetrics,
+    pub settings: Settings,
 }
 
 fn file_of(log: GroupId) -> String {
@@ -115,13 +113,13 @@ impl Checker {
         progress: &mut Progress,
         is_new_leader: &mut bool,
     ) -> Result<bool, GroupError> {
-        let (id, clock) = (log.id(), self.groups.router().clock());
-        let Some(mut pass) = progress.due(clock.now(), *is_new_leader) else { return Ok(false) };
-        let segments = log.read(|state| segments_after(state.0, pass.after.as_ref(), BATCH))?;
+        let (id, clock, batch) = (log.id(), self.groups.router().clock(), self.settings.check_batch.get());
+        let Some(mut pass) = progress.due(clock.now(), *is_new_leader, &self.settings) else { return Ok(false) };
+        let segments = log.read(|state| segments_after(state.0, pass.after.as_ref(), batch))?;
         if segments.is_empty() && pass.after.is_none() {
             return Ok(false);
         }
-        let has_more = segments.len() == BATCH;
+        let has_more = segments.len() == batch && !injected("archive-check-ends-early");
         for segment in segments {
             let (objects, checked) = (self.objects.clone(), segment.clone());
             let found = self.work.run(move || objects.mend(id, &checked)).await.ok_or_else(panicked)?;
@@ -149,19 +147,24 @@ impl Checker {
 mod tests {
     use super::*;
 
+    const PERIOD_MS: u64 = 7 * 24 * 3_600_000;
+    const SOON_MS: u64 = 10 * 60_000;
+
     #[test]
     fn a_pass_is_due_weekly_and_soon_after_a_fault_or_an_election() {
         let (ended, fault) = (UnixMillis(1 << 40), Findings { bad: 1, ..Findings::default() });
         let (clean, faulty) =
             (Progress { ended, ..Progress::default() }, Progress { ended, last: fault, ..Progress::default() });
-        let is_due = |progress: &Progress, ms, is_new_leader| progress.due(ended.after(ms), is_new_leader).is_some();
+        let settings = &Settings::default();
+        let is_due =
+            |progress: &Progress, ms, is_new_leader| progress.due(ended.after(ms), is_new_leader, settings).is_some();
         assert_eq!([PERIOD_MS - 1, PERIOD_MS].map(|ms| is_due(&clean, ms, false)), [false, true]);
         assert_eq!([SOON_MS - 1, SOON_MS].map(|ms| is_due(&clean, ms, true)), [false, true]);
         assert_eq!([SOON_MS - 1, SOON_MS].map(|ms| is_due(&faulty, ms, false)), [false, true]);
-        assert!(clean.due(ended.before(PERIOD_MS), false).is_some(), "the clock was wrong at the last pass");
+        assert!(clean.due(ended.before(PERIOD_MS), false, settings).is_some(), "the clock was wrong at the last pass");
 
         let running = Progress { running: Some(Pass { after: None, found: fault }), ..clean };
-        assert_eq!(running.due(ended, false).map(|pass| pass.found.bad), Some(1));
+        assert_eq!(running.due(ended, false, settings).map(|pass| pass.found.bad), Some(1));
         assert_eq!([running.faults(), faulty.faults()], [(1, 0); 2]);
     }
 }

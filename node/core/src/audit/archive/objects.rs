@@ -8,6 +8,7 @@ use model::audit::archive::{Segment, SegmentRows};
 use model::audit::merkle::Hash;
 use model::base::codec;
 use model::base::ids::{GroupId, to_hex};
+use model::base::known_bugs::injected;
 use model::keys::seal::{Keyring, Scope, Sealed};
 use model::storage::archive::RowKey;
 use model::storage::tables::SEGMENTS;
@@ -15,10 +16,8 @@ use model::storage::{Result, State, StorageError};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::Settings;
 use crate::runtime::vault::Vault;
-
-/// Segments that are kept in memory.
-const CACHED_MAX: usize = 32;
 
 /// What a check found, in segments.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -54,6 +53,7 @@ pub struct Objects {
     ring: Keyring,
     /// The most recently used first.
     cache: Mutex<VecDeque<(Hash, Arc<SegmentRows>)>>,
+    cached_max: usize,
 }
 
 fn name_of(group: GroupId, segment: &Segment) -> String {
@@ -105,7 +105,13 @@ impl Objects {
     pub fn new(vault: Arc<dyn Vault>, copy: Option<Arc<dyn Vault>>, ring: &Keyring) -> Self {
         let (first, second) =
             (Place { vault, flag: "--archive" }, copy.map(|vault| Place { vault, flag: "--archive-copy" }));
-        Self { first, second, ring: ring.for_archive(), cache: Mutex::default() }
+        let cached_max = Settings::default().cached_segments;
+        Self { first, second, ring: ring.for_archive(), cache: Mutex::default(), cached_max }
+    }
+
+    /// Keeps so many segments in memory.
+    pub fn with_cache(self, cached_max: usize) -> Self {
+        Self { cached_max, ..self }
     }
 
     fn all(&self) -> impl Iterator<Item = &Place> {
@@ -121,6 +127,15 @@ impl Objects {
         self.second.as_ref().map(drop).ok_or_else(|| failed("the node was started without --archive-copy"))
     }
 
+    /// Fails unless there are two places, and a step succeeds in both.
+    fn in_both(&self, step: impl Fn(&Place) -> Result<()>) -> Result<()> {
+        self.need_two_places()?;
+        if injected("archive-one-place-suffices") && self.all().filter(|place| step(place).is_ok()).count() > 0 {
+            return Ok(());
+        }
+        self.all().try_for_each(step)
+    }
+
     /// Stores rows and reads them back. Equal rows give the same object, so a repeated step leaves nothing behind.
     pub(super) fn write(&self, group: GroupId, year: u16, rows: &SegmentRows) -> Result<Option<Segment>> {
         let ends = rows.0.keys().next().cloned().zip(rows.0.keys().next_back().cloned());
@@ -131,8 +146,7 @@ impl Objects {
         if self.open(&object)? != *rows {
             return Err(failed(format!("{} does not read back as it was written", name_of(group, &segment))));
         }
-        self.need_two_places()?;
-        self.all().try_for_each(|place| place.write(group, &segment, &object))?;
+        self.in_both(|place| place.write(group, &segment, &object))?;
         Ok(Some(segment))
     }
 
@@ -150,8 +164,7 @@ impl Objects {
 
     /// Fails unless this node reads a segment from two places.
     pub fn confirm(&self, group: GroupId, segment: &Segment) -> Result<()> {
-        self.need_two_places()?;
-        self.all().try_for_each(|place| self.open(&place.read(group, segment)?).map(drop))
+        self.in_both(|place| self.open(&place.read(group, segment)?).map(drop))
     }
 
     /// Reads a segment in every place, and changes nothing. Returns the faults too.
@@ -194,7 +207,7 @@ impl Objects {
         let mut cache = lock();
         cache.retain(|(digest, _)| *digest != segment.digest);
         cache.push_front((segment.digest, rows.clone()));
-        cache.truncate(CACHED_MAX);
+        cache.truncate(self.cached_max);
         Ok(rows)
     }
 }

@@ -44,7 +44,7 @@ impl Service<Request<Body>> for Echo {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         let streams = request.uri().path().ends_with("/Batch");
-        let method = self.0.methods[if streams { BATCH } else { SCREEN }].clone();
+        let method = self.0.api().expect("descriptors").methods[if streams { BATCH } else { SCREEN }].clone();
         let mut grpc = Grpc::new(Reading(method.input()));
         if streams {
             let rows = service_fn(move |request: tonic::Request<Streaming<DynamicMessage>>| {
@@ -175,9 +175,10 @@ async fn a_stream_is_answered_line_by_line_up_to_what_cannot_be_read_or_served()
 async fn the_description_has_every_call_with_its_words_and_refers_to_nothing_that_it_lacks() {
     let (status, _, lines) = ask(Request::get(DESCRIPTION), "").await;
     let (document, rest) = (&lines[0], Rest::new().expect("descriptors"));
-    let calls: usize = rest.methods[SCREEN].parent_pool().services().map(|service| service.methods().len()).sum();
+    let api = rest.api().expect("descriptors");
+    let calls: usize = api.pool.services().map(|service| service.methods().len()).sum();
     assert_eq!((status, document["paths"].as_object().expect("paths").len()), (200, calls), "no two share a path");
-    for method in rest.methods.values() {
+    for method in api.methods.values() {
         assert_eq!(method.is_client_streaming(), method.is_server_streaming(), "{} streams one way", method.name());
     }
     let words = &document["components"]["schemas"]["ScreenRequest"]["properties"]["limit"]["description"];

@@ -13,7 +13,7 @@ mod unique_fields;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
@@ -37,16 +37,31 @@ const JSON: &str = "application/json";
 /// A document of JSON on each line, for the calls that stream.
 const JSON_LINES: &str = "application/x-ndjson";
 
-/// Serves JSON beside the gRPC services that it is laid over; clones share it.
-#[derive(Clone)]
+/// Serves JSON beside the gRPC services that it is laid over; clones share it. The default reads the API's descriptors
+/// at the first JSON request, so that a node starts sooner.
+#[derive(Clone, Default)]
 pub struct Rest {
-    methods: Arc<BTreeMap<String, MethodDescriptor>>,
-    description: Bytes,
+    api: Arc<OnceLock<Api>>,
+}
+
+struct Api {
+    pool: DescriptorPool,
+    methods: BTreeMap<String, MethodDescriptor>,
+    description: OnceLock<Bytes>,
 }
 
 impl Rest {
     /// For every call of the public API.
     pub fn new() -> Result<Self, DescriptorError> {
+        let rest = Self::default();
+        rest.api()?;
+        Ok(rest)
+    }
+
+    fn api(&self) -> Result<&Api, DescriptorError> {
+        if let Some(api) = self.api.get() {
+            return Ok(api);
+        }
         let pool = DescriptorPool::decode(proto::v1::DESCRIPTORS)?;
         let mut methods = BTreeMap::new();
         for service in pool.services() {
@@ -55,17 +70,24 @@ impl Rest {
                 methods.insert(path, method);
             }
         }
-        let description = openapi::document(&pool, &methods).to_string().into();
-        Ok(Self { methods: Arc::new(methods), description })
+        Ok(self.api.get_or_init(|| Api { pool, methods, description: OnceLock::new() }))
     }
 
     async fn answer(self, services: Routes, request: Request<Body>) -> Result<Response<Body>, Problem> {
         let path = request.uri().path();
+        let api = self.api().map_err(|error| {
+            Problem::new(
+                StatusCode::INTERNAL_SERVER_ERROR,
+                "internal",
+                format!("cannot read the API's descriptors: {error}"),
+            )
+        })?;
         if path == DESCRIPTION {
             expect(Method::GET, &request)?;
-            return Ok(json::response(StatusCode::OK, JSON, http_body_util::Full::new(self.description)));
+            let text = api.description.get_or_init(|| openapi::document(&api.pool, &api.methods).to_string().into());
+            return Ok(json::response(StatusCode::OK, JSON, http_body_util::Full::new(text.clone())));
         }
-        let method = self.methods.get(path).ok_or_else(|| {
+        let method = api.methods.get(path).ok_or_else(|| {
             Problem::new(StatusCode::NOT_FOUND, "unknown-call", format!("there is no such call: see {DESCRIPTION}"))
         })?;
         expect(Method::POST, &request)?;

@@ -106,16 +106,10 @@ pub(super) async fn serve(
         response
     });
     let server = tonic::transport::Server::builder().layer(dated);
+    // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
+    // loopback.
     #[cfg(feature = "rocksdb")]
-    let server = match rest::Rest::new() {
-        // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
-        // loopback.
-        Ok(rest) => server.accept_http1(parts.gate.authority().is_some()).layer(rest),
-        Err(error) => {
-            unserved.get_or_init(|| error.to_string());
-            return;
-        }
-    };
+    let server = server.accept_http1(parts.gate.authority().is_some()).layer(rest::Rest::default());
     let served = server
         .max_concurrent_streams(CONNECTION_REQUESTS_MAX)
         // A client may cancel all its calls while this node stalls. By default 21 of those close the connection.

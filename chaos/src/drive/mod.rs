@@ -131,6 +131,11 @@ impl Run {
     }
 }
 
+/// A step of turmoil visits every link for every host, so only the fastest networks take one each millisecond.
+fn network_step_ms(world: &World) -> u64 {
+    world.latency_ms.0.clamp(1, 2)
+}
+
 /// Tokio drops what is left of a runtime in an order that depends on task numbers, which count through a whole process: a run
 /// begins at the same number, whatever ran before it.
 fn align_task_ids() {
@@ -158,7 +163,7 @@ pub fn run(world: World, trace: Trace) -> Run {
         .rng_seed(mix(world.seed, 3))
         .epoch(UNIX_EPOCH + Duration::from_millis(EPOCH_MS))
         .simulation_duration(Duration::from_secs(3_600))
-        .tick_duration(Duration::from_millis(1))
+        .tick_duration(Duration::from_millis(network_step_ms(&world)))
         .min_message_latency(Duration::from_millis(1))
         .max_message_latency(Duration::from_millis(world.latency_ms.0.max(1)))
         .tcp_capacity(65_536)
@@ -473,7 +478,9 @@ impl Driver {
         for client in &mut self.clients {
             client.tick(now);
         }
-        if let Err(error) = sim.step() {
+        if now.is_multiple_of(network_step_ms(&self.world))
+            && let Err(error) = sim.step()
+        {
             self.sight.violated("Simulation", error.to_string());
         }
         self.cut_transfers(sim, now);

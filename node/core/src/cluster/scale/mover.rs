@@ -293,7 +293,8 @@ impl Mover {
         moves: &Moves,
         frozen: bool,
     ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
-        let pace = scene.pace(scene.to, 1);
+        let source = scene.distances.get(&scene.from.id()).filter(|_| scene.from.is_mirror());
+        let pace = scene.pace(scene.to, 1).after_fetch(source);
         let (mut pass, mut copied) = (Pass::over(slots_of(moves)), 0);
         if !frozen {
             // Makes the group the destination of every slot, including those without a difference.

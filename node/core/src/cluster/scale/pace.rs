@@ -47,6 +47,11 @@ impl Pace {
         Self { rate: rate.max(1), travel: distance.map(Distance::least).unwrap_or_default() }
     }
 
+    /// For rows that are first fetched from a group on other nodes. That round trip loads nothing either.
+    pub fn after_fetch(self, source: Option<&Distance>) -> Self {
+        Self { travel: self.travel + source.map(Distance::least).unwrap_or_default(), ..self }
+    }
+
     /// Rows of one entry.
     pub fn rows(self) -> usize {
         ((self.rate / PARTS_A_SECOND) as usize).clamp(PART_ROWS_MIN, PART_ROWS)
@@ -80,6 +85,12 @@ mod tests {
     fn a_slow_cluster_slows_the_move_but_an_election_or_an_empty_slot_does_not() {
         let pause = |rows, took| Pace::of(2_000, None).pause(rows, Duration::from_millis(took)).as_millis();
         assert_eq!([pause(16, 1), pause(16, 30), pause(16, 2_500), pause(0, 30)], [8, 210, 1_000, 0]);
+    }
+
+    #[test]
+    fn a_far_source_is_not_taken_for_a_busy_one() {
+        let pace = Pace::of(2_000, Some(&distance([60]))).after_fetch(Some(&distance([70])));
+        assert_eq!(pace.pause(16, Duration::from_millis(135)).as_millis(), 35);
     }
 
     #[test]

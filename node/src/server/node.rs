@@ -169,6 +169,9 @@ impl Node {
             work: env.work,
         });
         groups.serve_peers(&host);
+        if let Some(lease) = options.recovery_lease {
+            groups.shorten_lease(lease);
+        }
         groups.keep_journals(config.island.copy_age_max, options.journal_bytes);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
@@ -323,8 +326,8 @@ impl Node {
         groups.iter().try_for_each(|group| starter.start(group))?;
         tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)).boxed());
         tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
-        let recoverer =
-            Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), env.vault.clone(), env.work);
+        let stores = (env.vault.clone(), options.recovery_stores.clone());
+        let recoverer = Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), stores, env.work);
         tasks.spawn(recoverer.clone().keep(stopping.clone()).boxed());
         keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());

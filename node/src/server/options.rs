@@ -1,5 +1,6 @@
 //! The optional parts and settings of a node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,6 +21,12 @@ pub struct Options {
     /// For tests: search indexing waits while this is false.
     #[doc(hidden)]
     pub indexing_gate: Option<tokio::sync::watch::Receiver<bool>>,
+    /// For tests: a shorter lease for a recovery to wait out. All nodes need the same.
+    #[doc(hidden)]
+    pub recovery_lease: Option<Duration>,
+    /// For tests: the backup stores that a recovery finds at these locations.
+    #[doc(hidden)]
+    pub recovery_stores: BTreeMap<String, Arc<dyn Vault>>,
     /// The verifier for single sign-on.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
     /// The place for closed audit years that all nodes share.
@@ -50,6 +57,8 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             indexing_gate: None,
+            recovery_lease: None,
+            recovery_stores: BTreeMap::new(),
             id_tokens: None,
             archive: None,
             archive_copy: None,

@@ -150,6 +150,7 @@ impl Group {
 
     /// When the copy last had all that was committed, and the round trip to its source.
     pub(crate) fn fresh_at(&self) -> Option<(Instant, Duration)> {
+        let leased = self.leased_until(Instant::now())?;
         if self.is_superseded() {
             return None;
         }
@@ -164,7 +165,7 @@ impl Group {
             // Kept: when it leads no more, the copy is as old as it was then, and not unknown until the next leader speaks.
             heard.heard(confirmed, committed, applied);
         }
-        Some((heard.take(applied)?, heard.round_trip))
+        Some((heard.take(applied)?.min(leased), heard.round_trip))
     }
 
     /// The staleness beyond what the distance to the leader explains. It tells a cut line from a long one.

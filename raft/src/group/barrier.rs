@@ -49,6 +49,7 @@ impl Group {
         if planted(KnownBug::FollowerServesLinearizable) {
             return Ok(self.status().applied);
         }
+        let deadline = self.await_lease(deadline).await?;
         let begun = Instant::now();
         let left = || deadline.saturating_sub(begun.elapsed());
         if self.is_mirror() {

@@ -5,6 +5,7 @@ mod age;
 mod at_leader;
 mod barrier;
 mod event_batch;
+mod lease;
 mod members;
 mod proposer;
 mod purge;
@@ -351,8 +352,12 @@ impl Group {
         if let Some(refusal) = self.above_its_level(&envelope.command, deadline).await? {
             return Ok(Outcome::Refused(refusal));
         }
+        let deadline = self.await_lease(deadline).await?;
         self.at_leader(deadline, ATTEMPT, true, async |leader, left| match leader {
-            None => self.propose_here(envelope.clone()).await.map(|(outcome, _)| outcome),
+            None => {
+                let (outcome, index) = self.propose_here(envelope.clone()).await?;
+                self.acknowledge_under_lease(index).map(|()| outcome)
+            }
             Some((node, address)) => self.forward(envelope, node, &address, left).await,
         })
         .await
@@ -378,7 +383,7 @@ impl Group {
             };
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
-            self.acknowledge(reply.index)?;
+            self.acknowledge_under_lease(reply.index)?;
             if self.is_mirror() {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }

@@ -36,6 +36,8 @@ type Cap = (u64, Arc<Position>);
 pub(crate) struct Recoveries {
     pub directory: OnceLock<WeakGroup>,
     pub peer: OnceLock<Weak<dyn RecoveryPeer>>,
+    /// Set only by tests.
+    pub lease: OnceLock<Duration>,
     /// With the directory's `powers` when it was read.
     known: Mutex<(Option<u64>, Known)>,
     caps: Mutex<BTreeMap<GroupId, Cap>>,
@@ -56,7 +58,7 @@ impl Recoveries {
 
 impl Group {
     /// The directory, if this is a group that can be recovered.
-    fn recovering_directory(&self) -> Option<Group> {
+    pub(super) fn recovering_directory(&self) -> Option<Group> {
         self.shared().recoveries.directory.get().filter(|_| self.id().is_records())?.upgrade()
     }
 

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::base::codec::{self, Stored};
 use model::base::ids::{GroupId, NodeId};
@@ -43,6 +44,12 @@ impl Groups {
     #[doc(hidden)]
     pub fn serve_recovery(&self, peer: &Arc<dyn RecoveryPeer>) {
         self.0.shared.recoveries.peer.get_or_init(|| Arc::downgrade(peer));
+    }
+
+    /// Shortens the lease that a recovery waits out. Only for tests, which must do so on all nodes.
+    #[doc(hidden)]
+    pub fn shorten_lease(&self, lease: Duration) {
+        self.0.shared.recoveries.lease.get_or_init(|| lease);
     }
 
     /// Describes the copy of a group that this node reads.

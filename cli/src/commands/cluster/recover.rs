@@ -12,6 +12,7 @@ use model::access::function::Function;
 use model::audit::note::Note;
 use model::base::ids::GroupId;
 use model::cluster::recovery::SignedPlan;
+use model::command::recovery::refuse_kind;
 
 use crate::context::Globals;
 use crate::signing_key;
@@ -82,6 +83,10 @@ pub(crate) fn definition() -> clap::Command {
 pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Plan { group, reason, from, reader, out } => {
+            // Without that group, a node can neither admit the call nor audit its refusal.
+            if let Some(refusal) = refuse_kind(group) {
+                return Err(CliError::Usage(refusal));
+            }
             let (group, reader) = (group.to_string(), reader.unwrap_or(0));
             plan(globals, v1::PlanRecoveryRequest { group, reason, from, reader }, &out).await
         }

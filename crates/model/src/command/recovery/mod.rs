@@ -89,16 +89,26 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
     done(writes)
 }
 
+/// The remedy for a group that cannot be recovered alone.
+pub const WHOLE_RESTORE: &str = "a whole restore: stop the core nodes, run `portcullis-node backup salvage` on each \
+                                 survivor, and give the results and the backups to `portcullis-node restore plan`";
+
+/// Why a group of this kind is never recovered alone. A cluster that has lost one may be unable to say so itself.
+pub fn refuse_kind(group: GroupId) -> Option<String> {
+    let reason = match group {
+        GroupId::Records(_) => return None,
+        GroupId::Directory => "it orders and fences every recovery",
+        GroupId::Audit(_) => "its signed log would fork",
+    };
+    Some(format!("{group} cannot be recovered alone, because {reason}; it needs {WHOLE_RESTORE}"))
+}
+
 /// Why a group of this cluster cannot be recovered, whatever the plan.
 pub fn refuse_group(view: &dyn View, group: GroupId) -> Read<Option<String>> {
     let count = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
     let split = view.state().open_split().map_err(unreadable)?;
     Ok(Some(match group {
-        GroupId::Directory => "a lost directory needs a whole restore (`portcullis-node restore`)".into(),
-        GroupId::Audit(_) => format!(
-            "{group} cannot be recovered alone, because its signed log would fork; it needs a whole restore \
-             (`portcullis-node restore`)"
-        ),
+        GroupId::Directory | GroupId::Audit(_) => return Ok(refuse_kind(group)),
         GroupId::Records(number) if number >= count || is_removed(view, group)? => {
             format!("{group} is not a group of this cluster")
         }

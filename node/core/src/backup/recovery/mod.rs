@@ -48,6 +48,7 @@ pub struct Recoverer {
     replicas: Replicas,
     /// This node's own backups.
     vault: Option<Arc<dyn Vault>>,
+    locations: stores::Locations,
     work: Work,
     /// What each recovery last did or waited for on this node.
     notes: Mutex<BTreeMap<GroupId, String>>,
@@ -66,10 +67,17 @@ async fn propose(group: &Group, command: Command) -> Result<()> {
 }
 
 impl Recoverer {
-    /// It answers the other nodes from now on.
-    pub fn new(groups: Groups, keys: Keys, replicas: Replicas, vault: Option<Arc<dyn Vault>>, work: Work) -> Arc<Self> {
+    /// It answers the other nodes from now on. `given` has stores that stand in for locations.
+    pub fn new(
+        groups: Groups,
+        keys: Keys,
+        replicas: Replicas,
+        (vault, given): (Option<Arc<dyn Vault>>, stores::Given),
+        work: Work,
+    ) -> Arc<Self> {
         let (notes, search) = Default::default();
-        let recoverer = Arc::new(Self { groups, keys, replicas, vault, work, notes, search });
+        let locations = stores::Locations(given);
+        let recoverer = Arc::new(Self { groups, keys, replicas, vault, locations, work, notes, search });
         recoverer.groups.serve_recovery(&(recoverer.clone() as Arc<dyn RecoveryPeer>));
         recoverer
     }

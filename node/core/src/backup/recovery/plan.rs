@@ -14,7 +14,7 @@ use model::cluster::placement::{self, Cluster, holders_for};
 use model::cluster::recovery::{Ledger, PLAN_BYTES_MAX, Plan, SignedPlan, Source, Survey, Watch, disputed_slots};
 use model::cluster::scale::{Holdings, Moved};
 use model::command::later::Later;
-use model::command::recovery::{BeginRecovery, refuse_group, watch_mark};
+use model::command::recovery::{BeginRecovery, WHOLE_RESTORE, refuse_group, watch_mark};
 use model::storage::Overlay;
 use raft::group::Group;
 
@@ -85,7 +85,9 @@ impl Recoverer {
     async fn lost(&self, id: GroupId) -> Result<(&Group, Survey)> {
         let directory = self.directory()?;
         if directory.linearize(DEADLINE).await.is_err() {
-            return Err(unfit("the directory has no quorum; if it is lost for good, only a whole restore helps"));
+            return Err(unfit(format!(
+                "the directory has no quorum; if it is lost for good, it needs {WHOLE_RESTORE}"
+            )));
         }
         if directory.machine().level() < Level::REPAIR {
             return Err(unfit(format!("this needs feature level {}; below it, use a whole restore", Level::REPAIR)));
@@ -128,7 +130,7 @@ impl Recoverer {
         let leaderless = Vec::from_iter(leaderless.map(|(other, _)| *other));
         if let Some(other) = leaderless.iter().find(|other| !other.is_records()) {
             return Err(unfit(format!(
-                "{other} has no quorum either; if it is lost for good, only a whole restore helps"
+                "{other} has no quorum either; if it is lost for good, it needs {WHOLE_RESTORE}"
             )));
         }
         self.check_source(group, &source, &watch).await?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::base::ids::NodeId;
+use model::base::known_bugs::injected;
 use model::cluster::backup::{Digest, Mark};
 use model::cluster::recovery::{Ledger, Recovery, Source, Survey};
 use model::cluster::scale::Moved;
@@ -13,6 +14,7 @@ use model::command::recovery::rebuild::{carry, owned, replay_ledger, resume};
 use model::storage::ledger::LedgerEntry;
 use raft::group::Group;
 use raft::groups::Reseed;
+use tokio::time::{Instant, sleep_until};
 
 use super::peers::{Request, WatchPage};
 use super::plan::refuse_moved;
@@ -24,8 +26,9 @@ use crate::runtime::error::Result;
 const RETRY_MAX: Duration = Duration::from_secs(15);
 
 /// What earlier attempts have done.
-#[derive(Default)]
 struct Done {
+    /// From then on, no node relies on the old log.
+    fenced_at: Instant,
     has_source: bool,
     /// The position of the watch set that was carried over.
     carried: Option<Mark>,
@@ -35,7 +38,8 @@ impl Recoverer {
     /// Returns once the group runs here, or another recovery has replaced this one.
     pub(super) async fn rebuild(&self, group: &Group, recovery: &Recovery) -> Result<()> {
         let Some(reseed) = self.groups.reseed(group, recovery.first).await? else { return Ok(()) };
-        let (reseed, mut done, mut pause) = (Arc::new(reseed), Done::default(), PAUSE);
+        let mut done = Done { fenced_at: Instant::now() + group.fence_time(), has_source: false, carried: None };
+        let (reseed, mut pause) = (Arc::new(reseed), PAUSE);
         while group.log_start() == recovery.first {
             match self.attempt(group, recovery, &reseed, &mut done).await {
                 Err(error) if reseed.applied().is_none_or(|at| at.index < recovery.first) => {
@@ -57,6 +61,11 @@ impl Recoverer {
         }
         let own = reseed.applied().filter(|own| *own >= plan.source.last);
         let own = own.ok_or_else(|| unfit("the source ends before the entry that the plan names; make a new plan"))?;
+        // Before the other groups are read: until then, they may drop messages that only the old log has taken.
+        if Instant::now() < done.fenced_at {
+            self.note(id, "waiting until the leases of unreachable nodes have expired");
+            sleep_until(done.fenced_at).await;
+        }
         let others = self.cut_off_old_log(recovery).await?;
 
         // Any copy will do that has what the plan promises, so no single node is needed.
@@ -74,7 +83,7 @@ impl Recoverer {
         let holdings = self.holdings_with(id, moved)?;
         refuse_moved(&holdings, (id, own.index), &newest)?;
         let slots = owned(&holdings, id);
-        if let Some((node, at)) = ahead.filter(|(_, at)| Some(*at) > done.carried) {
+        if let Some((node, at)) = ahead.filter(|(_, at)| Some(*at) > done.carried && !injected("mirrors-not-carried")) {
             self.note(id, format!("copying the lookouts of entry {} from node {node}", at.index));
             self.carry_over(group, (node, at), (reseed, slots)).await?;
             done.carried = Some(at);

@@ -1,5 +1,6 @@
 //! Reads one group's backups and retention ledger, in this node's own store or in locations that an operator names.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
 use futures_util::FutureExt;
@@ -27,6 +28,23 @@ pub(super) struct Findings {
 pub(super) struct Search {
     of: (GroupId, Vec<String>),
     findings: Shared<BoxFuture<'static, Result<Findings>>>,
+}
+
+/// Stores by location.
+pub type Given = BTreeMap<String, Arc<dyn Vault>>;
+
+/// Opens the locations that operators name. A store that the node was given stands in for its location.
+#[derive(Clone)]
+pub(super) struct Locations(pub Given);
+
+impl Locations {
+    fn open(&self, place: &str) -> Result<Arc<dyn Vault>> {
+        self.0.get(place).map_or_else(|| open(place), |store| Ok(store.clone()))
+    }
+
+    fn stores_in(&self, place: &str) -> Result<Vec<String>> {
+        if self.0.contains_key(place) { Ok(vec![place.to_string()]) } else { stores_in(place) }
+    }
 }
 
 fn unreadable(error: BackupError) -> ApiError {
@@ -134,8 +152,9 @@ impl Recoverer {
         after: u64,
     ) -> Result<Vec<LedgerEntry>> {
         let (own, ring, cluster) = (self.own_archive(), self.keys.ring(), self.groups.router().cluster());
+        let locations = self.locations.clone();
         self.beside(move || {
-            let named = place.map(|place| open(&place)).transpose()?.map(|vault| Archive { vault, ring });
+            let named = place.map(|place| locations.open(&place)).transpose()?.map(|vault| Archive { vault, ring });
             let Some(archive) = named.or(own) else { return Ok(Vec::new()) };
             archive.ledger_after((cluster, group), after).map_err(unreadable)
         })
@@ -157,11 +176,13 @@ impl Recoverer {
     fn begin_search(&self, of: (GroupId, Vec<String>)) -> Search {
         let (router, ring, work, places) = (self.groups.router(), self.keys.ring(), self.work, of.1.clone());
         let (wanted, me) = ((router.cluster(), router.epoch(), of.0), router.me());
+        let locations = self.locations.clone();
         let read = move || -> Result<Findings> {
             let mut findings = Findings::default();
             for named in &places {
-                for place in stores_in(named)? {
-                    findings.add(&Archive { vault: open(&place)?, ring: ring.clone() }, wanted, (me, &place))?;
+                for place in locations.stores_in(named)? {
+                    let archive = Archive { vault: locations.open(&place)?, ring: ring.clone() };
+                    findings.add(&archive, wanted, (me, &place))?;
                 }
             }
             Ok(findings)
@@ -174,11 +195,11 @@ impl Recoverer {
 
     /// The backup that a plan names, up to its manifest.
     pub(super) async fn planned_backup(&self, backup: Backup) -> Result<Found> {
-        let ring = self.keys.ring();
+        let (ring, locations) = (self.keys.ring(), self.locations.clone());
         self.beside(move || {
             let Backup { place, name, manifest } = backup;
             let missing = || unfit(format!("{place} no longer has {name} as the plan names it"));
-            let (found, _) = Archive { vault: open(&place)?, ring }.find(&name).map_err(unreadable)?;
+            let (found, _) = Archive { vault: locations.open(&place)?, ring }.find(&name).map_err(unreadable)?;
             let mut found = found.ok_or_else(missing)?;
             let at = found.chain.0.iter().position(|(digest, _)| *digest == manifest).ok_or_else(missing)?;
             found.chain.0.truncate(at + 1);

@@ -1,0 +1,63 @@
+//! The lease that fences a recovered group's old replicas (decision 105). They may keep a quorum while they cannot hear of
+//! the recovery. So a node relies on a records group only for a while after it last had the whole directory, and a
+//! recovery waits that long. The node that answers the caller needs the lease; the group's leader does not.
+
+use std::time::Duration;
+
+use model::base::known_bugs::injected;
+use model::cluster::level::Level;
+use tokio::time::{Instant, sleep};
+
+use super::Group;
+use crate::error::GroupError;
+
+/// It must be the same on all nodes, and a later release may not lengthen it.
+const LEASE: Duration = Duration::from_secs(30);
+const LOOK: Duration = Duration::from_millis(25);
+const EXPIRED: &str = "this node has not heard from the directory, and cannot tell whether the group was recovered";
+
+impl Group {
+    fn lease(&self) -> Duration {
+        self.shared().recoveries.lease.get().copied().unwrap_or(LEASE)
+    }
+
+    /// How long after a recovery was ordered some node may still rely on the old log. It allows for clock drift.
+    #[doc(hidden)]
+    pub fn fence_time(&self) -> Duration {
+        self.lease() + self.lease() / 10
+    }
+
+    /// The latest moment, up to `at`, before which no new log can have started without this node's knowledge. Ask it
+    /// before [`Self::log_start`]. None if the directory was not heard since the start.
+    pub(super) fn leased_until(&self, at: Instant) -> Option<Instant> {
+        let Some(directory) = self.recovering_directory() else { return Some(at) };
+        // A copy of the directory that is being rebuilt has no level.
+        if directory.machine().level().max(self.machine().level()) < Level::REPAIR || injected("old-log-never-fenced") {
+            return Some(at);
+        }
+        Some(at.min(directory.fresh_at()?.0 + self.lease()))
+    }
+
+    fn has_lease(&self) -> bool {
+        let now = Instant::now();
+        self.leased_until(now) == Some(now)
+    }
+
+    /// Waits for the lease, and returns what is left of the deadline.
+    pub(super) async fn await_lease(&self, deadline: Duration) -> Result<Duration, GroupError> {
+        let mut left = deadline;
+        while !self.has_lease() {
+            left = left.checked_sub(LOOK).ok_or_else(|| self.unavailable(EXPIRED))?;
+            sleep(LOOK).await;
+        }
+        Ok(left)
+    }
+
+    /// [`Self::acknowledge`] for the node that reports the write to its caller.
+    pub(super) fn acknowledge_under_lease(&self, index: u64) -> Result<(), GroupError> {
+        match self.has_lease() {
+            true => self.acknowledge(index),
+            false => Err(GroupError::Unknown { group: self.id(), reason: EXPIRED.into() }),
+        }
+    }
+}

@@ -23,5 +23,4 @@ pub use node_core::services::search::other_world;
 pub use node_core::{audit, backup, config};
 pub use server::node::Node;
 pub use server::options::Options;
-#[cfg(feature = "rocksdb")]
 pub use server::reset;

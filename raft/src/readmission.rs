@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::injected;
 use openraft::async_runtime::WatchReceiver;
 use sha2::{Digest, Sha256};
 use tonic::Status;
@@ -101,7 +102,8 @@ impl Group {
         let index = self.linearize(DEADLINE).await.ok()?;
         let mirrored = self.machine().serving_mirror().map(|mirror| mirror.journal.position());
         let position = mirrored.unwrap_or_else(|| self.machine().replica_position());
-        let floor = position.applied.filter(|id| id.index >= index && !position.has_member(node))?;
+        let has_left = !position.has_member(node) || injected("member-is-reset");
+        let floor = position.applied.filter(|id| id.index >= index && has_left)?;
         Some((self.id().number(), floor))
     }
 }
@@ -113,7 +115,8 @@ impl Groups {
         let known = self.get(GroupId::Directory).ok()?.read(|state| state.nodes()).ok()?;
         let is_recorded = self.router().incarnations().recorded().contains_key(&node);
         let is_known = is_recorded || known.iter().any(|known| known.node == node);
-        if !is_known || self.iter().any(|group| group.address_of(node).is_some()) {
+        let is_member = self.iter().any(|group| group.address_of(node).is_some());
+        if !is_known || (is_member && !injected("member-is-reset")) {
             return Some(Vec::new());
         }
         let mut asked = Vec::new();

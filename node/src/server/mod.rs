@@ -1,10 +1,11 @@
 //! Configures, starts and stops a node.
 
+#[cfg(feature = "rocksdb")]
+mod data_dir;
 mod host;
 pub mod join;
 pub mod listener;
 pub mod node;
 pub mod options;
-#[cfg(feature = "rocksdb")]
 pub mod reset;
 mod services;

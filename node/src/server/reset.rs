@@ -3,9 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
-use std::fs::{self, File};
 use std::io;
-use std::path::Path;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -13,9 +11,7 @@ use model::base::ids::GroupId;
 use raft::groups::Groups;
 use raft::incarnation::OUTDATED_FILE;
 use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, PEERS_FILE, RESET_FILE};
-use raft::storage::rocks::lock_file;
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
-use rustix::process::{FlockType, fcntl_getlk};
 
 use super::join::{identity_from, outsider};
 use node_core::config::{Config, Start};
@@ -42,8 +38,24 @@ const MOVED: [&str; 11] = [
     "groups",
 ];
 
+/// What a reset does to a data directory besides writing small files.
+#[doc(hidden)]
+pub trait DataDirectory: Sync {
+    /// Fails if another process has its stores open.
+    fn refuse_in_use(&self) -> io::Result<()>;
+    /// Durably moves the files and folders whose names have this prefix into a subfolder.
+    fn move_aside(&self, prefix: &str, folder: &str) -> io::Result<()>;
+}
+
 /// Before the start: resets a damaged or emptied data directory, if a member confirms that this node is in no group.
-pub async fn if_taken_out(data_dir: &Path, config: &Config, env: &Env) -> Result<(), NodeError> {
+#[cfg(feature = "rocksdb")]
+pub async fn if_taken_out(data_dir: &std::path::Path, config: &Config, env: &Env) -> Result<(), NodeError> {
+    if_taken_out_in(&super::data_dir::OnDisk(data_dir), config, env).await
+}
+
+/// The same for any kind of data directory.
+#[doc(hidden)]
+pub async fn if_taken_out_in(data_dir: &dyn DataDirectory, config: &Config, env: &Env) -> Result<(), NodeError> {
     let engine = &*env.storage;
     let old = match Identity::read(engine, config.node) {
         Ok(old) => old,
@@ -81,44 +93,25 @@ pub async fn if_taken_out(data_dir: &Path, config: &Config, env: &Env) -> Result
             reason: error.to_string(),
             remedy: "fix that and restart the node",
         };
-        refuse_in_use(data_dir).map_err(failed)?;
+        data_dir.refuse_in_use().map_err(failed)?;
         // The floors come first and the mark goes last, so a crash in between repeats the reset.
         engine.write_file(FLOORS_FILE, &reply.floors)?;
         engine.write_file(RESET_FILE, &env.clock.now().0.to_be_bytes())?;
-        let aside = data_dir.join(format!("damaged-{}", env.clock.now().0));
-        move_aside(data_dir, &aside, &MOVED).map_err(failed)?;
+        let aside = format!("damaged-{}", env.clock.now().0);
+        let move_aside = |prefixes: &[&str]| prefixes.iter().try_for_each(|it| data_dir.move_aside(it, &aside));
+        move_aside(&MOVED).map_err(failed)?;
         if old.is_none() {
-            move_aside(data_dir, &aside, &[identity::FILE]).map_err(failed)?;
+            move_aside(&[identity::FILE]).map_err(failed)?;
             new.write(engine)?;
         }
         // Nothing of a copy is left.
         engine.mark_original()?;
-        move_aside(data_dir, &aside, &[OUTDATED_FILE, DAMAGED_FILE]).map_err(failed)?;
-        tracing::warn!(old_data = %aside.display(), "starting empty; `portcullis cluster readmit` adds this node again");
+        move_aside(&[OUTDATED_FILE, DAMAGED_FILE]).map_err(failed)?;
+        let old_data = format!("{}/{aside}", engine.place());
+        tracing::warn!(%old_data, "starting empty; `portcullis cluster readmit` adds this node again");
         return Ok(());
     }
     outcome
-}
-
-fn refuse_in_use(data_dir: &Path) -> io::Result<()> {
-    let Ok(file) = File::open(lock_file(data_dir)) else { return Ok(()) };
-    match fcntl_getlk(file, &FlockType::WriteLock.into())? {
-        Some(_) => Err(io::Error::other("another process uses the directory")),
-        None => Ok(()),
-    }
-}
-
-fn move_aside(data_dir: &Path, aside: &Path, prefixes: &[&str]) -> io::Result<()> {
-    let entries = fs::read_dir(data_dir)?.collect::<io::Result<Vec<_>>>()?;
-    for prefix in prefixes {
-        for entry in entries.iter().filter(|entry| entry.file_name().to_string_lossy().starts_with(*prefix)) {
-            fs::create_dir_all(aside)?;
-            fs::rename(entry.path(), aside.join(entry.file_name()))?;
-            File::open(aside)?.sync_all()?;
-            File::open(data_dir)?.sync_all()?;
-        }
-    }
-    Ok(())
 }
 
 /// Marks the data directory if the node stops because of damage that it cannot repair at its next start. Errors that

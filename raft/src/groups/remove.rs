@@ -4,6 +4,7 @@ use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
 use model::base::ids::GroupId;
+use model::base::known_bugs::injected;
 
 use super::Groups;
 use crate::storage::{Op, Result, deletion, keys};
@@ -34,7 +35,7 @@ impl Groups {
             None => self.0.engine.remove_group(id)?,
         }
         let log = self.0.logs.store();
-        if log.get(&keys::vote(id))?.is_some() {
+        if log.get(&keys::vote(id))?.is_some() && !injected("removed-group-keeps-its-log") {
             let mut batch = deletion(&**log, keys::entry(id, 0), keys::entry(id, u64::MAX))?;
             batch.extend([keys::purged(id), keys::committed(id), keys::vote(id)].map(Op::Delete));
             log.write(batch)?;

@@ -123,6 +123,16 @@ impl MemoryEngine {
         *lock(&self.disk) = content;
     }
 
+    /// Deletes the files and stores whose names in a data directory would have this prefix.
+    #[doc(hidden)]
+    pub fn remove_named(&self, prefix: &str) {
+        let mut disk = lock(&self.disk);
+        disk.files.retain(|name, _| !name.starts_with(prefix));
+        disk.log.take_if(|_| "raft-log".starts_with(prefix));
+        disk.states.retain(|_, _| !"groups".starts_with(prefix));
+        disk.mirrors.retain(|_, _| !"mirrors".starts_with(prefix));
+    }
+
     /// Turns a bit of a stored value over, as a failing disk does: of the `number`th key, counted around, among those that
     /// begin with one of these bytes. Returns the key; none if there is none.
     pub fn rot(&self, which: Which, tags: &[u8], number: u64) -> Option<Vec<u8>> {
@@ -161,6 +171,13 @@ impl Engine for MemoryEngine {
 
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         Ok(lock(&self.disk).mirrors.entry((group, side)).or_default().clone())
+    }
+
+    fn remove_group(&self, group: GroupId) -> Result<()> {
+        let Disk { states, mirrors, .. } = &mut *lock(&self.disk);
+        let mirrors = mirrors.range_mut((group, 0)..=(group, u8::MAX)).map(|(_, store)| store);
+        mirrors.chain(states.get_mut(&group)).for_each(|store| *store = Arc::default());
+        Ok(())
     }
 
     fn set_aside(&self, group: GroupId, part: Part) -> Result<()> {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::injected;
 use model::cluster::level::Level;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
@@ -87,7 +88,8 @@ impl Readmission<'_> {
         for group in &held {
             group.linearize(ROUND * 2).await?;
             let is_holder = layout.is_some() && group.id() != GroupId::Directory;
-            if is_holder || (lacks_a_voter(group) && said.port.is_empty()) {
+            let votes = is_holder || (lacks_a_voter(group) && said.port.is_empty());
+            if votes && !injected("readmitted-node-stays-a-learner") {
                 self.change(group, Step::Promote(node)).await?;
             }
         }

@@ -6,6 +6,7 @@ use model::audit::groups::FIRST;
 use model::base::codec;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::GroupId;
+use model::base::known_bugs::injected;
 use model::command::Command;
 use model::command::growth::{CarryLedger, RemoveGroup};
 use model::records::retention::Tally;
@@ -93,7 +94,7 @@ pub async fn remove_group(
         return refuse(id, "slots are moving; wait for `portcullis slots status` to show the end of the move");
     }
     let slots = routing.holdings().slots_of(id);
-    if !slots.is_empty() {
+    if !slots.is_empty() && !injected("group-with-slots-is-removed") {
         return refuse(id, &format!("it has {} slots; move them with `portcullis slots move`", slots.len()));
     }
     let Remains { has_messages, unread_notices, tallies } = group.query(&RemovalRemains {}).await?;

@@ -56,7 +56,7 @@ impl FeedCursor {
             let second = self.former.remove(1);
             self.former[0].absorb(second);
         }
-        (self.begun, self.floor) = (now, now.max(self.floor).after(1));
+        (self.begun, self.floor) = (now, next_floor(self.floor, now));
         self.backfill_after(None);
     }
 
@@ -65,6 +65,17 @@ impl FeedCursor {
         let datasets = self.former.iter().chain([&self.scope]).flat_map(|scope| scope.datasets());
         self.backfill = datasets.filter(|it| Some(*it) > done).min().map(|dataset| (dataset, None));
     }
+}
+
+/// A resend numbers a deletion one above the record's version. The next resend must get above that too, even if a clock
+/// that was ahead set the floor.
+fn next_floor(floor: UnixMillis, now: UnixMillis) -> UnixMillis {
+    now.max(floor).after(2)
+}
+
+/// Based on time, because a restore turns record versions back, and a change of scope does not raise them.
+pub fn item_version(floor: UnixMillis, at: UnixMillis, number: u64) -> u64 {
+    at.max(floor).0 + number
 }
 
 pub fn seal<T: Stored>(records: &Records, cursor: &T) -> Result<String, ApiError> {
@@ -83,4 +94,18 @@ pub fn has_old_key(records: &Records, token: &str) -> Result<bool, ApiError> {
 
 pub fn unknown(of: &str) -> ApiError {
     Invalid::new("cursor", format!("is not a cursor of this {of}; leave it empty to start again")).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_that_is_shared_again_supersedes_its_deletion_whatever_the_clocks_say() {
+        let (changed, narrowed) = (UnixMillis(1_000), next_floor(UnixMillis(0), UnixMillis(60_000)));
+        for now in [2_000, 60_000, 70_000] {
+            let widened = next_floor(narrowed, UnixMillis(now));
+            assert!(item_version(widened, changed, 3) > item_version(narrowed, changed, 4), "{now}");
+        }
+    }
 }

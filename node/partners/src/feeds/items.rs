@@ -15,6 +15,7 @@ use node_core::services::partners::link::Link;
 use proto::v1;
 
 use crate::feeds::FeedService;
+use crate::feeds::cursor::item_version;
 use crate::feeds::fields::keep;
 use crate::feeds::page::Page;
 use crate::feeds::scope::Scope;
@@ -189,8 +190,7 @@ impl<'a> Items<'a> {
     }
 
     fn push(&mut self, operation: &str, (id, owner): (RecordId, &AgencyId), revision: Revision, data: String) {
-        // Based on time, because a restore turns record versions back, and a change of scope does not raise them.
-        let version = revision.at.max(self.floor).0 + revision.number;
+        let version = item_version(self.floor, revision.at, revision.number);
         self.items.push(v1::InterfaceItem {
             id: format!("{id}-{version}"),
             r#type: revision.class.0.to_string(),

@@ -2,6 +2,7 @@
 
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
+use model::base::known_bugs::injected;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
 use node_core::records::changes::{ChangeLog, Changes, Gap};
@@ -87,6 +88,9 @@ async fn fill(
     while !items.page.is_full() {
         let Some(change) = changes.pop().await? else { break };
         items.page.examine().await;
+        if injected("feed-skips-first-change") && items.page.examined == 1 {
+            continue;
+        }
         items.add_change(&change, changes).await?;
     }
     while let Some((dataset, after)) = at.backfill.filter(|_| !items.page.is_full()) {

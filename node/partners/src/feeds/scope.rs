@@ -8,6 +8,7 @@ use model::access::interface::{DataType, Declaration, ItemKind, interface_of};
 use model::access::people::{Agreement, Memorandum};
 use model::access::principal::{AgreementScope, ClassId, Principal};
 use model::base::ids::{AgencyId, GroupId, SourceList, UserId};
+use model::base::known_bugs::injected;
 use model::base::limits::DEADLINE_MAX_MS;
 use model::base::time::UnixMillis;
 use model::records::change_log::Purged;
@@ -82,7 +83,7 @@ impl Rights {
         if level == AccessLevel::Four || !self.levels.contains(&level) || !self.datasets.contains(&labels.dataset) {
             return false;
         }
-        level == AccessLevel::One || visible(&self.grants(), labels)
+        level == AccessLevel::One || visible(&self.grants(), labels) || injected("feed-ignores-classes")
     }
 
     fn grants(&self) -> Grants {

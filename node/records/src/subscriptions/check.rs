@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::base::error::Invalid;
+use model::base::known_bugs::injected;
 use model::records::travel_document::ShownDocument;
 use node_core::gate::Admitted;
 use node_core::records::entries::Expect;
@@ -71,6 +72,7 @@ impl SubscriptionService {
                 let documents = input.presented.documents;
                 let is_within = match scope {
                     Scope::All => true,
+                    Scope::Changed(..) if injected("vetting-ignores-changes") => false,
                     Scope::Changed(all, _) => {
                         all.iter().any(|it| it.may_match(&question, &documents, &self.records, tables))
                     }
@@ -158,7 +160,7 @@ impl SubscriptionService {
     fn with_reported(&self, address: Address, row: u32, found: &KnownMatch) -> Result<Option<Vec<u8>>, ApiError> {
         let entry = self.entries.get_local(address.results(), &reported_key(row, &found.record))?;
         let mut reported: SubscriptionRow = entry.map(|entry| entry.message()).transpose()?.unwrap_or_default();
-        if reported.known.iter().any(|earlier| repeats(found, earlier)) {
+        if reported.known.iter().any(|earlier| repeats(found, earlier)) && !injected("vetting-repeats-hits") {
             return Ok(None);
         }
         reported.known.push(found.clone());

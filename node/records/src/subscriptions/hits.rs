@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::access::admit::Hidden;
+use model::access::admit::{Hidden, Visible};
 use model::access::function::Function;
 use model::base::ids::RecordId;
 use model::base::limits::PAGE_BYTES_MAX;
@@ -31,6 +31,13 @@ use crate::subscriptions::{HITS, SubscriptionService};
 
 const PAGE_HITS_MAX: usize = 100;
 
+struct HitsPage {
+    body: message::SubscriptionHitsResponse,
+    shown: Vec<Visible<StoredRecord>>,
+    /// The keys of the reported matches whose hits are withheld or withdrawn.
+    undelivered: BTreeSet<String>,
+}
+
 /// The subscription and the number of hits in the id of a notice, if it is such a notice.
 pub fn notice_of(id: &str) -> Option<(RecordId, u32)> {
     let (subscription, hits) = id.split_once('/')?;
@@ -50,9 +57,35 @@ impl SubscriptionService {
         admitted: &Admitted,
         request: message::SubscriptionHitsRequest,
     ) -> Reply<message::SubscriptionHitsResponse> {
-        let (address, size) = (Address::named(admitted, &request.subscription)?, page_size(request.page_size)?);
-        self.store.catch_up(None, admitted.left()?).await?;
+        let address = Address::named(admitted, &request.subscription)?;
+        loop {
+            let HitsPage { body, shown, undelivered } = self.subscription_page(admitted, address, &request).await?;
+            // A match that the owner did not get is new again if it returns.
+            let mut forget = Batch::default();
+            for key in undelivered {
+                if self.entries.get(address.results(), &key).await?.is_some() {
+                    forget.delete(address.results(), &key, Expect::Any);
+                }
+            }
+            if forget.is_empty() {
+                return self.reader.release_showing(admitted, HITS, &shown, body).await;
+            }
+            // The page is read again: if a match has returned meanwhile, the worker took it for reported.
+            self.entries.write(forget, None, admitted.left()?).await?;
+        }
+    }
+
+    async fn subscription_page(
+        &self,
+        admitted: &Admitted,
+        address: Address,
+        request: &message::SubscriptionHitsRequest,
+    ) -> Result<HitsPage, ApiError> {
+        let size = page_size(request.page_size)?;
+        self.entries.catch_up(address.heads(), admitted.left()?).await?;
         let (head, _) = self.subscription_head(address).await?;
+        // After the head, so that no record is older than its hit: it would count as withheld or withdrawn.
+        self.store.catch_up(None, admitted.left()?).await?;
         let last = request.after.unwrap_or(head.progress.acknowledged).min(head.progress.hits);
         let (after, size) = (hit_key(last), size.min(PAGE_HITS_MAX).min((head.progress.hits - last) as usize));
         let page =
@@ -85,18 +118,8 @@ impl SubscriptionService {
             }
             tokio::task::yield_now().await;
         }
-        // A match that the owner did not get is new again if it returns.
-        let mut forget = Batch::default();
-        for key in undelivered {
-            if self.entries.get(address.results(), &key).await?.is_some() {
-                forget.delete(address.results(), &key, Expect::Any);
-            }
-        }
-        if !forget.is_empty() {
-            self.entries.write(forget, None, admitted.left()?).await?;
-        }
         body.more = body.last < head.progress.hits;
-        self.reader.release_showing(admitted, HITS, &shown, body).await
+        Ok(HitsPage { body, shown, undelivered })
     }
 
     /// Adds what the record says now. Of one that no longer matches, nothing is shown.

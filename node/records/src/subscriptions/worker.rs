@@ -85,6 +85,13 @@ impl Schedule {
             && (self.pass.is_some() || self.pending.is_some() || needs_review)
     }
 
+    /// The wait does not grow while a group is unavailable, or checks would resume long after it returns.
+    fn note_outage(&mut self, error: &ApiError) {
+        if !error.is_refusal() {
+            self.back_off = None;
+        }
+    }
+
     fn fail(&mut self) {
         let wait = self.back_off.map_or(INTERVAL, |(_, wait)| BACK_OFF_MAX.min(wait * 2));
         *self = Self { back_off: Some((Instant::now(), wait)), ..Self::default() };
@@ -199,8 +206,8 @@ impl SubscriptionService {
     }
 
     async fn subscription_turn(&self, head: &Head, schedule: &mut Schedule) -> Result<(), ApiError> {
-        let (owner, begun) =
-            (self.gate.admit_delegated(&head.owner, Function::BatchVetting, DEADLINE)?, Instant::now());
+        let owner = self.gate.admit_delegated(&head.owner, Function::BatchVetting, DEADLINE);
+        let (owner, begun) = (owner.inspect_err(|error| schedule.note_outage(error))?, Instant::now());
         let grants = if let Visibility::Gated { grants, .. } = &owner.visibility { Some(grants.clone()) } else { None };
         let conditions = (grants, self.shards.policies()?.version, Day::of(owner.at));
         if schedule.conditions.as_ref().is_none_or(|(before, _)| *before != conditions) {
@@ -211,7 +218,7 @@ impl SubscriptionService {
         let Some(mut pass) = schedule.pass.take().or_else(|| schedule.pending.take().map(start)) else { return Ok(()) };
         loop {
             if let Err(error) = self.check_subscription_part(&owner, (head.address, pass.next), &pass.scope).await {
-                self.store.catch_up(None, DEADLINE).await?;
+                self.store.catch_up(None, DEADLINE).await.inspect_err(|error| schedule.note_outage(error))?;
                 pass.failure.get_or_insert(error);
             }
             pass.next += 1;
@@ -279,5 +286,21 @@ impl SubscriptionService {
             false => batch.delete(address.heads(), &head.key, Expect::Version(head.version)),
         }
         self.entries.write(batch, None, DEADLINE).await.map(drop)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_wait_grows_with_refusals_but_not_with_an_outage() {
+        let mut schedule = Schedule::default();
+        let waits = [ApiError::NotAUser, ApiError::NotAUser, ApiError::Deadline, ApiError::Deadline].map(|error| {
+            schedule.note_outage(&error);
+            schedule.fail();
+            schedule.back_off.map(|(_, wait)| wait)
+        });
+        assert_eq!(waits, [1, 2, 1, 1].map(|intervals| Some(INTERVAL * intervals)));
     }
 }

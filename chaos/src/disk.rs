@@ -43,7 +43,9 @@ pub struct Holds {
     pub mailboxes: Vec<Mailbox>,
     /// Purged records that still have a row, each with the tag of its table.
     pub remains: BTreeSet<(RecordId, u8)>,
-    /// By position; none where one does not read.
+    /// How many of the first leaves are in the archive.
+    pub archived: usize,
+    /// The others, by position; none where one does not read.
     pub leaves: Vec<Option<Hash>>,
 }
 
@@ -205,6 +207,7 @@ impl Disk {
                 holds.linked.extend(linked(key));
                 true
             }));
+            holds.archived = crate::topics::archive::archived_leaves(&*store);
             drop(store.scan(&[0x40], &[0x41], &mut |_, value| {
                 holds.leaves.push(
                     model::base::codec::decode::<model::audit::leaf::StoredLeaf>(value).map(|leaf| leaf.hash()).ok(),

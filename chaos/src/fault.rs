@@ -12,6 +12,7 @@ use crate::disk::Left;
 use crate::drive::STEADY_AFTER_MS;
 use crate::process::Standstill;
 use crate::rng::Rng;
+use crate::topics::archive::Trouble;
 use crate::world::{Port, World};
 
 /// A fault and when it begins.
@@ -236,6 +237,11 @@ pub enum Kind {
     LoseNode {
         node: u64,
     },
+    /// A place of the audit archive fails: as soon as it has an object, or once the year is archived.
+    Archive {
+        trouble: Trouble,
+        awaits_the_year: bool,
+    },
     /// Syncs of a node's records mirrors hang, so each stops at its next change.
     StallMirrors {
         node: u64,
@@ -310,6 +316,7 @@ impl Kind {
             Self::LoseShard { .. } => "shard lost",
             Self::LoseNode { .. } => "node lost for good",
             Self::CutFromShard { .. } => "node cut off from a shard",
+            Self::Archive { trouble, .. } => trouble.name(),
             Self::StallMirrors { .. } => "mirrors stalled",
         }
     }
@@ -343,6 +350,7 @@ impl Kind {
                 (*from).max(*to) >= number
             }
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
+            Self::Archive { trouble, .. } => trouble.node().is_some_and(|node| node >= number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
             Self::Place { replaced, .. } => replaced.iter().any(|(_, new)| *new >= number),
             Self::Rebalance { add, drain } => add.iter().chain(drain).any(|node| *node >= number),

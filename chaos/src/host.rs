@@ -21,6 +21,7 @@ use crate::clock::{SeededEntropy, WallClock};
 use crate::disk::Disk;
 use crate::oracles::bounds::is_queue;
 use crate::people;
+use crate::topics::archive::is_alert;
 use crate::trace::Trace;
 use crate::world::World;
 
@@ -81,6 +82,8 @@ pub struct Inside {
     pub queues: BTreeMap<String, f64>,
     /// By the labels of their metric, how many records its indexes last held.
     pub indexes: BTreeMap<String, f64>,
+    /// By name, the last values of the gauges that report damage in the audit archive.
+    pub archive_alerts: BTreeMap<String, f64>,
     stop: Option<Arc<Notify>>,
 }
 
@@ -264,12 +267,15 @@ fn note_copies(node: &Node, slot: &Slot) {
 
 /// Keeps the highest value of each queue's metric, and what the indexes hold.
 fn note_queues(node: &Node, slot: &Slot) {
-    let gauges = node.gauges(|name| is_queue(name) || name == INDEX_RECORDS);
+    let gauges = node.gauges(|name| is_queue(name) || is_alert(name) || name == INDEX_RECORDS);
     let mut inside = slot.inside();
     for (name, labels, value) in gauges {
         if name == INDEX_RECORDS && !labels.is_empty() {
             // The oracle's keys include the closing brace.
             inside.indexes.insert(format!("{labels}}}"), value);
+        }
+        if is_alert(&name) {
+            inside.archive_alerts.insert(name.clone(), value);
         }
         if is_queue(&name) {
             let series = if labels.is_empty() { name } else { format!("{name}{{{labels}}}") };

@@ -398,6 +398,9 @@ impl Driver {
                 self.nodes.get(&node).into_iter().for_each(|host| host.disk.stall_mirrors(true));
                 self.heal_at(now + for_ms, Heal::Mirrors(node));
             }
+            Kind::Archive { trouble, awaits_the_year } => {
+                self.office.archive.iter().for_each(|archive| archive.expect(trouble, awaits_the_year));
+            }
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);

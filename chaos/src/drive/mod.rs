@@ -1,5 +1,6 @@
 //! One run of a world: the nodes, the clients and the network, a millisecond at a time, with the faults as they come due.
 
+mod archive;
 mod disks;
 mod faults;
 mod repair;
@@ -267,6 +268,7 @@ impl Driver {
             sight.expect_mirrors();
         }
         let office = Office::new(world.clone(), history.clone(), trace.clone());
+        sight.seen().archive.clone_from(&office.archive);
         let next_node = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
         let early_ms = world.faults.iter().find_map(|fault| match fault.kind {
             Kind::Night { short_ms, .. } => Some(DAY_MS.saturating_sub(short_ms) as i64),
@@ -440,7 +442,9 @@ impl Driver {
         node.slot.inside().queues = queues;
         event!(self.trace, "start {id} {}", node.incarnation);
         self.trace.mark("node started");
-        let main = host::live(config, env, host::options(&self.world), node.slot.clone(), self.trace.clone());
+        let mut options = host::options(&self.world);
+        self.office.archive.iter().for_each(|archive| archive.equip(&self.world, id, &mut options));
+        let main = host::live(config, env, options, node.slot.clone(), self.trace.clone());
         node.process.start(mix(self.world.seed, id), node.incarnation, main);
     }
 
@@ -487,6 +491,7 @@ impl Driver {
         self.look_at_copies(now);
         if now.is_multiple_of(100) {
             self.look_at_repair(now);
+            self.look_at_the_archive(now);
         }
         if now.is_multiple_of(20) {
             self.look_at_steadiness(now);

@@ -162,7 +162,7 @@ impl Driver {
             Meant::DownUntil(_) | Meant::Damaged => false,
         });
         let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS;
-        if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() {
+        if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() && self.is_archive_at_rest(now) {
             self.closed_ms = Some(now);
             self.office.closing.store(true, Ordering::Relaxed);
         }

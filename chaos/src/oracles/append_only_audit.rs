@@ -1,5 +1,5 @@
 //! AppendOnlyAudit: every root that anybody was ever told is a prefix of its year of the log as it is at the end, and the log at the end
-//! holds every leaf that any replica ever applied, on every replica; each year follows the last; within a session and within a port events
+//! holds every leaf that any replica ever applied, on every replica or in the archive; each year follows the last; within a session and within a port events
 //! are numbered without a gap.
 
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     for stand in case.run.stands.iter().filter(|stand| matches!(stand.group, GroupId::Audit(_))) {
         let (node, group) = (stand.node, stand.group);
-        for (index, leaf) in stand.holds.leaves.iter().enumerate() {
+        for (index, leaf) in (stand.holds.archived..).zip(&stand.holds.leaves) {
             let seen = case.seen.leaves.get(&(group, index as u64)).map(|leaf| leaf.hash());
             // What was damaged on purpose shows when it is read.
             if *leaf != seen && !case.seen.damaged(node, group) {
@@ -37,8 +37,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
     }
     for (group, log) in &logs {
-        let lengths =
-            case.run.stands.iter().filter(|stand| stand.group == *group).map(|stand| stand.holds.leaves.len());
+        let lengths = case
+            .run
+            .stands
+            .iter()
+            .filter(|stand| stand.group == *group)
+            .map(|stand| stand.holds.archived + stand.holds.leaves.len());
         let longest = lengths.max().unwrap_or(0);
         if longest < log.size {
             found.push((end, format!("{group}: {} leaves were applied, {longest} are left", log.size)));

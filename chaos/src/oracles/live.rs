@@ -3,6 +3,7 @@
 
 use client::ErrorKind;
 
+use super::archived::may_need_a_lost_object;
 use super::available::steady_time;
 use super::{Case, Findings};
 use crate::fault::Kind;
@@ -24,7 +25,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Call::Get { .. } if case.run.world.budget > 0 => people::purpose_of(&operation.user) != people::ROAMING,
             _ => true,
         };
-        if !judged || steady_time(case, operation).is_none() {
+        if !judged || steady_time(case, operation).is_none() || may_need_a_lost_object(case, operation) {
             continue;
         }
         let what = match &operation.ended {

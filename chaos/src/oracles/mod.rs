@@ -2,6 +2,7 @@
 //! (`crate::sight`); what follows from the whole of a run is judged here, once it is over.
 
 mod append_only_audit;
+mod archived;
 mod available;
 pub mod bounds;
 mod case_log;
@@ -129,6 +130,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
         ("AppendOnlyAudit", append_only_audit::judge),
+        ("Archived", archived::judge),
         ("NoUnauditedAnswer", no_unaudited_answer::judge),
         ("NoUnauthorisedByte", no_unauthorised_byte::judge),
         ("Suspended", suspended::judge),

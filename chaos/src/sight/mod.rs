@@ -244,6 +244,11 @@ impl Sight {
             seen.replicas.insert((node, group), Replica { digest: Some(0), ..Replica::default() });
             return;
         }
+        if let Some(archive) = seen.archive.as_ref().filter(|_| matches!(group, GroupId::Audit(_)))
+            && let Err(what) = archive.check_batch(group, batch, state)
+        {
+            seen.violated(crate::topics::archive::PROMISE, now, format!("{group} on node {node} {what}"));
+        }
         let mut replica = seen.replicas.get(&(node, group)).cloned().unwrap_or_default();
         let mut moved = false;
         let mut indexes: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();

@@ -130,6 +130,8 @@ pub struct Seen {
     pub(super) rebuilt: BTreeSet<u64>,
     /// The nodes whose disks were emptied or rolled back.
     pub replaced: BTreeSet<u64>,
+    /// None in a world without an audit archive.
+    pub archive: Option<crate::topics::archive::Archive>,
     /// None in a world without mirrors.
     pub(super) watch_sets: Option<WatchSets>,
 }

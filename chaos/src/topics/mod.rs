@@ -1,5 +1,7 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
+pub mod archive;
+
 use crate::rng::Rng;
 use crate::world::World;
 
@@ -28,7 +30,7 @@ pub struct Bug {
 }
 
 /// All topics.
-pub const ALL: &[&Topic] = &[];
+pub const ALL: &[&Topic] = &[&archive::TOPIC];
 
 /// The topic with this name.
 pub fn find(name: &str) -> Result<&'static Topic, String> {

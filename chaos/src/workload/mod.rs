@@ -17,6 +17,7 @@ mod officer;
 pub mod operator;
 mod personnel;
 pub mod port;
+pub mod receipts;
 pub mod regulars;
 mod retention;
 mod secondary;
@@ -38,6 +39,7 @@ use crate::history::{Answer, Call, History};
 use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
+use crate::topics::archive::Archive;
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -68,6 +70,8 @@ pub struct Office {
     pub founded: Arc<AtomicBool>,
     /// Whether there is an account of the agency outside the department.
     pub joined: Arc<AtomicBool>,
+    /// The audit archive, in a world that has one.
+    pub archive: Option<Archive>,
     /// No client begins a call any more.
     pub closing: Arc<AtomicBool>,
 }
@@ -90,6 +94,7 @@ impl Office {
         let (subjects, travellers) = (list.people().collect(), list.travellers().take(100).collect());
         let (subjects, travellers) = (Arc::new(subjects), Arc::new(travellers));
         Self {
+            archive: Archive::of(&world, &trace),
             world,
             history,
             trace,
@@ -367,6 +372,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if let Some(supervisor) = chief.clone().filter(|_| (role, number) == (Role::Agency, 0)) {
             drop(tokio::spawn(edits::work(desk.beside(93), supervisor)));
+        }
+        if let Some(archive) = office.archive.clone().filter(|_| (role, number) == (Role::Auditor, 0)) {
+            drop(tokio::spawn(receipts::work(desk.beside(89), archive)));
         }
         drop(match role {
             Role::Officer => tokio::spawn(officer::work(desk)),

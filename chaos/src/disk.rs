@@ -495,6 +495,9 @@ impl Store for State {
 }
 
 impl StateStore for State {
+    fn retain(&self) -> Option<Arc<dyn Store>> {
+        self.store.retain()
+    }
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             self.disk.room()?;

@@ -71,6 +71,9 @@ impl Replica {
     fn refuse_mirror(&self) -> Result<()> {
         match self.machine.serving_mirror() {
             Some(_) => Err(StorageError::Snapshot(format!("the replica of {} has left this node", self.group()))),
+            None if self.machine.reads_replaced() => {
+                Err(StorageError::Snapshot(format!("the replica of {} waits for its search index", self.group())))
+            }
             None => Ok(()),
         }
     }

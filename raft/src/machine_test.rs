@@ -706,3 +706,75 @@ async fn a_copy_serves_only_once_the_search_index_has_reached_it() {
     machine.switch_copy(me).await.expect("switches");
     assert_eq!(serving(&machine), 20);
 }
+
+/// A machine whose state is at a log index, with a search feed that begins there.
+async fn seeded(index: u64) -> Machine {
+    let (machine, applied) = (machine(), Some(crate::StoredLogId { term: 1, node: 1, index }));
+    let position = codec::encode(&crate::Position { applied, ..crate::Position::start() }).expect("encodes");
+    let trimmed = Op::Put(keys::FEED_TRIMMED.to_vec(), index.to_be_bytes().to_vec());
+    machine.finish_seed(vec![Op::Put(keys::APPLIED.to_vec(), position), trimmed]).await.expect("writes");
+    machine
+}
+
+#[tokio::test]
+async fn a_replaced_state_serves_until_its_snapshot_is_indexed_or_may_not_wait() {
+    let port = seeded(5).await;
+    let serving = || {
+        let read = port.read(|state| state.position()).expect("reads").index();
+        assert_eq!((port.progress().borrow().applied, port.with_journal(|it| it.position().index())), (read, read));
+        read
+    };
+    assert!(!port.switch_to_snapshot(true).await.expect("looks"));
+    install(&seeded(20).await, &port).await;
+    assert_eq!((serving(), port.replica_position().index()), (5, 20));
+    port.next_copy().expect("waits").note_indexed(20);
+
+    // The index that reached the first snapshot does not fit the second.
+    install(&seeded(30).await, &port).await;
+    assert!(port.switch_to_snapshot(true).await.expect("looks"));
+    assert_eq!(serving(), 5);
+    port.next_copy().expect("waits").note_indexed(30);
+    assert!(!port.switch_to_snapshot(true).await.expect("switches"));
+    assert_eq!(serving(), 30);
+
+    install(&seeded(40).await, &port).await;
+    assert_eq!(serving(), 30);
+    assert!(!port.switch_to_snapshot(false).await.expect("switches"));
+    assert_eq!((serving(), port.next_copy().is_none()), (40, true));
+    install(&seeded(50).await, &port).await;
+    assert_eq!(serving(), 50);
+}
+
+#[tokio::test]
+async fn only_the_loss_of_a_mirror_that_has_served_costs_the_vote() {
+    use crate::storage::{Engine, Part};
+    let engine = MemoryEngine::default();
+    let start = || {
+        let machine = open(Arc::new(engine.clone())).1.0;
+        machine.open_mirror().expect("opens");
+        machine
+    };
+    let lose_mirror = |group| {
+        engine.set_aside(group, Part::Mirror).expect("moves");
+        Machine::forget_mirror(&engine, group).expect("writes");
+        let machine = start();
+        machine.set_rebuilding(Part::Mirror, true);
+        machine
+    };
+    let adopt = async |machine: Machine| {
+        let applied = Some(crate::StoredLogId { term: 1, node: 1, index: 5 });
+        let mirror = machine.empty_mirror(false).await.expect("opens");
+        mirror.write(crate::Position { applied, ..crate::Position::start() }, Default::default()).expect("writes");
+        machine.adopt_mirror(mirror).await.expect("adopts");
+        machine.group()
+    };
+    let group = adopt(start()).await;
+    assert!(!lose_mirror(group).must_abstain());
+
+    adopt(start()).await;
+    assert!(start().serving_mirror().is_some());
+    lose_mirror(group).drop_mirrors().await.expect("drops");
+    assert!(lose_mirror(group).must_abstain(), "the replica may be behind the lost mirror");
+    start().drop_mirrors().await.expect("drops");
+    assert!(!lose_mirror(group).must_abstain());
+}

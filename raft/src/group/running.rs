@@ -38,10 +38,10 @@ impl Group {
         self.running().raft.clone()
     }
 
-    /// Whether this node's data directory is confirmed, its stores are whole, and its log is past its floor.
+    /// Whether this node's data directory is confirmed, no repair keeps it out, and its log is past its floor.
     pub(crate) fn may_stand(&self) -> bool {
         self.0.router.incarnations().is_confirmed()
-            && !self.0.machine.is_under_repair()
+            && !self.0.machine.must_abstain()
             && self.is_past_floor()
             && self.is_known_to_be_current()
     }

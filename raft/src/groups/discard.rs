@@ -6,7 +6,7 @@ use openraft::storage::RaftLogStorage;
 
 use super::Groups;
 use crate::group::Group;
-use crate::storage::{Op, Result, StorageError, keys};
+use crate::storage::{Op, Part, Result, StorageError, keys};
 use crate::types::{LogId, Seeded};
 
 /// A replica must be surplus and unchanged at two looks in a row.
@@ -34,12 +34,18 @@ impl Groups {
         let (machine, me) = (group.machine(), self.router().me());
         let Some(mirrored) = machine.serving_mirror().map(|mirror| mirror.journal.position()) else { return Ok(false) };
         let is_unplaced = self.layout().ok().flatten().is_some_and(|layout| layout.holds(me, group.id()) != Some(true));
-        if !is_unplaced || mirrored.has_member(me) || machine.is_under_repair() {
+        let lacks_state = machine.is_rebuilding(Part::State);
+        if !is_unplaced || mirrored.has_member(me) || (machine.is_under_repair() && !lacks_state) {
             return Ok(false);
         }
         let log = self.0.logs.group(group.id()).get_log_state().await.map_err(|error| failed(group, error))?;
         let last = log.last_log_id.max(machine.replica_position().applied.map(LogId::from));
-        Ok(last.is_some() && last <= mirrored.applied.map(LogId::from))
+        // A state that was set aside is not received again, so its repair ends here.
+        let is_due = match lacks_state {
+            true => self.remains(group.id())?.needed <= Some(mirrored.index()),
+            false => last.is_some(),
+        };
+        Ok(is_due && last <= mirrored.applied.map(LogId::from))
     }
 
     /// The vote stays. From then on the mirror's position stands in for the log when a candidate asks for a vote.
@@ -54,11 +60,16 @@ impl Groups {
             log.write(vec![entries, Op::Delete(keys::purged(id)), Op::Delete(keys::committed(id))])?;
             log.sync().await?;
             machine.wipe_replica().await?;
+            self.note_rebuilt(id, Part::State)?;
             tracing::info!(event = "placement", group = %id, "the replica was deleted");
+        } else if machine.is_rebuilding(Part::State) {
+            // Raft cannot start on a log without its state.
+            return Ok(());
         }
         let seed = mirror.index() ^ self.router().me().0.rotate_left(32);
         let started = self.start_raft(machine, self.0.logs.group(id), std::sync::Arc::new(group.downgrade().into()));
         group.replace_raft(Seeded::scope(seed, started).await.map_err(|error| failed(group, error))?);
+        machine.set_rebuilding(Part::State, false);
         log.compact().await
     }
 }

@@ -1,5 +1,6 @@
 //! Replaces a state that was set aside by a peer's snapshot (decision 102). The leader would send none, because this
 //! node's log is complete, so the node asks for one. Raft runs in that group only once the snapshot is installed.
+//! Only members get one. A node that has left the group deletes its log instead (`discard.rs`).
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -124,7 +125,7 @@ impl Groups {
         let remains = self.remains(id)?;
         let needed = remains.needed.unwrap_or(0);
         let (_transfer, (meta, manifest)) = 'received: loop {
-            // It is released between rounds, because a recovery of the group may need this node's store.
+            // It is released between rounds, because a recovery of the group or a deletion may need this node's store.
             let Ok(transfer) = group.transfer_lock() else {
                 sleep(LOOK).await;
                 continue;

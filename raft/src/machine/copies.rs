@@ -1,7 +1,8 @@
-//! Which copy of a group this node reads: its replica, or a mirror of the watch set. Only the group's follower task changes
-//! that, and it holds the replica's position lock meanwhile.
+//! Which copy of a group this node reads: its replica, a mirror of the watch set, or a replaced state. Only the group's
+//! follower task and the installation of a snapshot change that, and they hold the replica's position lock meanwhile.
 
 mod next;
+mod replaced;
 
 pub use next::NextCopy;
 pub(crate) use next::has_backlog;
@@ -13,6 +14,7 @@ use model::base::ids::{GroupId, NodeId};
 use model::storage::watch::{Changes, Guarded};
 use tokio::time::Instant;
 
+use self::replaced::Replaced;
 use super::{Machine, Overlay, State};
 use crate::mirror::{Journal, Mirror};
 use crate::storage::{Engine, Op, Part, Result, StorageError, Store, keys};
@@ -29,6 +31,10 @@ pub(super) struct Copies {
     has_stale_index: AtomicBool,
     /// Whether the state and the mirror are being rebuilt after damage.
     pub(super) rebuilding: [AtomicBool; 2],
+    /// Whether a mirror has served since the replica last did. Only then can the log have been deleted.
+    pub(super) has_served_mirror: AtomicBool,
+    /// Whether a state goes on serving after a snapshot has replaced it.
+    may_retain: AtomicBool,
     current: RwLock<Current>,
     /// The group was removed. Its empty stores must not answer a reader that still has a route to it.
     is_erased: AtomicBool,
@@ -43,6 +49,8 @@ struct Current {
     /// The complete mirror, if there is one.
     mirror: Option<Arc<Mirror>>,
     reads_mirror: bool,
+    /// Read instead of the replica, and never together with a mirror.
+    replaced: Option<Arc<Replaced>>,
     next: Option<NextCopy>,
 }
 
@@ -107,13 +115,27 @@ impl Machine {
         self.current().serving()
     }
 
+    /// Whether reads go to the state that Raft applies entries to.
+    pub(super) fn reads_replica(&self) -> bool {
+        let current = self.current();
+        current.replaced.is_none() && current.serving().is_none()
+    }
+
     pub(super) fn serving_store(&self) -> Arc<dyn Store> {
-        self.serving_mirror().map_or_else(|| self.0.store.clone() as Arc<dyn Store>, |mirror| mirror.store.clone())
+        match self.current() {
+            Current { mirror: Some(mirror), reads_mirror: true, .. } => mirror.store.clone(),
+            Current { replaced: Some(replaced), .. } => replaced.store.clone(),
+            _ => self.0.store.clone() as Arc<dyn Store>,
+        }
     }
 
     /// Reads the journal of the copy that serves.
     pub(crate) fn with_journal<T>(&self, read: impl FnOnce(&Journal) -> T) -> T {
-        read(self.serving_mirror().as_ref().map_or(&self.0.journal, |mirror| &mirror.journal))
+        match self.current() {
+            Current { mirror: Some(mirror), reads_mirror: true, .. } => read(&mirror.journal),
+            Current { replaced: Some(replaced), .. } => read(&replaced.journal),
+            _ => read(&self.0.journal),
+        }
     }
 
     pub(crate) fn replica_position(&self) -> Arc<Position> {
@@ -129,9 +151,13 @@ impl Machine {
     pub(super) fn view(&self, is_watch_read: bool, read: &mut dyn FnMut(State<'_>) -> Result<()>) -> Result<()> {
         let mut is_done = false;
         while !is_done {
-            let current = self.current();
-            let (number, mirror) = (current.number, current.serving());
-            let store: &dyn Store = mirror.as_ref().map_or(&*self.0.store, |mirror| &*mirror.store);
+            let Current { number, mirror, reads_mirror, replaced, .. } = self.current();
+            let mirror = mirror.filter(|_| reads_mirror);
+            let store: &dyn Store = match (&mirror, &replaced) {
+                (Some(mirror), _) => &*mirror.store,
+                (None, Some(replaced)) => &*replaced.store,
+                (None, None) => &*self.0.store,
+            };
             store.view(&mut |rows| {
                 if self.0.copies.is_erased.load(Ordering::SeqCst) {
                     return Err(StorageError::NotMirrored("a removed group"));
@@ -153,6 +179,20 @@ impl Machine {
         format!("mirror-{}", self.0.group)
     }
 
+    /// Is not empty while the log may lack entries that this node has acknowledged. It outlives a damaged mirror.
+    fn served_file(&self) -> String {
+        format!("{}.served", self.mirror_file())
+    }
+
+    fn note_mirror_served(&self, has_served: bool) -> Result<()> {
+        if self.0.copies.has_served_mirror.load(Ordering::SeqCst) != has_served {
+            let content: &[u8] = if has_served { &[1] } else { &[] };
+            self.0.engine.write_file(&self.served_file(), content)?;
+            self.0.copies.has_served_mirror.store(has_served, Ordering::SeqCst);
+        }
+        Ok(())
+    }
+
     /// Notes that a group has no mirror any more. Nothing may be open.
     pub(crate) fn forget_mirror(engine: &dyn Engine, group: GroupId) -> Result<()> {
         let content: &[u8] = if group.is_records() { &[DISCARDED] } else { &[] };
@@ -169,6 +209,8 @@ impl Machine {
 
     /// Opens the stored mirror, if there is one, and reads it if it is ahead of the replica.
     pub(crate) fn open_mirror(&self) -> Result<()> {
+        let has_served = self.0.engine.read_file(&self.served_file())?.is_some_and(|file| !file.is_empty());
+        self.0.copies.has_served_mirror.store(has_served, Ordering::SeqCst);
         let mirror = match self.0.engine.read_file(&self.mirror_file())?.as_deref() {
             None | Some([]) => return self.open_staged(),
             Some([DISCARDED]) => {
@@ -188,14 +230,20 @@ impl Machine {
     }
 
     fn serve(&self, mirror: Option<Arc<Mirror>>, reads_mirror: bool) -> Result<()> {
+        if reads_mirror {
+            self.note_mirror_served(true)?;
+        }
         match mirror.as_ref().filter(|_| reads_mirror) {
             Some(mirror) => carry_feed(&*self.serving_store(), &*mirror.store)?,
             None => self.serving_mirror().map_or(Ok(()), |old| carry_feed(&*old.store, &*self.0.store))?,
         }
         let mut current = self.0.copies.current.write().unwrap_or_else(PoisonError::into_inner);
-        let is_another = reads_mirror || current.reads_mirror;
+        // Closed after the lock is released.
+        let replaced = current.replaced.take();
+        let is_another = reads_mirror || current.reads_mirror || replaced.is_some();
         self.0.moves.fetch_add(is_another.into(), Ordering::SeqCst);
-        *current = Current { number: current.number + u64::from(is_another), mirror, reads_mirror, next: None };
+        let number = current.number + u64::from(is_another);
+        *current = Current { number, mirror, reads_mirror, replaced: None, next: None };
         drop(current);
         if is_another { self.announce_replaced() } else { Ok(()) }
     }
@@ -296,6 +344,10 @@ impl Machine {
         self.unstage()?;
         self.0.engine.write_file(&self.mirror_file(), &[])?;
         self.serve(None, false)?;
+        // Otherwise the replica may not have caught up with the mirror that was lost.
+        if !self.is_rebuilding(Part::Mirror) {
+            self.note_mirror_served(false)?;
+        }
         self.wipe_mirrors().await
     }
 
@@ -379,6 +431,7 @@ impl Machine {
     /// Deletes all copies of a stopped group, including a seed that has no position yet.
     pub(crate) async fn erase(&self) -> Result<()> {
         self.0.copies.is_erased.store(true, Ordering::SeqCst);
+        self.0.copies.current.write().unwrap_or_else(PoisonError::into_inner).replaced = None;
         for name in self.0.store.checkpoints()? {
             self.0.store.remove_checkpoint(&name).await?;
         }

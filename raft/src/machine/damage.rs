@@ -65,10 +65,16 @@ impl Machine {
         self.rebuilding(part).store(is_rebuilding, Ordering::SeqCst);
     }
 
-    /// Whether either store is. The node then takes no part in the group's elections: a mirror may have stood in for a
-    /// deleted log.
+    /// Whether either store is.
     pub(crate) fn is_under_repair(&self) -> bool {
         Part::ALL.into_iter().any(|part| self.is_rebuilding(part))
+    }
+
+    /// Whether a repair keeps this node out of the group's elections. A mirror that has served may have stood in for a
+    /// deleted log. Beside any other the log is whole.
+    pub(crate) fn must_abstain(&self) -> bool {
+        self.is_rebuilding(Part::State)
+            || (self.is_rebuilding(Part::Mirror) && self.0.copies.has_served_mirror.load(Ordering::SeqCst))
     }
 
     /// Counts the repair of the `state`, the `mirror` or the `index`.

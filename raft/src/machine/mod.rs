@@ -296,7 +296,7 @@ impl Machine {
         let (mut held, known) = (overlay.held_anew().clone(), self.moved().1);
         // Each part of a copy changes its digest, which no reader asks for; each change that counts has all of them look again.
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
-        let (is_read, changes_powers) = (self.serving_mirror().is_none(), overlay.changes_powers());
+        let (is_read, changes_powers) = (self.reads_replica(), overlay.changes_powers());
         held.retain(|_, _| is_read);
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
@@ -347,7 +347,7 @@ impl Machine {
         let _unchanged = self.0.position.lock().await;
         let store = self.serving_store();
         let trimmed = State(&*store).feed_trimmed()?;
-        if self.0.progress.borrow().installs != installs || trimmed >= upto {
+        if self.0.progress.borrow().installs != installs || trimmed >= upto || self.reads_replaced() {
             return Ok(());
         }
         let gone = if planted(KnownBug::FeedTrimmedTooFar) { self.0.progress.borrow().applied } else { upto };
@@ -586,7 +586,8 @@ impl RaftStateMachine<Config> for Machine {
         };
         {
             let mut position = self.0.position.lock().await;
-            let is_read = self.serving_mirror().is_none();
+            self.retain_state().await.map_err(io::Error::other)?;
+            let is_read = self.reads_replica();
             self.0.moves.fetch_add(is_read.into(), Ordering::SeqCst);
             self.0.hot.clear();
             // Whoever received it has read every row already.
@@ -602,6 +603,7 @@ impl RaftStateMachine<Config> for Machine {
             if is_read {
                 self.announce_replaced().map_err(io::Error::other)?;
             }
+            self.stage_snapshot().map_err(io::Error::other)?;
         }
         tracing::info!(group = %self.0.group, applied = ?meta.last_log_id.map(|id| id.index), "snapshot installed");
         self.take_snapshot().await.map(drop).map_err(io::Error::other)

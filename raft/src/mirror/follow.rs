@@ -169,6 +169,10 @@ impl Follower {
             sleep(RETRY_PAUSE).await;
             return Ok(());
         }
+        if machine.switch_to_snapshot(self.may_wait_for_index()?).await? {
+            sleep(WAIT_PAUSE).await;
+            return Ok(());
+        }
         machine.switch_copy(me).await?;
         // After a crash the directory may not have the layout yet, and a port's only copy of it may have been damaged.
         let needs_mirror = group.is_mirror() || (machine.is_rebuilding(Part::Mirror) && !group.knows_members());
@@ -223,6 +227,16 @@ impl Follower {
             () = sleep_until(self.due), if has_room => {}
         }
         Ok(())
+    }
+
+    /// Whether a snapshot may wait for the search index: at a port under full replication. A voter may come to lead, and
+    /// must then read what it applies.
+    fn may_wait_for_index(&self) -> Result<bool, GroupError> {
+        let (group, router) = (&self.group, self.group.router());
+        Ok(group.id().is_records()
+            && self.groups.layout()?.is_none()
+            && router.presence().site.port.is_some()
+            && !group.status().voters.contains(&router.me()))
     }
 
     /// Whether the next pull must wait for the search index. Lanes do better with an old copy, as an island, than with

@@ -28,6 +28,8 @@ use crate::types::{
 const OTHER_KEY: &str = "the peer has another key: give all nodes the same --key-file";
 const OTHER_EPOCH: &str =
     "the peer is of another epoch: one of the two was restored from backups, and the other must be stopped";
+/// A snapshot has all records of a group, which a port or a former holder must not store.
+const MEMBERS_ONLY: &str = "only members of the group get its snapshots";
 
 /// Serves the peers of a node.
 #[derive(Clone)]
@@ -318,6 +320,7 @@ impl PeerService {
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::INVENTORY => self.groups.answer_inventory(),
+            crate::groups::OFFER if !is_member(&group, from) => Err(group.unavailable(MEMBERS_ONLY)),
             crate::groups::OFFER => self.groups.answer_offer(&group, &request.body),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
@@ -356,7 +359,7 @@ impl Peer for PeerService {
             self.groups.check_incarnation(from, Some(recorded));
         }
         self.groups.router().incarnations().confirmed_within(group.shared().heartbeat).await?;
-        if group.machine().is_under_repair() {
+        if group.machine().must_abstain() {
             return Err(Status::unavailable("this node's copy of the group is being rebuilt"));
         }
         let mut rpc = VoteRequest::new(current_vote(&group, request.vote)?, request.last_log.map(log_id_from));
@@ -437,7 +440,10 @@ impl Peer for PeerService {
 
     async fn fetch(&self, request: Request<peer::FetchRequest>) -> Result<Response<peer::FetchReply>, Status> {
         let (remote, request) = opened(request);
-        let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
+        let (group, from) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
+        if !is_member(&group, from) {
+            return Err(Status::failed_precondition(MEMBERS_ONLY));
+        }
         let name = String::from_utf8(request.snapshot.to_vec())
             .map_err(|_| Status::invalid_argument("snapshot: is not a valid name"))?;
         let data = group.machine().store().read_chunk(&name, &request.file, request.offset);

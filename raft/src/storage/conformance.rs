@@ -156,7 +156,12 @@ async fn snapshots(engine: &dyn Engine) {
     assert!(kept.len() > 1 && kept.iter().all(|bytes| *bytes == 0), "all damaged files go at once: {kept:?}");
     transfer(&*from, "one", &*to, None).await;
     to.verify(&manifest, fine.clone()).await.unwrap();
+    to.sync().await.unwrap();
+    let retained = to.retain();
     to.install(&manifest).await.unwrap();
+    if let Some(retained) = retained {
+        assert_eq!(keys(&*retained, &[], &[0xff; 8], false).unwrap(), [b"before".to_vec()], "retained rows stay");
+    }
     assert_eq!(to.get(b"before").unwrap(), None, "the state is replaced whole");
     assert_eq!(to.get(b"later").unwrap(), None, "a checkpoint is one moment");
     assert_eq!(keys(&*to, &[], &[0xff; 8], false).unwrap().len(), 1_000);

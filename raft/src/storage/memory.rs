@@ -413,6 +413,10 @@ impl Store for MemoryStore {
 }
 
 impl StateStore for MemoryStore {
+    fn retain(&self) -> Option<Arc<dyn Store>> {
+        Some(Arc::new(Self { seen: RwLock::new(self.seen().clone()), kept: Mutex::default() }))
+    }
+
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
         let table = self.seen();
         let rows: Vec<(&Bytes, &Bytes)> = table.iter().collect();

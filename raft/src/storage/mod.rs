@@ -168,6 +168,12 @@ pub trait StateStore: Store {
     fn verify<'a>(&'a self, manifest: &'a Manifest, check: Check) -> BoxFuture<'a, Result<()>>;
     /// Replaces the state by what was received, whole or not at all; what is not as the manifest says is refused.
     fn install<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<()>>;
+    /// The present rows, which stay readable after [`Self::install`]. Nothing may be written before that, or to the
+    /// result. None if the engine cannot keep them.
+    #[doc(hidden)]
+    fn retain(&self) -> Option<Arc<dyn Store>> {
+        None
+    }
 }
 
 /// Opens the stores of one node.

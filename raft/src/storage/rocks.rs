@@ -558,6 +558,11 @@ impl Store for RocksState {
 }
 
 impl StateStore for RocksState {
+    fn retain(&self) -> Option<Arc<dyn Store>> {
+        // All its files are open, so they outlive their folder.
+        Some(Arc::new(RocksLog { db: self.db(), path: self.home.clone(), mirror_writes: None }))
+    }
+
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
         let (db, home, dir) = (self.db(), self.home.join("checkpoints"), self.checkpoint_dir(name));
         blocking(move || {

@@ -31,6 +31,8 @@ fn dead_letters_and_jobs_expire_after_90_days_unless_they_are_held() {
     manager.fails("Interfaces/ResolveDeadLetters", with(discard.clone(), json!({"ids": [held]})), "legal hold");
     assert_eq!(manager.call("Interfaces/ResolveDeadLetters", with(discard, json!({"all": true})))["count"], 1);
     refused("expires");
+    let marked = refused("marked");
+    manager.call("Interfaces/ResolveDeadLetters", json!({"interface": "atf", "action": "replay", "ids": [marked]}));
     for user in ["counsel", "clerk"] {
         hub.user(user).call("Jobs/Put", json!({"job": "0".repeat(31) + "1", "name": "summary", "content": "e30="}));
     }
@@ -48,13 +50,15 @@ fn dead_letters_and_jobs_expire_after_90_days_unless_they_are_held() {
         }
         (Vec::from_iter(letters.into_iter().map(|it| json!(it.key))), owners)
     };
-    eventually(|| Some(left()).filter(|(letters, owners)| (letters.len(), owners.len()) == (2, 2)));
+    eventually(|| Some(left()).filter(|(letters, owners)| (letters.len(), owners.len()) == (3, 2)));
     cluster.pass(Duration::from_secs(92 * 86_400));
     let notices = || cluster.run(1, async |_| cluster.node(1).entries().all(expiry_notice(), "").await.unwrap());
     eventually(|| notices().pop());
     let (letters, owners) = left();
-    assert_eq!((letters.len(), owners.len()), (2, 2), "the first to fall due get 14 more days");
+    assert_eq!((letters.len(), owners.len()), (3, 2), "the first to fall due get 14 more days");
     cluster.pass(Duration::from_secs(15 * 86_400));
-    let kept = eventually(|| Some(left()).filter(|(letters, owners)| letters.len() < 2 && owners.len() < 2));
-    assert_eq!(kept, (vec![held], vec![owner_of(&model::base::ids::UserId::new("clerk").unwrap())]));
+    let (letters, owners) =
+        eventually(|| Some(left()).filter(|(letters, owners)| letters.len() < 3 && owners.len() < 2));
+    assert!(letters.contains(&held) && letters.contains(&marked), "{letters:?}");
+    assert_eq!(owners, [owner_of(&model::base::ids::UserId::new("clerk").unwrap())]);
 }

@@ -125,10 +125,8 @@ pub fn expire(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let deleted = match &command.item {
         Item::Job((owner, job)) => delete_job(view, *owner, *job, today)?,
         Item::Entries((_, ids)) if view.state().has_legal_hold(ids[0].hold_id()).map_err(unreadable)? => None,
-        Item::Entries((kind, ids)) => match ENTRIES.read(view, &ids[0])? {
-            Some(head) if kind.is_due(head.updated, today) => {
-                Some((head.id.object(), entries::delete(view, slot, ids)?))
-            }
+        Item::Entries((kind, ids)) => match last_change(view, ids)? {
+            Some(updated) if kind.is_due(updated, today) => Some((ids[0].object(), entries::delete(view, slot, ids)?)),
             _ => None,
         },
     };
@@ -136,6 +134,18 @@ pub fn expire(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let event = told(&command.event, Verdict::Changed, None, vec![ChangedRecord::new(id, 1, ChangeKind::Removed)]);
     writes.extend(post(view, slot, vec![event])?);
     done(writes)
+}
+
+/// When any entry of an item was last written, such as a letter's mark for replay. None if its head is gone.
+fn last_change(view: &dyn View, ids: &[EntryId]) -> Read<Option<UnixMillis>> {
+    let mut last = None;
+    for id in ids {
+        last = last.max(ENTRIES.read(view, id)?.map(|entry| entry.updated));
+        if last.is_none() {
+            break;
+        }
+    }
+    Ok(last)
 }
 
 /// The id that the audit log knows a job by, and the writes that delete it, if it is due.

@@ -89,3 +89,17 @@ fn letters_and_jobs_go_on_the_day_after_their_term_by_a_majority_of_clocks() {
         assert_eq!((world.all(ENTRIES).len(), world.all(JOBS).len(), world.outbox().len()), left);
     }
 }
+
+#[test]
+fn a_letter_that_is_marked_just_before_it_expires_stays() {
+    let mut world = World::default();
+    write(&mut world, Action::Put((sealed("letter"), None)));
+    let (late, action) = (world.time.years_later(1), Action::Put((sealed(""), None)));
+    world.time = late;
+    let mark = EntryChange { collection: queue(), key: "mark".into(), expected: None, action };
+    let command = Command::WriteEntries(WriteEntries { changes: vec![mark], content: None, event: None });
+    assert_eq!(run(&mut world, "ann", command), None);
+    let ids = [entries(), vec![queue().entry("mark")]].concat();
+    expire(&mut world, Item::Entries((ItemKind::DeadLetter, ids)), late.after(60_000));
+    assert_eq!(world.all(ENTRIES).len(), 3);
+}

@@ -1,5 +1,5 @@
 //! Once a day, the directory's leader deletes the dead letters and batch jobs that are past their term and not held.
-//! Quarantined messages expire by themselves, unless they were ever held.
+//! A letter that is marked for replay stays too. Quarantined messages expire by themselves, unless they were ever held.
 
 use std::collections::BTreeSet;
 
@@ -56,9 +56,12 @@ impl RetentionWorker {
 
     async fn expire_queue(&self, queue: &Queue, on: Day) -> Result<()> {
         let (heads, kind) = (queue.heads(), queue.kind());
-        let held = self.entries.held(heads).await?;
+        let mut kept = self.entries.held(heads).await?;
+        if let Some(replays) = queue.replays() {
+            kept.extend(self.entries.all(replays, "").await?.into_iter().map(|mark| mark.key));
+        }
         for head in self.entries.all(heads, "").await? {
-            if head.expires.is_none() && kind.is_due(head.updated, on) && !held.contains(&head.key) {
+            if head.expires.is_none() && kind.is_due(head.updated, on) && !kept.contains(&head.key) {
                 if !self.may_expire(kind).await? {
                     break;
                 }

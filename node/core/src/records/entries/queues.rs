@@ -123,6 +123,14 @@ impl Queue {
         }
     }
 
+    /// The collection with one entry for each item that waits for a replay.
+    pub fn replays(&self) -> Option<Collection> {
+        match self {
+            Self::Quarantine => None,
+            Self::DeadLetters(interface) => Some(Letters::of(interface).replays),
+        }
+    }
+
     /// All entries of an item, its head first.
     pub fn entries(&self, head: &Entry) -> Result<Vec<EntryId>, ApiError> {
         let mut entries = vec![self.heads().entry(&head.key)];

@@ -192,17 +192,19 @@ impl<'a> Planner<'a> {
         (is_stuck || !awaited.is_disjoint(self.dead)).then_some(Decision::Abandon(order.id))
     }
 
-    /// The group that is being rebuilt, if that can finish. Any other move, and one that is stuck, holds up no rebuild.
+    /// The group of the automatic move that is under way, if that can finish. One that is stuck holds up no rebuild.
     fn busy_group(&self) -> Option<GroupId> {
-        let (_, last) = self.open.and(self.situation.repair.last.as_ref())?;
+        let last = self.situation.repair.current(self.situation.applied.as_ref())?;
         let (wanted, voters) = (self.wanted.get(&last.group)?, self.voters(last.group));
-        let is_well = |node: &NodeId| {
-            self.cluster.is_alive(*node) && self.situation.reports.get(node).is_some_and(|it| !it.is_ailing)
+        let is_well = |node: &NodeId| match self.situation.reports.get(node) {
+            Some(report) => self.cluster.is_alive(*node) && !report.is_ailing,
+            // It may have missed a single probe. Otherwise the grace period ends the wait.
+            None => self.cluster.nodes.contains_key(node) && !self.dead.contains(node),
         };
         let is_copying = wanted.difference(&voters).any(is_well);
         let is_shrinking = *wanted != voters && wanted.is_subset(&voters) && wanted.is_disjoint(self.dead);
         let can_finish = self.tolerance(last.group).is_some() && (is_copying || is_shrinking);
-        (last.reason == Reason::Rebuild && can_finish).then_some(last.group)
+        can_finish.then_some(last.group)
     }
 
     /// Replaces the dead voters of the group that is closest to losing its quorum. None if no dead node is wanted.

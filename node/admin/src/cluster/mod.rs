@@ -237,6 +237,18 @@ impl ClusterService {
         Ok(directory.change(&Step::Remove(node), admitted.left()?).await?)
     }
 
+    /// Refuses a node of an unfinished placement, which would add it again or wait for it for ever.
+    async fn remove_from_every_group(&self, admitted: &Admitted, node: NodeId) -> Result<(), ApiError> {
+        let applied = self.shards.directory(admitted, |state| state.placement()).await?;
+        if applied.is_some_and(|it| !it.reached && it.placement.members.contains_key(&node)) {
+            let text = format!(
+                "node {node} is part of a placement that is under way; use `portcullis placement apply --remove {node}`"
+            );
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
+        self.change_every_group(admitted, &[Step::Remove(node)]).await
+    }
+
     /// Completes each step in every group before the next, so that no node leads one group while it lacks another. A
     /// failure rolls nothing back and reports an unknown outcome. Steps are idempotent, so the command can be rerun.
     async fn change_every_group(&self, admitted: &Admitted, steps: &[Step]) -> Result<(), ApiError> {
@@ -330,7 +342,7 @@ impl ClusterService {
             self.refuse_spooling(node).await?;
             match self.groups.layout()? {
                 Some(_) => self.remove_from_directory(admitted, node).await,
-                None => self.change_every_group(admitted, &[Step::Remove(node)]).await,
+                None => self.remove_from_every_group(admitted, node).await,
             }
         };
         self.operations.administer(REMOVE, admitted, remove).await?;

@@ -49,7 +49,16 @@ impl Archive {
             Ok(None) => first.groups.clone(),
             Err(_) => return Ok(true),
         };
-        Ok(moved.iter().any(|group| elsewhere.get(group) < parts.get(group).map(|part| &part.end.index)))
+        moved.retain(|group| elsewhere.get(group) < parts.get(group).map(|part| &part.end.index));
+        for group in &moved {
+            tracing::warn!(
+                event = "backup",
+                backup = name,
+                %group,
+                "a backup is kept past its term, purged records included: no holder of the group reports a newer one"
+            );
+        }
+        Ok(!moved.is_empty())
     }
 
     /// Returns the first manifests of the backups that are kept, newest first. No state may be being written.

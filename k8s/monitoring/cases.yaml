@@ -156,6 +156,9 @@ cases:
   a port is cut off, and its spools stay afterwards:
     series: {portcullis_island_alone: 0x4 1x19 0x30, portcullis_island_spooled: 0x4 10+10x19 200x30}
     fires: {20: [Island critical], 30: [], 40: [SpoolsStuck warning]}
+  a port finds a restored cluster:
+    series: {portcullis_island_alone: 0x4 1x30, portcullis_island_superseded: 0x14 1x20}
+    fires: {10: [Island critical], 20: [Island critical, IslandSuperseded critical]}
   spools drain slowly:
     series: {portcullis_island_spooled: 900-10x60}
     fires: {30: []}

@@ -314,6 +314,13 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} is disconnected from the quorum."
             runbook: docs/operate/runbooks.md#portcullisisland
+        - alert: PortcullisIslandSuperseded
+          expr: portcullis_island_superseded == 1
+          for: 1m
+          labels: {severity: critical}
+          annotations:
+            summary: "{{ $labels.instance }} is from before a restore, and lacks every lookout that was entered since."
+            runbook: docs/operate/runbooks.md#portcullisislandsuperseded
         - alert: PortcullisIslandNotReady
           expr: portcullis_island_ready == 0 and portcullis_island_spool_limit > 0
           for: 10m

@@ -328,6 +328,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is disconnected from the quorum."
           runbook: docs/operate/runbooks.md#portcullisisland
+      - alert: PortcullisIslandSuperseded
+        expr: portcullis_island_superseded == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is from before a restore, and lacks every lookout that was entered since."
+          runbook: docs/operate/runbooks.md#portcullisislandsuperseded
       # The gauge is 0 on a node without spools, too: hence only those that have been ready.
       - alert: PortcullisIslandNotReady
         expr: portcullis_island_ready == 0 and portcullis_island_spool_limit > 0

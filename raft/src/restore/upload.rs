@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::audit::groups::FIRST;
 use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::injected;
 use model::base::limits::DATA_KEYS_MAX;
 use model::cluster::island::SpooledEvent;
 use model::cluster::level::Level;
@@ -81,7 +82,7 @@ impl Groups {
     pub async fn upload_to(&self, to: &Successor, events: Vec<SpooledEvent>) -> Result<HandedOver, GroupError> {
         let used = BTreeSet::from_iter(events.iter().map(|spooled| spooled.event.payload.key));
         let mut keys = self.get(GroupId::Directory)?.read(|state| state.data_keys())?;
-        keys.retain(|key| used.contains(&key.id));
+        keys.retain(|key| used.contains(&key.id) && !injected("upload-without-keys"));
         let (router, body) = (self.router(), encode(FIRST, &Upload { index_min: to.index_min, keys, events })?.into());
         let route = Some(router.route(FIRST, to.node));
         let request = call::Body::Shard(peer::ShardRequest { route, name: UPLOAD.into(), body, is_bulk: true });
@@ -91,7 +92,8 @@ impl Groups {
         decode(FIRST, &reply.map_err(refused)?.body)
     }
 
-    /// Answers an encoded upload from a node that has proved its id.
+    /// Answers an encoded upload from a node that has proved its id. As before the restore, that may be a removed node,
+    /// whose spools are the only record of its answers. Revoking its certificate shuts it out.
     pub(crate) async fn take_upload(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, Status> {
         let unavailable = |error: GroupError| Status::unavailable(error.to_string());
         let Upload { index_min, keys, events } =

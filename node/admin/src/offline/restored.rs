@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::future::try_join_all;
 use model::audit::found_by::FoundBy;
 use model::base::ids::{RecordId, Token};
+use model::base::known_bugs::injected;
 use model::base::limits::PAGE_MAX;
 use model::command::append::AppendEvents;
 use model::command::envelope::Caller;
@@ -53,7 +54,7 @@ impl IslandService {
     /// Takes the next step of a pass, if one is due. Returns whether more remain.
     pub(super) async fn continue_pass(&self, audit: &Group, node: &Caller, pass: &mut Pass) -> Result<bool, ApiError> {
         let begun = Instant::now();
-        if begun < pass.starts {
+        if begun < pass.starts || injected("restored-answers-screened-once") {
             return Ok(false);
         }
         let (oldest, before) = (self.gate.now().before(WINDOW_MS).0, pass.before);

@@ -18,8 +18,8 @@ mod prune;
 #[doc(hidden)]
 pub mod recovery;
 mod restore;
-#[cfg(feature = "rocksdb")]
-mod sharded;
+#[doc(hidden)]
+pub mod sharded;
 pub mod shards;
 mod states;
 mod take;

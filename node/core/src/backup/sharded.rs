@@ -23,7 +23,7 @@ use crate::runtime::identity::Identity;
 const REPAIRS_BYTES_MAX: usize = 90 << 20;
 
 /// The placement of the cluster that a trial has restored. None under full replication.
-pub(super) fn placement_before(restoring: &Restoring) -> Result<Option<Before>> {
+pub fn placement_before(restoring: &Restoring) -> Result<Option<Before>> {
     let (layout, applied, logs) = restoring
         .read(GroupId::Directory, |state| Ok((LAYOUT.get(state.0, &())?, state.placement()?, state.audit_groups()?)))?;
     Ok(layout.map(|layout| Before {
@@ -35,7 +35,7 @@ pub(super) fn placement_before(restoring: &Restoring) -> Result<Option<Before>> 
 }
 
 /// The file of a plan that assigns the groups of its trial to the members.
-pub(super) fn plan_file(
+pub fn plan_file(
     (restoring, mut plan): (&Restoring, Plan),
     (before, sites): (&Before, &BTreeMap<NodeId, Site>),
     ring: &Keyring,
@@ -71,7 +71,7 @@ fn open_repairs(layout: &Assignment, line: &str, ring: &Keyring) -> Result<Vec<u
 }
 
 /// Builds a node's groups in an empty engine, and reads no other group's backup. Returns the new epoch.
-pub(super) async fn carry_out(
+pub async fn carry_out(
     (engine, node): (Arc<dyn Engine>, NodeId),
     (found, ledgers, ring): (&[Found], &[&Archive], &Keyring),
     (note, plan, layout, repairs): (&Note, &Plan, &Assignment, &str),

@@ -247,9 +247,13 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let decided = ann.call("Primary/Dispose", request.clone());
     assert_eq!(decided["pending"], true);
 
+    let is_superseded =
+        |cluster: &Cluster| cluster.node(PORT).gauges(|name| name == "portcullis_island_superseded")[0].2 > 0.0;
+    assert!(!is_superseded(&cluster), "an outage is no restore");
     let restored = cluster.restore(backup, groups.clone(), 2);
     assert_eq!(User(&cluster, session.clone()).advice(&json!({"name": "Ivo Brandt"})), "refer", "the lanes go on");
     status_when(&cluster, |it| !it.connected && it.spooled == 0);
+    assert!(is_superseded(&cluster));
     let refusal = upload_forged(&cluster, PORT, 2).unwrap_err();
     assert!(refusal.contains("only its own events"), "{refusal}");
     assert_eq!(upload_forged(&cluster, PORT, PORT as u64), Ok(1), "it is kept, as a fork");

@@ -61,6 +61,7 @@ impl Default for Limits {
 pub struct IslandMetrics {
     alone: IntGauge,
     ready: IntGauge,
+    superseded: IntGauge,
     spooled: IntGauge,
     spool_limit: IntGauge,
     queue: IntGauge,
@@ -84,6 +85,10 @@ impl IslandMetrics {
             ready: gauge(
                 "portcullis_island_ready",
                 "1 while this node's spools and replica are ready for offline operation.",
+            )?,
+            superseded: gauge(
+                "portcullis_island_superseded",
+                "1 once this node has found a restored cluster, which it cannot join; replace the node.",
             )?,
             spooled: gauge("portcullis_island_spooled", "Spooled events not yet uploaded to the audit log.")?,
             spool_limit: gauge(

@@ -34,6 +34,7 @@ impl Island {
                 sleep(LOOK).await;
                 if !self.lacks_the_directory() {
                     self.set_successor(None);
+                    self.0.ground.metrics.superseded.set(0);
                 } else if self.successor().is_none()
                     && self.seek(join.as_deref(), &mut last_refusal).await
                     && !std::mem::replace(&mut is_announced, true)
@@ -62,6 +63,7 @@ impl Island {
                         address,
                         "the cluster was restored; this node uploads its spools there until a new node replaces it"
                     );
+                    self.0.ground.metrics.superseded.set(1);
                     self.set_successor(Some(found));
                     return true;
                 }

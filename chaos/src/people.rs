@@ -137,7 +137,8 @@ pub fn agency_of(user: &str) -> &'static str {
 pub fn suspended_at_times(world: &World) -> Vec<String> {
     let kept =
         |role: &str| matches!(role, "control" | "liaison" | "supervisor" | "policy" | "clerk" | "port" | MAINTENANCE);
-    accounts(world).into_iter().filter(|(_, role)| !kept(role)).map(|(user, _)| user).collect()
+    let users = accounts(world).into_iter().filter(|(_, role)| !kept(role)).map(|(user, _)| user);
+    users.filter(|user| !crate::topics::restore::needs(world, user)).collect()
 }
 
 /// Why somebody asks. Half of the officers sit at the desk, where what is hidden is not there at all.

@@ -36,7 +36,7 @@ pub struct Act {
     pub play: fn(Stage) -> BoxFuture<'static, Result<(), String>>,
 }
 
-const ACTS: &[&Act] = &[];
+const ACTS: &[&Act] = &[&crate::topics::restore::ACT];
 
 const HOST: &str = "second-act";
 const STREAM: u64 = 4_000;

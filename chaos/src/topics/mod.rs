@@ -1,6 +1,7 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
 pub mod archive;
+pub mod restore;
 
 use crate::rng::Rng;
 use crate::world::World;
@@ -30,7 +31,7 @@ pub struct Bug {
 }
 
 /// All topics.
-pub const ALL: &[&Topic] = &[&archive::TOPIC];
+pub const ALL: &[&Topic] = &[&archive::TOPIC, &restore::TOPIC];
 
 /// The topic with this name.
 pub fn find(name: &str) -> Result<&'static Topic, String> {

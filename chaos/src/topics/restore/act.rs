@@ -1,0 +1,281 @@
+//! The loss of the core, the restore, and the port's return, in the order of the manual.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use client::{Client, ClientError, v1};
+use futures_util::future::join;
+use model::audit::groups::FIRST;
+use model::base::ids::NodeId;
+use model::cluster::backup::Plan;
+use model::cluster::placement::Site;
+use model::storage::tables::UNDELIVERED;
+use node::config::Start;
+use raft::groups::Groups;
+use tokio::time::{Instant, sleep};
+
+use super::commands::{self, Restored};
+use super::lane::{Encounter, Lane, TRAVELLERS, lookout_on};
+use super::{AGENT, oracle};
+use crate::disk::Left;
+use crate::drive::Stage;
+use crate::fault::Kind;
+use crate::people::{MAINTENANCE, PORT_CHIEF};
+use crate::rng::Rng;
+use crate::vault::Vault;
+use crate::workload::{CALL_DEADLINE, QUESTION_DEADLINE};
+use crate::{event, host};
+
+const STREAM: u64 = 4_001;
+/// Above every id of the lost cluster.
+const FIRST_MEMBER: u64 = 101;
+/// The travellers of each of the four phases: before the restore, two rounds of faults, and afterwards.
+const BATCH: usize = TRAVELLERS.len() / 4;
+/// The share of the worlds whose audit key is rotated after the last backup.
+const KEY_LOST_PERCENT: u64 = 75;
+
+/// The time for a step while nothing is wrong.
+const SOON: Duration = Duration::from_secs(15);
+/// The time for one that a fault may have hit: an upload over a broken connection waits for ten seconds.
+const AFTER_FAULTS: Duration = Duration::from_secs(40);
+const POLL: Duration = Duration::from_millis(300);
+
+type Step<T = ()> = Result<T, String>;
+
+/// By traveller, the id of the lookout that the restored cluster has.
+pub type Lookouts = BTreeMap<usize, String>;
+
+pub async fn play(stage: Stage) -> Step {
+    let (world, trace) = (stage.office.world.clone(), stage.office.trace.clone());
+    let (port, mut rng) = (world.port.ok_or("the world has no port")?.node, Rng::new(world.seed, STREAM));
+    let members = Vec::from_iter(FIRST_MEMBER..FIRST_MEMBER + if world.sharded.is_some() { 4 } else { 3 });
+    let at_port = stage.client(PORT_CHIEF, vec![port], QUESTION_DEADLINE)?;
+    let mut lane = Lane { client: at_port.clone(), trace: trace.clone(), encounters: Vec::new() };
+
+    let backups = lose_the_core(&stage, port, rng.percent(KEY_LOST_PERCENT)).await?;
+    let lost_ms = trace.now_ms();
+    eventually("the port is no island", SOON, || is_an_island(&at_port)).await?;
+    lane.work(0..BATCH).await;
+    oracle::all_acknowledged(&lane.encounters, BATCH)?;
+
+    let plan = restore(&stage, backups, &members).await?;
+    let (agent, mut lookouts) = (stage.client(AGENT, members.clone(), CALL_DEADLINE)?, Lookouts::new());
+    enter_lookouts(&agent, 0, &mut lookouts).await?;
+
+    let contact = FIRST_MEMBER + rng.below(members.len() as u64);
+    stage.set_up(port, move |config, _| config.start = Start::Join(host::address(contact))).await;
+    let (listed_ms, is_orderly) = (trace.now_ms(), rng.percent(50));
+    stage.fault(if is_orderly { Kind::Bounce { node: port } } else { crash(port, &mut rng) }).await;
+    for round in 1..=2 {
+        let taken = Upload::of(&stage, port, &members).await.taken;
+        let harm = harm_the_next_upload(&stage, (port, contact), (&members, taken), &mut rng);
+        join(lane.work(round * BATCH..(round + 1) * BATCH), harm).await.1?;
+    }
+    lane.work(3 * BATCH..TRAVELLERS.len()).await;
+    let encounters = lane.encounters;
+    oracle::marked_as_old(&encounters, lost_ms)?;
+    if encounters.iter().any(|it| it.asked_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it)) {
+        trace.mark(super::PASSED);
+    }
+
+    eventually("the spools are not delivered", AFTER_FAULTS, || is_emptied(&at_port)).await?;
+    eventually("a decision is not one record", AFTER_FAULTS, || has_records(&stage, &members, &encounters)).await?;
+    event!(trace, "delivered");
+    let chief = stage.client(PORT_CHIEF, members.clone(), CALL_DEADLINE)?;
+    eventually("a traveller is not screened again", SOON, || has_late_hits(&chief, &encounters, &lookouts)).await?;
+    enter_lookouts(&agent, 1, &mut lookouts).await?;
+    eventually("a later lookout is no late hit", SOON, || has_late_hits(&chief, &encounters, &lookouts)).await?;
+    eventually("the spools did not arrive whole", SOON, || has_no_incident(&chief)).await?;
+    eventually("the backups held more", SOON, || has_the_backups(&stage, &members, &plan)).await?;
+
+    let mut lane = Lane { client: chief, trace: trace.clone(), encounters: Vec::new() };
+    lane.work(0..1).await;
+    oracle::served(&lane.encounters, &lookouts)?;
+    trace.mark(if world.sharded.is_some() { super::SHARDED } else { super::UNSHARDED });
+    Ok(())
+}
+
+/// Repeats a check until it passes.
+async fn eventually<T, F: Future<Output = Step<T>>>(failure: &str, within: Duration, check: impl Fn() -> F) -> Step<T> {
+    let end = Instant::now() + within;
+    loop {
+        match check().await {
+            Ok(value) => return Ok(value),
+            Err(why) if Instant::now() >= end => return Err(format!("{failure} after {within:?}: {why}")),
+            Err(_) => {}
+        }
+        sleep(POLL).await;
+    }
+}
+
+fn said(error: ClientError) -> String {
+    format!("{} {error}", error.code)
+}
+
+/// Destroys every node but the port's. Returns the sound backups, which lack the last moments.
+async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<Vault>> {
+    let mut vaults = stage.vaults().await;
+    vaults.retain(|node, _| !stage.first.seen().rotted(*node));
+    let backups = Vec::from_iter(vaults.values().map(Vault::copy));
+    let mut core = stage.living().await;
+    core.retain(|node| *node != port);
+    if loses_key {
+        let operator = stage.client(MAINTENANCE, core.clone(), CALL_DEADLINE)?;
+        operator.rotate_keys(v1::RotateKeysRequest { set: "audit".into() }).await.map_err(said)?;
+        // Until the port has it.
+        sleep(Duration::from_millis(600)).await;
+        stage.office.trace.mark(super::KEY_LOST);
+    }
+    for node in core {
+        stage.fault(Kind::LoseNode { node }).await;
+    }
+    Ok(backups)
+}
+
+/// Restores the backups, and starts the new members.
+async fn restore(stage: &Stage, backups: Vec<Vault>, members: &[u64]) -> Step<Plan> {
+    let (world, mut sites) = (&stage.office.world, BTreeMap::new());
+    for member in members {
+        let config = host::config(world, *member, None);
+        sites.insert(NodeId(*member), Site { region: config.region, zone: config.zone, port: None });
+    }
+    let planned = stage.means.clock.now();
+    let command = move || commands::restore(&backups, &sites, planned).map_err(|error| format!("no restore: {error}"));
+    let Restored { plan, has_layout, disks } = stage.offline(command).await?;
+    if has_layout != world.sharded.is_some() {
+        return Err(format!("the plan has a layout: {has_layout}"));
+    }
+    event!(stage.office.trace, "restored");
+    for (member, disk) in disks {
+        // Nothing would read the new cluster's backups.
+        stage.set_up(member, |config, env| (config.start, env.vault) = (Start::Known, None)).await;
+        stage.start_on(member, disk).await;
+    }
+    Ok(plan)
+}
+
+/// Enters a lookout on every other traveller, from this one on.
+async fn enter_lookouts(agent: &Client, first: usize, lookouts: &mut Lookouts) -> Step {
+    for traveller in (first..TRAVELLERS.len()).step_by(2) {
+        let request = lookout_on(agent, traveller);
+        let id = eventually("the restored cluster takes no lookout", SOON, || create(agent, &request)).await?;
+        lookouts.insert(traveller, id);
+    }
+    Ok(())
+}
+
+async fn create(agent: &Client, request: &v1::CreateLookoutRequest) -> Step<String> {
+    Ok(agent.create_lookout(request.clone()).await.map_err(said)?.id)
+}
+
+fn crash(node: u64, rng: &mut Rng) -> Kind {
+    let left = *rng.pick(&[Left::Nothing, Left::Part, Left::Torn, Left::All]).unwrap_or(&Left::Nothing);
+    Kind::Crash { node, left, down_ms: rng.between(50, 800), silent: rng.percent(50) }
+}
+
+/// What the restored cluster's first audit log shows of the port's uploads.
+#[derive(Default)]
+struct Upload {
+    /// The length of the port's chain.
+    taken: u64,
+    has_undelivered: bool,
+    leader: Option<u64>,
+}
+
+impl Upload {
+    async fn of(stage: &Stage, port: u64, members: &[u64]) -> Self {
+        let mut upload = Self::default();
+        for (member, groups) in running(stage, members).await {
+            let Some(log) = groups.get(FIRST).ok().filter(|log| !log.is_mirror()) else { continue };
+            let read = log.read(|state| {
+                Ok((state.chain(NodeId(port))?.tip.sequence, UNDELIVERED.scan(state.0).keys(1, |leaf| leaf)?))
+            });
+            let (taken, undelivered) = read.unwrap_or_default();
+            upload.taken = upload.taken.max(taken);
+            upload.has_undelivered |= !undelivered.is_empty();
+            upload.leader = upload.leader.or(log.leads().then_some(member));
+        }
+        upload
+    }
+}
+
+/// Waits until the log has more than `taken` events of the port, and then harms one side, at once or during the delivery.
+async fn harm_the_next_upload(
+    stage: &Stage,
+    (port, contact): (u64, u64),
+    (members, taken): (&[u64], u64),
+    rng: &mut Rng,
+) -> Step {
+    let end = Instant::now() + AFTER_FAULTS;
+    // Each look takes a few milliseconds.
+    while Upload::of(stage, port, members).await.taken <= taken {
+        if Instant::now() >= end {
+            return Err(format!("the port uploaded nothing for {AFTER_FAULTS:?}"));
+        }
+    }
+    if rng.percent(40) {
+        sleep(Duration::from_millis(rng.below(600))).await;
+    }
+    let upload = Upload::of(stage, port, members).await;
+    let (kind, mark) = match rng.below(4) {
+        0 => (crash(port, rng), super::PORT_CRASHED),
+        1 => (Kind::Split { nodes: vec![port], for_ms: rng.between(200, 1_500) }, super::PORT_CUT),
+        2 => (crash(contact, rng), super::CORE_CRASHED),
+        _ => (crash(upload.leader.unwrap_or(contact), rng), super::CORE_CRASHED),
+    };
+    stage.fault(kind).await;
+    stage.office.trace.mark(mark);
+    if upload.has_undelivered {
+        stage.office.trace.mark(super::UNDELIVERED);
+    }
+    Ok(())
+}
+
+async fn running(stage: &Stage, members: &[u64]) -> Vec<(u64, Groups)> {
+    let mut all = Vec::new();
+    for member in members {
+        if let Some(groups) = stage.groups(*member).await {
+            all.push((*member, groups));
+        }
+    }
+    all
+}
+
+fn is_passed(encounter: &Encounter) -> bool {
+    encounter.answer.advice == "go"
+}
+
+async fn is_an_island(at_port: &Client) -> Step {
+    let status = at_port.island_status().await.map_err(said)?;
+    if status.connected || status.spools != "ready" { Err(format!("{status:?}")) } else { Ok(()) }
+}
+
+async fn is_emptied(at_port: &Client) -> Step {
+    let status = at_port.island_status().await.map_err(said)?;
+    if status.spooled > 0 || status.spools != "ready" { Err(format!("{status:?}")) } else { Ok(()) }
+}
+
+async fn has_records(stage: &Stage, members: &[u64], encounters: &[Encounter]) -> Step {
+    oracle::recorded_once(&running(stage, members).await, encounters).map_err(|error| error.to_string())
+}
+
+async fn has_the_backups(stage: &Stage, members: &[u64], plan: &Plan) -> Step {
+    let nodes = running(stage, members).await;
+    if nodes.len() < members.len() {
+        return Err("a restored node does not run".into());
+    }
+    oracle::nothing_lost(&nodes, &stage.first.seen(), plan).map_err(|error| error.to_string())
+}
+
+async fn has_late_hits(chief: &Client, encounters: &[Encounter], lookouts: &Lookouts) -> Step {
+    // The newest come first, and the first act's are older.
+    let request = v1::LateHitsRequest { page_size: 4 * TRAVELLERS.len() as u32, ..Default::default() };
+    oracle::screened_again(&chief.late_hits(request).await.map_err(said)?.answers, encounters, lookouts)
+}
+
+async fn has_no_incident(chief: &Client) -> Step {
+    let status = chief.island_status().await.map_err(said)?;
+    let has_incident = status.episodes.iter().any(|episode| episode.incidents > 0);
+    let is_done = status.decisions_undelivered == 0 && status.unreachable_logs.is_empty();
+    if has_incident || !is_done { Err(format!("{status:?}")) } else { Ok(()) }
+}

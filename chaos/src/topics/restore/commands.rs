@@ -1,0 +1,95 @@
+//! `restore plan`, `backup approve` and `restore apply`, on simulated vaults and disks.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::sync::Arc;
+
+use model::audit::note::Note;
+use model::base::ids::{GroupId, NodeId};
+use model::base::time::UnixMillis;
+use model::cluster::backup::sharded::{PlanText, split_file};
+use model::cluster::backup::{Plan, Wish};
+use model::cluster::placement::Site;
+use node::backup::{Archive, Found, Picks, carry_out, pick, rehearse, sharded};
+use raft::storage::Engine;
+use raft::storage::memory::MemoryEngine;
+
+use super::SIGNERS;
+use crate::host::{self, keyring};
+use crate::people;
+use crate::vault::Vault;
+
+type Done<T> = Result<T, Box<dyn Error>>;
+
+/// The result of a restore.
+pub struct Restored {
+    pub plan: Plan,
+    pub has_layout: bool,
+    /// By member, what its disk starts with.
+    pub disks: BTreeMap<u64, MemoryEngine>,
+}
+
+/// Restores the newest backups onto new members.
+pub fn restore(vaults: &[Vault], sites: &BTreeMap<NodeId, Site>, planned: UnixMillis) -> Done<Restored> {
+    let members = sites.keys().map(|node| (*node, host::address(node.0))).collect();
+    let wish = Wish { reason: "the core is lost".into(), planned, members, turned_back: BTreeMap::new() };
+    let picks = pick(&gather(vaults)?, &wish)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    let file = approve(&runtime.block_on(plan(&picks, wish, sites))?)?;
+    runtime.block_on(apply(&file, picks))
+}
+
+fn gather(vaults: &[Vault]) -> Done<Vec<Found>> {
+    let mut all = Vec::new();
+    for vault in vaults {
+        let archive = Archive { vault: Arc::new(vault.clone()), ring: Arc::new(keyring()) };
+        for name in archive.backups()? {
+            // Like the command, it takes the intact part of each.
+            all.extend(archive.find(&name)?.0.filter(|found| found.chain.last().is_some()));
+        }
+    }
+    Ok(all)
+}
+
+async fn plan(picks: &Picks, wish: Wish, sites: &BTreeMap<NodeId, Site>) -> Done<String> {
+    let (trial, plan) = rehearse(Arc::new(MemoryEngine::default()), picks, wish, &unsaid).await?;
+    let text = match sharded::placement_before(&trial)? {
+        Some(before) => sharded::plan_file((&trial, plan), (&before, sites), &keyring())?,
+        None => serde_json::to_string_pretty(&plan)?,
+    };
+    Ok(text + "\n")
+}
+
+fn approve(file: &str) -> Done<String> {
+    let (text, repairs) = split_file(file);
+    let mut note = Note::signed_or_not(text.to_string())?;
+    for signer in SIGNERS {
+        let signature = people::signing_key(signer).ok_or("a signer has no key")?.sign(&note.text, 0);
+        note = note.with(signature);
+    }
+    note.signatures.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(format!("{note}{repairs}"))
+}
+
+async fn apply(file: &str, picks: Picks) -> Done<Restored> {
+    let (text, repairs) = split_file(file);
+    let note = Note::signed_or_not(text.to_string())?;
+    let (plan, layout) = serde_json::from_str::<PlanText>(&note.text)?.into_parts();
+    let (found, ring, mut disks) = (Vec::from_iter(picks.into_values()), keyring(), BTreeMap::new());
+    let ledgers = Vec::from_iter(found.iter().map(|found| &found.archive));
+    for member in plan.wish.members.keys() {
+        let disk = MemoryEngine::default();
+        let node = (Arc::new(disk.clone()) as Arc<dyn Engine>, *member);
+        if let Some(layout) = &layout {
+            let backups = (&found[..], &ledgers[..], &ring);
+            sharded::carry_out(node, backups, (&note, &plan, layout, repairs), &unsaid).await?;
+        } else {
+            carry_out(node, (&found[..], &ring), &note, &unsaid).await?;
+        }
+        disks.insert(member.0, disk);
+    }
+    Ok(Restored { plan, has_layout: layout.is_some(), disks })
+}
+
+/// The commands print their progress here.
+fn unsaid(_: GroupId, _: &Found) {}

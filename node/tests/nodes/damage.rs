@@ -1,7 +1,9 @@
 //! A node rebuilds a damaged state or mirror by itself, and leaves its log and its other stores alone.
 
 use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::storage::tables::RECORDS;
+use proto::v1;
 use raft::storage::memory::Which;
 use raft::storage::{Engine, Op, Part, REMEDY_RESTART, keys};
 
@@ -100,6 +102,46 @@ fn states_that_do_not_open_are_rebuilt_at_the_same_start() {
     assert_eq!(repairs(&cluster, 1), [once(GroupId::Directory, "state"), once(group, "state")]);
     cluster.cut_off(2);
     assert_finds(&cluster, 1, id);
+}
+
+#[test]
+fn a_voter_whose_unread_mirror_was_damaged_still_elects_a_leader() {
+    let mut cluster = Cluster::at_level(Level::NEWEST);
+    let (id, group) = write(&cluster, 1);
+    cluster.power_cut();
+    cluster.disk(1).write_file(&format!("repair-{group}.mirror"), b"torn").unwrap();
+    cluster.restart(1);
+    cluster.restart(2);
+    await_ready(&cluster, 1);
+    assert_eq!(repairs(&cluster, 1), [once(group, "mirror")]);
+    assert_finds(&cluster, 1, id);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_port_that_once_had_a_replica_gets_no_snapshot_for_its_damaged_state() {
+    let (mut cluster, port) = (Cluster::at_level(Level::NEWEST), 4);
+    let (id, group) = write(&cluster, 1);
+    cluster.add_port_as_learner();
+    await_ready(&cluster, port);
+    purge_log(&cluster, port, group);
+    cluster.rebalance(v1::RebalanceRequest::default());
+    let applied = |cluster: &Cluster| cluster.group(port, group).machine().store().get(keys::APPLIED).unwrap();
+    cluster.run(port, async |_| until("its replica is deleted", async || applied(&cluster).is_none()).await);
+    cluster.cut_off(port);
+    let disk = cluster.disk(port).memory.clone();
+    disk.process_ends();
+    disk.write_file(&format!("repair-{group}.state"), b"torn").unwrap();
+    // An installation would replace it.
+    let last_snapshot = || disk.read_file(&format!("snapshot-{group}")).unwrap().unwrap();
+    let before = last_snapshot();
+
+    cluster.restart(port);
+    let is_over = async || !cluster.group(port, group).machine().is_rebuilding(Part::State);
+    cluster.run(port, async |_| until("the repair is over", is_over).await);
+    assert_eq!(repairs(&cluster, port), [once(group, "state")]);
+    assert_eq!((last_snapshot(), applied(&cluster)), (before, None));
+    assert_finds(&cluster, port, id);
 }
 
 #[test]

@@ -44,6 +44,10 @@ fn lookout(name: &str) -> Value {
 
 impl Site {
     fn start() -> Self {
+        Self::start_with(|cluster| cluster.grown(0, 1))
+    }
+
+    fn start_with(add_port: impl FnOnce(Cluster) -> Cluster) -> Self {
         let chief = [IslandAuthorise, ClusterStatus, LookoutCreate, LookoutUpdate, RecordView, ListImport];
         let mut cluster = Cluster::staffed_by(&[
             ("ann", General, &[PrimaryQuery], Dataset::ALL),
@@ -53,7 +57,7 @@ impl Site {
         let ((indexing, gate), indexes) = (watch::channel(true), tempfile::tempdir().unwrap());
         cluster.spools = vec![MemoryEngine::default(), MemoryEngine::default()];
         cluster.port_indexes = Some((indexes.path().into(), gate));
-        let cluster = cluster.grown(0, 1);
+        let cluster = add_port(cluster);
         let sessions = ["ann", "chief"].map(|user| cluster.signed_on(user));
         let site = Self { cluster, sessions, indexing, indexes: vec![indexes] };
         let until = new_id().time().after(3_600_000).rfc3339_seconds();
@@ -190,8 +194,15 @@ impl Site {
         self.await_status(|it| it["connected"] == false);
     }
 
-    /// Renames two lookouts and adds one during an outage that the journals do not cover. Returns the groups of the three.
+    /// Changes lookouts during an outage that the journals do not cover.
     fn miss_changes(&mut self) -> Vec<GroupId> {
+        let groups = self.change_while_offline();
+        self.lose_journals();
+        groups
+    }
+
+    /// Renames two lookouts and adds one during an outage. Returns the groups of the three.
+    fn change_while_offline(&self) -> Vec<GroupId> {
         let create = |level: &str, name: &str| {
             let labels = if level == "4" { json!(["U:ann"]) } else { json!([]) };
             self.at_core("Lookouts/Create", json!({"lookout": lookout(name), "level": level, "labels": labels}))["id"]
@@ -205,9 +216,22 @@ impl Site {
         ids.push(create("1", ADDED));
         let routing = self.cluster.node(1).groups().routing().unwrap();
         let slots = ids.iter().map(|id| id.as_str().unwrap().parse::<model::base::ids::RecordId>().unwrap().slot());
-        let groups = slots.map(|slot| routing.holder(slot).unwrap().id()).collect();
-        self.lose_journals();
-        groups
+        slots.map(|slot| routing.holder(slot).unwrap().id()).collect()
+    }
+
+    /// Trims the search feeds of these groups at the core and purges their logs, so that the port needs a snapshot that
+    /// does not continue its index.
+    fn purge_logs(&self, ids: &[GroupId]) {
+        for (node, id) in (1..=3).flat_map(|node| ids.iter().map(move |id| (node, *id))) {
+            let group = self.cluster.group(node, id);
+            self.cluster.run(node, async |_| {
+                group.linearize(DEADLINE).await.unwrap();
+                until("the feed is trimmed", async || group.read(|state| state.feed(0, 1)).unwrap().is_empty()).await;
+                let index = group.snapshot(DEADLINE).await.unwrap();
+                let is_purged = async || group.purge(index).await.is_ok() && group.status().purged >= index;
+                until("the log is purged", is_purged).await;
+            });
+        }
     }
 
     /// Whether the answer knows each of the three changes. A mirror with the other one's index would refer neither name.
@@ -240,6 +264,23 @@ fn a_port_answers_from_its_old_mirrors_until_the_new_ones_are_indexed() {
     site.assert_old_until("the new copies wait", || site.are_staged(&changed));
     site.indexing.send_replace(true);
     site.inspect_until("the new copies serve", || _ = site.changes_seen(), || site.has(&heads));
+    assert_eq!(site.changes_seen(), [true; 3]);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_port_with_replicas_answers_from_its_old_states_until_the_snapshots_are_indexed() {
+    let site = Site::start_with(|mut cluster| {
+        cluster.add_port_as_learner();
+        cluster
+    });
+    let changed = site.change_while_offline();
+    site.purge_logs(&changed);
+    let heads = site.heads();
+    site.reconnect();
+    site.assert_old_until("the snapshots wait", || site.are_staged(&changed));
+    site.indexing.send_replace(true);
+    site.inspect_until("the snapshots serve", || _ = site.changes_seen(), || site.has(&heads));
     assert_eq!(site.changes_seen(), [true; 3]);
 }
 

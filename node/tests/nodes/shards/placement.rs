@@ -3,11 +3,16 @@
 use std::time::Duration;
 
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
+use model::cluster::placement::{Placement, Wish};
+use model::command::place::PutPlacement;
+use model::command::{Command, Outcome};
 use proto::v1;
+use raft::outbox::of_the_cluster;
 
 use super::{OPERATOR, PORT};
 use crate::cluster::people::call;
-use crate::cluster::{Cluster, until};
+use crate::cluster::{Cluster, DEADLINE, free_address, new_id, until};
 
 #[test]
 fn a_port_is_a_member_without_a_group_and_stays_ready_while_a_shard_is_lost() {
@@ -69,4 +74,22 @@ fn a_dead_holder_and_a_port_leave_only_by_a_drain_and_settings_are_kept() {
     for holders in groups.ids().skip(1).map(|group| cluster.holders(group)) {
         assert!(holders.len() == 3 && !holders.contains(&4), "{holders:?}");
     }
+}
+
+#[test]
+fn under_full_replication_a_node_of_an_open_placement_is_not_removed_by_hand() {
+    let cluster = Cluster::at_level(Level::NEWEST);
+    let directory = cluster.group(1, GroupId::Directory);
+    // It waits for a node that never starts.
+    let mut members = directory.status().addresses;
+    members.insert(NodeId(4), free_address());
+    let voters = [(GroupId::Directory.number(), directory.status().voters)].into();
+    let placement = Placement { members, voters, removed: Default::default(), wish: Wish::default() };
+    let put = of_the_cluster(Command::PutPlacement(PutPlacement { id: new_id(), follows: None, placement }));
+    cluster.operate(async |operator| {
+        assert_eq!(directory.propose(&put, DEADLINE).await.unwrap(), Outcome::Done(()));
+        let refused = call!(&operator, cluster_client::ClusterClient.remove_node(v1::RemoveNodeRequest { node: 3 }));
+        assert!(refused.unwrap_err().message().contains("placement apply --remove 3"));
+    });
+    assert!(cluster.node(1).groups().iter().all(|group| group.status().voters.contains(&NodeId(3))));
 }

@@ -7,6 +7,7 @@ use crate::cluster::{Cluster, asked, create, until};
 use proto::v1;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::screening_client::ScreeningClient;
+use raft::storage::Engine;
 use tonic::transport::Channel;
 
 /// How long a write is watched that must not be acknowledged: much longer than one takes whose disks are quick.
@@ -33,6 +34,13 @@ async fn write(channel: &Channel, name: &str) -> Written {
     (name.to_string(), answer.id)
 }
 
+/// A node that rebuilds a store from its peers would hide that a power cut damaged it.
+fn assert_no_repair(cluster: &Cluster) {
+    for node in cluster.running() {
+        assert_eq!(cluster.disk(node).read_file("REPAIRS").unwrap(), None, "node {node} has repaired a store");
+    }
+}
+
 #[test]
 fn acknowledged_writes_survive_a_power_cut_of_every_node() {
     let mut cluster = Cluster::start();
@@ -54,6 +62,7 @@ fn acknowledged_writes_survive_a_power_cut_of_every_node() {
             }
         });
     }
+    assert_no_repair(&cluster);
 }
 
 /// With the syncs of two of three disks held up there is no quorum, whoever leads: an acknowledgement then would be one
@@ -99,6 +108,7 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             }
         });
     }
+    assert_no_repair(&cluster);
 }
 
 /// The other side of it: one slow disk, also the leader's own, holds up nobody.

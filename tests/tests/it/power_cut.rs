@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, program_with_flags, question_named, seed, wait_for,
-    wanted, without_event,
+    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, metric, program_with_flags, question_named, seed,
+    wait_for, wanted, without_event,
 };
 use serde_json::{Value, json};
 
@@ -234,6 +234,16 @@ async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
     Some(playground)
 }
 
+/// Waits for a node, which must have repaired nothing: a rebuilt store would hide that a power cut damaged it.
+fn wait_ready_and_sound(playground: &Playground, id: u64) {
+    playground.wait_ready(id);
+    // The file outlasts a further cut, and the counter also covers the search indexes.
+    let listed = std::fs::read_to_string(playground.node_dir(id).join("REPAIRS")).unwrap_or_default();
+    let (status, metrics) = playground.http(id, "/metrics");
+    let counted = metric(&metrics, "portcullis_store_repairs_total", &[]).unwrap_or_default() as u64;
+    assert_eq!((status, listed.as_str(), counted), (200, "", 0), "the repairs of node {id}");
+}
+
 /// One node loses its power, and perhaps once more while it starts.
 fn cut_one(playground: &Playground, load: &Load, rng: &mut Rng) -> String {
     let (victim, survives, changes) =
@@ -282,7 +292,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
             _ => cut_all(&mut playground, &mut rng),
         };
         for id in 1..=3 {
-            playground.wait_ready(id);
+            wait_ready_and_sound(&playground, id);
         }
         load.pause.store(true, Ordering::Relaxed);
         let written = load.seen().written.clone();
@@ -305,6 +315,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     assert_eq!(lost(&clients, written.into_iter().collect()).await, [""; 0], "Durable");
     assert_eq!(without_event(&playground.auditor(), &receipts).await, [""; 0], "answers without an event");
     watcher.grown_out_of(&playground, &watcher.oldest);
+    (1..=3).for_each(|id| wait_ready_and_sound(&playground, id));
     println!(
         "{cuts} cuts in {:?}: {acknowledged} writes acknowledged, {} answers with receipts, {unanswered} attempts unanswered",
         begun.elapsed(),
@@ -344,7 +355,7 @@ async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
         doubtful.iter().for_each(|task| task.abort());
         written.extend(create(&client, &format!("A{turn}")).await);
         for id in 1..=3 {
-            playground.wait_ready(id);
+            wait_ready_and_sound(&playground, id);
             let lost = lost(&[playground.client_of(id)], written.clone()).await;
             assert_eq!(lost, [""; 0], "at node {id}, after node {leader}, the leader of {group}, was cut off");
         }

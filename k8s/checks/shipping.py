@@ -128,6 +128,29 @@ def the_directory_is_empty(site):
     site.restores()
 
 
+def kept():
+    """Needs no cluster: the backups are bare manifests, and the directory loses each as soon as it is shipped."""
+    need("rclone")
+    with scratch() as work:
+        backups, store = work / "backups", work / "store"
+        both, alone = ["directory", "records-0"], ["directory"]
+        for number, (groups, day, expected) in enumerate(
+            [(both, 0, [1]), (alone, 0, [1, 2]), (["records-0"], 0, [1, 2, 3]), (alone, 0, [1, 2, 3, 4]), (both, 1, [5])]
+            + [(alone, 2, [5, 6]), (alone, 3, [6, 7]), (alone, 4, [7, 8])],
+            start=1,
+        ):
+            shutil.rmtree(backups, ignore_errors=True)
+            folder = backups / f"backup-{number:08}"
+            folder.mkdir(parents=True)
+            (backups / "OWNER").write_text("node 1")
+            manifest = {"format": 1, "time": day * 86_400_000, "groups": {group: {"log": []} for group in groups}}
+            (folder / "00000000.manifest").write_text(json.dumps(manifest))
+            run(K8S / "portcullis-ship-backup", "--from", backups, "--to", f":local:{store}", "--keep=1")
+            left = sorted(int(file.parent.name[-8:]) for file in store.glob("backup-*/*.manifest"))
+            expect(left == expected, f"after backup {number} the store has {left}, not {expected}")
+    return "backups of single groups do not displace a full one"
+
+
 def store():
     need("rclone")
     need_programs()

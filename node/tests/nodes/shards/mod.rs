@@ -41,6 +41,17 @@ impl Cluster {
         self
     }
 
+    /// Adds node 4, a port, as a learner of every group. The cluster stays fully replicated.
+    pub fn add_port_as_learner(&mut self) {
+        self.join(true);
+        let request = v1::AddNodeRequest { node: 4, address: self.address(4).into(), learner: true };
+        self.operate(async |operator| {
+            let is_added = async || call!(&operator, cluster_client::ClusterClient.add_node(request.clone())).is_ok();
+            until("the port is a learner", is_added).await;
+            until("the port is ready", async || self.node(4).ready()).await;
+        });
+    }
+
     /// Runs a client as [`OPERATOR`], on the first node that runs.
     pub fn operate<T>(&self, work: impl AsyncFnOnce(Person) -> T) -> T {
         let session = self.is_gated().then(|| self.signed_on(OPERATOR.0));

@@ -144,6 +144,11 @@ impl Disk {
         self.sight.replaced(self.node);
     }
 
+    /// Deletes what a data directory would hold under names with this prefix.
+    pub fn remove_named(&self, prefix: &str) {
+        self.memory.remove_named(prefix);
+    }
+
     /// Whether the incarnations on this disk show that some content is outdated for another node.
     pub fn refutes(&self, node: NodeId, content: &MemoryEngine) -> bool {
         let logs = content.duplicate().log().ok().zip(self.copy().log().ok());
@@ -278,6 +283,9 @@ impl Engine for Disk {
         let store = self.memory.state(group)?;
         self.sight.opened(self.node, group, &*store);
         Ok(Arc::new(State { disk: self.clone(), group, store }))
+    }
+    fn remove_group(&self, group: GroupId) -> Result<()> {
+        self.memory.remove_group(group)
     }
     fn set_aside(&self, group: GroupId, part: raft::storage::Part) -> Result<()> {
         self.sight.set_aside(self.node, group, part);

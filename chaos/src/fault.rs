@@ -137,6 +137,18 @@ pub enum Kind {
         is_copy: bool,
         down_ms: u64,
     },
+    /// The same, but operators readmit it under its old id. It is put off until every group can spare the node.
+    Readmit(crate::topics::readmission::Readmission),
+    /// Operators move all slots of a records group to another, and remove it.
+    RemoveGroup {
+        group: u16,
+        to: u16,
+    },
+    /// From now on, a fault waits for a step of one of these two.
+    On {
+        cue: crate::drive::Cue,
+        fault: Box<Kind>,
+    },
     /// The wall clock jumps, and is set right later.
     ClockJump {
         node: u64,
@@ -288,6 +300,9 @@ impl Kind {
             Self::CopyDisk { .. } => "disk copied",
             Self::LoseDisk { is_copy: true, .. } => "disk rolled back",
             Self::LoseDisk { is_copy: false, .. } => "disk emptied",
+            Self::Readmit(_) => "disk lost before a readmission",
+            Self::RemoveGroup { .. } => "group to be removed",
+            Self::On { .. } => "waiting for a cue",
             Self::ClockJump { .. } => "clock jump",
             Self::CutTransfer { crash: true, .. } => "snapshot transfer cut by a crash",
             Self::CutTransfer { crash: false, .. } => "snapshot transfer cut by its connection",
@@ -351,6 +366,8 @@ impl Kind {
             }
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::Archive { trouble, .. } => trouble.node().is_some_and(|node| node >= number),
+            Self::Readmit(readmission) => readmission.names(number),
+            Self::On { fault, .. } => fault.names(number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
             Self::Place { replaced, .. } => replaced.iter().any(|(_, new)| *new >= number),
             Self::Rebalance { add, drain } => add.iter().chain(drain).any(|node| *node >= number),
@@ -362,6 +379,7 @@ impl Kind {
             | Self::AddAuditGroup { .. }
             | Self::LoseAuditGroup { .. }
             | Self::SplitGroup { .. }
+            | Self::RemoveGroup { .. }
             | Self::LoseShard { .. }
             | Self::MoveSlots { .. }
             | Self::StopMove => false,

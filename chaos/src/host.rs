@@ -12,12 +12,13 @@ use model::keys::seal::Keyring;
 use node::backup::Schedule;
 use node::config::{Capacity, Config, Start};
 use node::env::{Env, Indexes, Library, Network, Work};
-use node::{Node, NodeError, Options};
+use node::{Node, NodeError, Options, reset};
 use raft::groups::Groups;
 use search::Tables;
 use tokio::sync::Notify;
 
 use crate::clock::{SeededEntropy, WallClock};
+use crate::data_directory::DataDirectory;
 use crate::disk::Disk;
 use crate::oracles::bounds::is_queue;
 use crate::people;
@@ -84,6 +85,8 @@ pub struct Inside {
     pub indexes: BTreeMap<String, f64>,
     /// By name, the last values of the gauges that report damage in the audit archive.
     pub archive_alerts: BTreeMap<String, f64>,
+    /// Set if the node has lost its disk, and so runs the part of the program that resets it.
+    pub directory: Option<DataDirectory>,
     stop: Option<Arc<Notify>>,
 }
 
@@ -201,13 +204,22 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
     let id = config.node;
     let stop = Arc::new(Notify::new());
     slot.inside().stop = Some(stop.clone());
+    let directory = slot.inside().directory.clone();
+    let storage = directory.as_ref().map(|_| env.storage.clone());
+    let mark = |error: &NodeError| storage.iter().for_each(|storage| reset::mark_if_damaged(&**storage, error));
+    let start = async {
+        if let Some(directory) = &directory {
+            directory.reset_if_taken_out(&config, &env).await?;
+        }
+        Node::start_with(config, env, options).await.inspect_err(mark)
+    };
     let started = tokio::select! {
         biased;
         () = stop.notified() => {
             slot.inside().ended = Some(Ended { exit_code: 0, reason: "stopped while it started".into() });
             return;
         }
-        started = Node::start_with(config, env, options) => started,
+        started = start => started,
     };
     let node = match started {
         Ok(node) => node,
@@ -215,6 +227,10 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
     };
     crate::event!(trace, "started {id}");
     slot.inside().groups = Some(node.groups().clone());
+    if let Some(storage) = storage.clone() {
+        let groups = node.groups().clone();
+        drop(tokio::spawn(async move { reset::keep_peers(&groups, &*storage).await }));
+    }
     let mut looks = 0u64;
     loop {
         tokio::select! {
@@ -229,6 +245,7 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
                 return;
             }
             error = node.failed() => {
+                mark(&error);
                 slot.inside().groups = None;
                 return end(&slot, &error);
             }

@@ -8,6 +8,7 @@ pub mod brink;
 pub mod bugs;
 pub mod clock;
 pub mod code_marks;
+pub mod data_directory;
 pub mod disk;
 pub mod drive;
 pub mod fault;

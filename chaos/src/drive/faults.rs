@@ -401,6 +401,9 @@ impl Driver {
             Kind::Archive { trouble, awaits_the_year } => {
                 self.office.archive.iter().for_each(|archive| archive.expect(trouble, awaits_the_year));
             }
+            Kind::Readmit(readmission) => return self.begin_readmission(sim, readmission, now),
+            Kind::RemoveGroup { group, to } => self.begin_removal(group, to),
+            Kind::On { cue, fault } => self.cued.push((cue, *fault)),
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);

@@ -1,14 +1,18 @@
 //! One run of a world: the nodes, the clients and the network, a millisecond at a time, with the faults as they come due.
 
 mod archive;
+mod cues;
 mod disks;
 mod faults;
+mod group_removal;
+mod readmission;
 mod repair;
 mod second_act;
 mod shards;
 mod steady;
 mod watch;
 
+pub use cues::Cue;
 use faults::Heal;
 pub use second_act::{Act, Stage};
 pub use steady::{STEADY_AFTER_MS, Steady};
@@ -181,6 +185,7 @@ pub fn run(world: World, trace: Trace) -> Run {
             break;
         }
     }
+    driver.note_leftovers();
     let (stands, mirrors) = (driver.stands(false), driver.stands(true));
     let queues = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().queues.clone())).collect();
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
@@ -227,6 +232,11 @@ struct Driver {
     clients: Vec<Process>,
     rng: Rng,
     faults: std::collections::VecDeque<Fault>,
+    /// Faults that wait for a step of a procedure.
+    cued: Vec<(Cue, Kind)>,
+    readmitting: Option<readmission::Readmitting>,
+    /// The group that operators are to remove, until they have.
+    removing: Option<GroupId>,
     heals: BTreeMap<u64, Vec<Heal>>,
     /// By directed pair of hosts, how many faults keep them apart.
     cuts: BTreeMap<(String, String), u32>,
@@ -288,6 +298,9 @@ impl Driver {
             nodes: BTreeMap::new(),
             setups: BTreeMap::new(),
             clients: Vec::new(),
+            cued: Vec::new(),
+            readmitting: None,
+            removing: None,
             heals: BTreeMap::new(),
             cuts: BTreeMap::new(),
             walls: Vec::new(),
@@ -440,6 +453,8 @@ impl Driver {
         let queues = std::mem::take(&mut node.slot.inside().queues);
         node.slot = Slot::default();
         node.slot.inside().queues = queues;
+        let lost = self.readmitting.as_ref().filter(|lost| lost.node == id);
+        node.slot.inside().directory = lost.map(|lost| lost.prepare(&mut config));
         event!(self.trace, "start {id} {}", node.incarnation);
         self.trace.mark("node started");
         let mut options = host::options(&self.world);
@@ -489,8 +504,13 @@ impl Driver {
         }
         self.cut_transfers(sim, now);
         self.look_at_copies(now);
+        if now.is_multiple_of(5) {
+            self.look_at_cues(now);
+            self.look_at_removal();
+        }
         if now.is_multiple_of(100) {
             self.look_at_repair(now);
+            self.look_at_readmission(now);
             self.look_at_the_archive(now);
         }
         if now.is_multiple_of(20) {
@@ -544,6 +564,9 @@ impl Driver {
     /// A process has ended by itself: whoever looks after it starts it again, unless its disk is damaged.
     fn ended(&mut self, sim: &mut Sim<'_>, id: u64, ended: host::Ended, now: u64) {
         self.end_process(sim, id, Left::All, false);
+        if self.restart_unadmitted(id, &ended, now) {
+            return;
+        }
         let rotted = self.sight.seen().rotted(id);
         let is_replaced = self.sight.seen().replaced.contains(&id);
         let Some(node) = self.nodes.get_mut(&id) else { return };

@@ -105,7 +105,7 @@ impl Driver {
         })
     }
 
-    fn is_splitting(&self) -> bool {
+    pub(super) fn is_splitting(&self) -> bool {
         self.nodes.values().filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
             let split = groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.open_split()));
             split.is_ok_and(|split| split.is_some())

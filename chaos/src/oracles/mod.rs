@@ -29,6 +29,8 @@ mod outbox_once;
 mod overridden;
 mod placed;
 mod powers;
+mod readmitted;
+mod removed;
 mod restored;
 mod retained;
 mod same_answer;
@@ -152,6 +154,8 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Links", links::judge),
         ("Moved", moved::judge),
         ("Placed", placed::judge),
+        ("Readmitted", readmitted::judge),
+        ("Removed", removed::judge),
         ("Complete", complete::judge),
         ("NoFalseClear", no_false_clear::judge),
         ("Withdrawn", withdrawn::judge),

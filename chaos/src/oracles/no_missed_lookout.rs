@@ -102,7 +102,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (message, answer) = (&*message, &*answer);
         let Some(event) = case.evidence.of_screen(answer) else { continue };
         let positions = event.positions();
-        let groups = case.run.world.groups().into_iter().filter(|group| group.is_records()).count();
+        // That it has the slots of a removed group from others is judged by Removed.
+        let gone = case.seen.gone(&positions, operation.ended.as_ref().map_or(0, |(_, at_ms, _)| *at_ms));
+        let groups = case.run.world.groups().into_iter().filter(|it| it.is_records() && !gone.contains(it)).count();
         // It may also lack a group that was added, or be of replicas between which a slot is missing.
         let says_so = !case.seen.adoptions.is_empty() && event.payload.partial.is_some();
         if answer.partial != (positions.len() < groups || says_so) {
@@ -112,7 +114,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
         if message.freshness == "linearizable" {
             let before = || acknowledged.iter().take_while(|(order, _, _)| *order < operation.begun);
-            if let Some((_, group, index)) = before().find(|(_, group, _)| !positions.contains_key(group)) {
+            if let Some((_, group, index)) =
+                before().find(|(_, it, _)| !positions.contains_key(it) && !gone.contains(it))
+            {
                 let what =
                     format!("linearizable answer {number} does not stand on {group}, whose {index} was acknowledged");
                 found.push((operation.begun_ms, what));

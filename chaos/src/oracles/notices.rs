@@ -114,7 +114,9 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
                         .filter(|notice| notice.kind != NoticeKind::MetBefore)
                         .any(|notice| (notice.cause.0, notice.record) == (header.id, id))
             });
-            if !is_told {
+            // Notices do not move with their slot, and are deleted with their group.
+            let first = GroupId::Records(id.slot().0 % case.run.world.records_groups);
+            if !is_told && !case.seen.was_in_a_group_removed_after(id.slot(), first, operation.begun_ms) {
                 let what = format!("answer {number} met {id}, and nobody told {owner}, who wished to hear of it");
                 found.push((operation.begun_ms, what));
             }

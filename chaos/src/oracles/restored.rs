@@ -175,10 +175,19 @@ pub(super) fn holdings(restored: &Restoring) -> Judged<Holdings> {
 
 pub(super) fn has_all_records(case: &Case<'_>, restored: &Restoring, plan: &Plan) -> Judged {
     let holdings = holdings(restored)?;
+    let positions = BTreeMap::from_iter(plan.sources.iter().map(|(group, source)| (*group, source.index)));
+    let gone = case.seen.gone(&positions, u64::MAX);
     for ((id, version), seen) in case.seen.unpurged() {
         let owner = holdings.taker(id.slot()).ok_or_else(|| format!("nobody takes writes to slot {}", id.slot().0))?;
         let is_due = plan.sources.get(&seen.group).is_some_and(|source| seen.index <= source.index);
-        if is_due && restored.read(owner, |state| state.version(seen.record.header.dataset, *id, *version))?.is_none() {
+        // What a removed group wrote is due in the group that adopted its slot.
+        let is_inherited = gone.contains(&seen.group) && case.seen.has(&positions, seen);
+        if is_inherited {
+            case.run.trace.mark("a backup without a removed group was restored");
+        }
+        if (is_due || is_inherited)
+            && restored.read(owner, |state| state.version(seen.record.header.dataset, *id, *version))?.is_none()
+        {
             return Err(
                 format!("{owner} lacks version {version} of {id}, of entry {} of {}", seen.index, seen.group).into()
             );
@@ -212,6 +221,9 @@ fn lanes_go_on(restored: &Restoring) -> Judged {
             .for_each(|(lane, at)| lanes.entry(lane).or_default().1 = at);
         waiting.into_iter().for_each(|posted| lanes.entry(posted.lane).or_default().2.push(posted.sequence));
     }
+    // Revocation floors for a removed group are dropped.
+    let removed = restored.read(GroupId::Directory, |state| state.removed_groups())?;
+    lanes.retain(|lane, _| !matches!(lane.to, Destination::Group(group) if removed.contains(&group)));
     let is_stuck = |(_, (cursor, posted, waiting)): &(Lane, (u64, u64, Vec<u64>))| {
         cursor > posted || !waiting.iter().copied().filter(|number| number > cursor).eq(cursor + 1..=*posted)
     };

@@ -1,6 +1,7 @@
 //! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
 //! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
 
+mod members;
 mod mirrors;
 mod purges;
 mod rules;
@@ -295,6 +296,7 @@ impl Sight {
             }
             fresh.insert(key, value);
             let Some(value) = value else { continue };
+            seen.removal(group, key, value, now);
             match key.first() {
                 Some(0x10) => {
                     if let Ok(position) = codec::decode::<Position>(value) {

@@ -128,8 +128,12 @@ pub struct Seen {
     pub(super) rotted: BTreeSet<(u64, Which)>,
     /// Nodes that have set a damaged store aside. Their backups may still have the damage.
     pub(super) rebuilt: BTreeSet<u64>,
-    /// The nodes whose disks were emptied or rolled back.
+    /// The nodes whose disks were emptied or rolled back, until they reset them for a readmission.
     pub replaced: BTreeSet<u64>,
+    /// When the removal of a records group was first applied.
+    pub removed: BTreeMap<GroupId, u64>,
+    /// What nodes still have of those groups at the end.
+    pub leftovers: Vec<(u64, GroupId, &'static str)>,
     /// None in a world without an audit archive.
     pub archive: Option<crate::topics::archive::Archive>,
     /// None in a world without mirrors.

@@ -1,6 +1,8 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
 pub mod archive;
+pub mod group_removal;
+pub mod readmission;
 pub mod restore;
 
 use crate::rng::Rng;
@@ -31,7 +33,7 @@ pub struct Bug {
 }
 
 /// All topics.
-pub const ALL: &[&Topic] = &[&archive::TOPIC, &restore::TOPIC];
+pub const ALL: &[&Topic] = &[&group_removal::TOPIC, &readmission::TOPIC, &archive::TOPIC, &restore::TOPIC];
 
 /// The topic with this name.
 pub fn find(name: &str) -> Result<&'static Topic, String> {

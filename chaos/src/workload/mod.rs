@@ -13,6 +13,7 @@ mod importer;
 mod lane;
 mod liaison;
 mod links;
+mod members;
 mod officer;
 pub mod operator;
 mod personnel;

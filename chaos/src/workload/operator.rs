@@ -11,7 +11,7 @@ use model::base::ids::GroupId;
 use model::base::limits::DECISION_VALID_MS;
 use model::cluster::level::Level;
 
-use super::{Means, Office, client_of};
+use super::{Means, Office, client_of, members};
 use crate::event;
 use crate::history::{Answer, Call};
 use crate::{host, people};
@@ -32,6 +32,8 @@ pub enum Order {
     StopMove,
     Rebalance { add: Vec<u64>, drain: Vec<u64> },
     Split { group: u16 },
+    Readmit { node: u64, after_ms: u64 },
+    RemoveGroup { group: u16, to: u16 },
 }
 
 impl Order {
@@ -44,6 +46,7 @@ impl Order {
                 | Self::Remove { .. }
                 | Self::Place { .. }
                 | Self::Rebalance { .. }
+                | Self::Readmit { .. }
         )
     }
 
@@ -159,6 +162,10 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
         event!(office.trace, "order {order:?} {done}");
         office.trace.mark(if done { "order carried out" } else { "order given up" });
         let mut desk = orders.desk();
+        // Other orders get their turn meanwhile: one of them may remove the node that the removal waits for.
+        if !done && matches!(order, Order::RemoveGroup { .. }) {
+            desk.waiting.push_back(order.clone());
+        }
         desk.done.push((order, done));
         (desk.busy, desk.changing) = (false, false);
     }
@@ -169,6 +176,8 @@ const ATTEMPTS: u64 = 40;
 
 async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
     let attempts = match order {
+        Order::Readmit { node, after_ms } => return members::readmit(office, client, *node, *after_ms).await,
+        Order::RemoveGroup { group, to } => return members::remove_group(office, client, *group, *to).await,
         Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
         Order::Rebalance { .. } => ATTEMPTS * 2,
         // Its region may have no node left.
@@ -237,6 +246,8 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             let rate = if office.world.work_ms > 5 || is_far { 32_768 } else { 0 };
             client.move_slots(v1::MoveSlotsRequest { to, slots, rate, ..Default::default() }).await.map(drop)
         }
+        // They repeat their calls themselves.
+        Order::Readmit { .. } | Order::RemoveGroup { .. } => Ok(()),
         Order::StopMove => client.stop_move().await.map(drop),
         Order::RaiseLevel => {
             client.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await.map(drop)

@@ -1,0 +1,92 @@
+//! A simulated disk as the node's reset sees it. The machine can lose power between any two steps of moving data aside.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::base::ids::GroupId;
+use node::config::Config;
+use node::env::Env;
+use node::{NodeError, reset};
+use raft::incarnation::OUTDATED_FILE;
+use raft::readmission::FLOORS_FILE;
+use raft::storage::Engine;
+
+use crate::disk::Disk;
+use crate::sight::{Leader, Sight};
+
+/// The data directory of a node that has lost its disk; clones share it.
+#[derive(Clone)]
+pub struct DataDirectory {
+    node: u64,
+    disk: Disk,
+    sight: Sight,
+    /// How far each group had committed at the loss.
+    committed: BTreeMap<GroupId, u64>,
+    power: Arc<Mutex<Power>>,
+}
+
+struct Power {
+    steps_left: Option<u64>,
+    is_cut: bool,
+}
+
+/// One attempt at a reset.
+struct Attempt<'a> {
+    directory: &'a DataDirectory,
+    /// Who had last committed in each group before the node asked for its floors.
+    leaders: BTreeMap<GroupId, Leader>,
+}
+
+impl DataDirectory {
+    /// For a disk that was lost just now.
+    pub fn new(node: u64, disk: Disk, sight: Sight, cut_after: Option<u64>) -> Self {
+        let committed = sight.seen().committed.clone();
+        let power = Arc::new(Mutex::new(Power { steps_left: cut_after, is_cut: false }));
+        Self { node, disk, sight, committed, power }
+    }
+
+    fn power(&self) -> MutexGuard<'_, Power> {
+        self.power.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a reset was cut short since this was last asked.
+    pub fn take_cut(&self) -> bool {
+        std::mem::take(&mut self.power().is_cut)
+    }
+
+    /// Whether it has a file of this name.
+    pub fn has(&self, file: &str) -> bool {
+        self.disk.read_file(file).is_ok_and(|file| file.is_some())
+    }
+
+    /// What the program does before it starts the node.
+    pub async fn reset_if_taken_out(&self, config: &Config, env: &Env) -> Result<(), NodeError> {
+        let leaders = self.sight.seen().last_leaders();
+        reset::if_taken_out_in(&Attempt { directory: self, leaders }, config, env).await?;
+        if self.has(FLOORS_FILE) && !self.has(OUTDATED_FILE) {
+            self.sight.seen().replaced.remove(&self.node);
+        }
+        Ok(())
+    }
+}
+
+impl reset::DataDirectory for Attempt<'_> {
+    /// The first step of a reset.
+    fn refuse_in_use(&self) -> io::Result<()> {
+        let DataDirectory { node, sight, committed, .. } = self.directory;
+        sight.resets(*node, committed, &self.leaders);
+        Ok(())
+    }
+
+    fn move_aside(&self, prefix: &str, _: &str) -> io::Result<()> {
+        let mut power = self.directory.power();
+        power.is_cut = power.steps_left == Some(0);
+        power.steps_left = power.steps_left.and_then(|left| left.checked_sub(1));
+        if power.is_cut {
+            return Err(io::Error::other("the machine lost power"));
+        }
+        self.directory.disk.remove_named(prefix);
+        Ok(())
+    }
+}

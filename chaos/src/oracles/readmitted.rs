@@ -1,0 +1,41 @@
+//! Readmitted: a node that lost its disk ends as a full member, on a data directory that it has reset. The monitors check
+//! that it had left every group by then, and that it votes for nobody older than before. That it has all the data is
+//! [`super::durable`]'s and [`super::same_state`]'s, and that it holds its shards [`super::placed`]'s.
+
+use std::collections::BTreeMap;
+
+use model::base::ids::{GroupId, NodeId};
+
+use super::{Case, Findings};
+use crate::fault::Kind;
+
+pub(super) fn judge(case: &Case<'_>) -> Findings {
+    let (run, mut found) = (case.run, Vec::new());
+    let kinds = || run.world.faults.iter().map(|fault| &fault.kind);
+    let lost = kinds().find_map(|kind| if let Kind::Readmit(it) = kind { Some(it.node) } else { None });
+    let Some(node) = lost.filter(|_| run.closed) else { return Vec::new() };
+    if case.seen.replaced.contains(&node) {
+        found.push("runs without having reset its data directory".to_string());
+    }
+    let (is_sharded, is_port) = (run.world.sharded.is_some(), run.world.is_port(node));
+    // It votes where the others are an even number. A voter that is added later changes that number.
+    let must_vote = !is_port && !kinds().any(|kind| matches!(kind, Kind::AddNode { learner: false, .. }));
+    let mut stands = Vec::from_iter(&run.stands);
+    stands.sort_by_key(|stand| stand.status.applied);
+    let mut newest = BTreeMap::new();
+    newest.extend(stands.into_iter().map(|stand| (stand.group, &stand.status)));
+    for (group, status) in newest {
+        let is_everywhere = !is_sharded || (group == GroupId::Directory && !is_port);
+        if !run.stands.iter().chain(&run.mirrors).any(|it| (it.node, it.group) == (node, group)) {
+            found.push(format!("has no copy of {group}"));
+        } else if status.voters.contains(&NodeId(node)) {
+            let leads = status.leader == Some(NodeId(node));
+            run.trace.mark(if leads { "a readmitted node leads" } else { "a readmitted node votes" });
+        } else if is_everywhere && !status.addresses.contains_key(&NodeId(node)) {
+            found.push(format!("is no member of {group}"));
+        } else if is_everywhere && must_vote && status.voters.len().is_multiple_of(2) {
+            found.push(format!("does not vote in {group}, whose voters are {:?}", status.voters));
+        }
+    }
+    found.into_iter().map(|what| (run.trace.now_ms(), format!("readmitted node {node} {what}"))).collect()
+}

@@ -1,0 +1,48 @@
+//! Removed: an answer that does without a removed group has its slots from the groups that adopted them, or says that it
+//! is partial. At the end no node runs the group or keeps anything of it. That it had no slot left is judged as it
+//! happens; its records are [`super::durable`]'s and [`super::moved`]'s, and its messages [`super::outbox_once`]'s.
+
+use model::base::ids::GroupId;
+use model::cluster::slots::SlotSet;
+
+use super::{Case, Findings};
+
+pub(super) fn judge(case: &Case<'_>) -> Findings {
+    let (run, now) = (case.run, case.run.trace.now_ms());
+    if case.seen.removed.is_empty() {
+        return Vec::new();
+    }
+    let mut found = uncovered(case);
+    if run.closed {
+        let running = run.stands.iter().chain(&run.mirrors).filter(|it| case.seen.removed.contains_key(&it.group));
+        found.extend(running.map(|it| (now, format!("node {} still runs {}", it.node, it.group))));
+        let kept = case.seen.leftovers.iter();
+        found.extend(kept.map(|(node, group, what)| (now, format!("node {node} keeps {what} of {group}"))));
+    }
+    found
+}
+
+/// Whole answers that have a slot neither from its first group nor from a later one. A copy from before a slot went to an
+/// added group still has the slot, and is merely old.
+fn uncovered(case: &Case<'_>) -> Findings {
+    let (founded, mut found) = (case.run.world.records_groups, Vec::new());
+    for (number, operation) in case.operations.iter().enumerate() {
+        let Some((_, ended_ms, _)) = &operation.ended else { continue };
+        let Some((_, answer)) = operation.screenings().into_iter().find(|(_, answer)| !answer.partial) else {
+            continue;
+        };
+        let Some(positions) = case.evidence.of_screen(&answer).map(|event| event.positions()) else { continue };
+        for group in case.seen.gone(&positions, *ended_ms) {
+            case.run.trace.mark("an answer without a removed group");
+            let is_adopted = |slot| {
+                case.seen.adoptions_of(slot).any(|(_, by, at)| positions.get(&by).is_some_and(|applied| *applied >= at))
+            };
+            let all = SlotSet::all();
+            let lacking = all.iter().find(|slot| GroupId::Records(slot.0 % founded) == group && !is_adopted(*slot));
+            let what =
+                |slot: u16| format!("answer {number} at {positions:?} lacks slot {slot} of {group}, and seems whole");
+            found.extend(lacking.map(|slot| (operation.begun_ms, what(slot.0))));
+        }
+    }
+    found
+}

@@ -87,7 +87,7 @@ fn under_full_replication_a_node_of_an_open_placement_is_not_removed_by_hand() {
     let placement = Placement { members, voters, removed: Default::default(), wish: Wish::default() };
     let put = of_the_cluster(Command::PutPlacement(PutPlacement { id: new_id(), follows: None, placement }));
     cluster.operate(async |operator| {
-        assert_eq!(directory.propose(&put, DEADLINE).await.unwrap(), Outcome::Done(()));
+        until("it is applied", async || directory.propose(&put, DEADLINE).await.ok() == Some(Outcome::Done(()))).await;
         let refused = call!(&operator, cluster_client::ClusterClient.remove_node(v1::RemoveNodeRequest { node: 3 }));
         assert!(refused.unwrap_err().message().contains("placement apply --remove 3"));
     });

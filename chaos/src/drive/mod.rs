@@ -458,6 +458,7 @@ impl Driver {
         event!(self.trace, "start {id} {}", node.incarnation);
         self.trace.mark("node started");
         let mut options = host::options(&self.world);
+        crate::topics::recovery::configure(&self.world, &self.vaults, &mut options);
         self.office.archive.iter().for_each(|archive| archive.equip(&self.world, id, &mut options));
         let main = host::live(config, env, options, node.slot.clone(), self.trace.clone());
         node.process.start(mix(self.world.seed, id), node.incarnation, main);

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use client::Client;
 use model::base::ids::GroupId;
+use model::command::Command;
 use node::config::Config;
 use node::env::{BoxFuture, Env};
 use raft::groups::Groups;
@@ -36,7 +37,7 @@ pub struct Act {
     pub play: fn(Stage) -> BoxFuture<'static, Result<(), String>>,
 }
 
-const ACTS: &[&Act] = &[&crate::topics::restore::ACT];
+const ACTS: &[&Act] = &[&crate::topics::restore::ACT, &crate::topics::recovery::ACT];
 
 const HOST: &str = "second-act";
 const STREAM: u64 = 4_000;
@@ -83,6 +84,29 @@ impl Stage {
     /// Begins a fault, unless it needs the operators. `LoseNode` ends a node for good.
     pub async fn fault(&self, kind: Kind) {
         self.ask(|driver, _, at_ms| driver.faults.push_back(Fault { at_ms, kind })).await;
+    }
+
+    /// Ends every fault that would end by itself.
+    pub async fn heal(&self) {
+        self.ask(|driver, _, now| {
+            let heals = std::mem::take(&mut driver.heals).into_values().flatten().collect();
+            driver.heals.insert(now, heals);
+        })
+        .await;
+    }
+
+    /// Has a node propose a command to the directory. The outcome shows only in the state.
+    pub async fn propose(&self, node: u64, command: Command) {
+        self.ask(move |driver, _, _| {
+            let Some(host) = driver.nodes.get(&node) else { return };
+            let Some(groups) = host.slot.inside().groups.clone() else { return };
+            host.process.spawn(async move {
+                if let Ok(directory) = groups.get(GroupId::Directory) {
+                    drop(directory.propose(&raft::outbox::of_the_cluster(command), Duration::from_secs(5)).await);
+                }
+            });
+        })
+        .await;
     }
 
     /// The nodes whose process runs.

@@ -3,6 +3,7 @@
 pub mod archive;
 pub mod group_removal;
 pub mod readmission;
+pub mod recovery;
 pub mod restore;
 
 use crate::rng::Rng;
@@ -33,7 +34,8 @@ pub struct Bug {
 }
 
 /// All topics.
-pub const ALL: &[&Topic] = &[&group_removal::TOPIC, &readmission::TOPIC, &archive::TOPIC, &restore::TOPIC];
+pub const ALL: &[&Topic] =
+    &[&recovery::TOPIC, &group_removal::TOPIC, &readmission::TOPIC, &archive::TOPIC, &restore::TOPIC];
 
 /// The topic with this name.
 pub fn find(name: &str) -> Result<&'static Topic, String> {

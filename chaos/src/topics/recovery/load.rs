@@ -1,0 +1,194 @@
+//! The clients of the second act: writers of lookouts and subject records, and lanes that inspect wanted travellers.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use client::{Client, ClientError, v1};
+use model::base::ids::RecordId;
+use tokio::task::JoinHandle;
+
+use super::act::pause;
+use super::ground::Target;
+use super::{Loss, STREAM};
+use crate::drive::Stage;
+use crate::event;
+use crate::rng::Rng;
+use crate::trace::Trace;
+use crate::workload::{CALL_DEADLINE, QUESTION_DEADLINE};
+
+/// A lane's copy may be 5 s old, by a clock that drifts.
+const SEEN_AFTER_MS: u64 = 5_100;
+/// For calls that are expected to hang.
+const SHORT_DEADLINE: Duration = Duration::from_secs(2);
+
+/// An acknowledged write.
+#[derive(Debug, Clone)]
+pub(super) struct Written {
+    pub id: RecordId,
+    pub name: String,
+    /// Otherwise it is a subject record, which no mirror has.
+    pub is_lookout: bool,
+    pub is_in_target: bool,
+    pub begun_ms: u64,
+    pub acknowledged_ms: u64,
+    pub writer: Writer,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Writer {
+    /// Writes to the lost group, through nodes that do not hold it.
+    Target,
+    /// Writes to the other groups, through the same nodes.
+    Rest,
+    /// Writes to the lost group, through the lost nodes.
+    Stranded,
+}
+
+/// A call that the rest of the cluster must serve.
+pub(super) struct Served {
+    pub is_lane: bool,
+    pub begun_ms: u64,
+    pub ended_ms: u64,
+    pub failure: Option<String>,
+}
+
+/// What the clients were told.
+#[derive(Default)]
+pub(super) struct Book {
+    pub written: Vec<Written>,
+    pub served: Vec<Served>,
+    /// The wanted travellers who got GO: the lookout, when, and from whom.
+    pub cleared: Vec<(Written, u64, String)>,
+}
+
+#[derive(Clone)]
+struct Desk {
+    trace: Trace,
+    target: Target,
+    book: Arc<Mutex<Book>>,
+}
+
+/// The clients at work.
+pub(super) struct Load {
+    desk: Desk,
+    tasks: Vec<JoinHandle<()>>,
+}
+
+impl Load {
+    pub fn start(stage: &Stage, target: &Target, loss: Loss) -> Result<Self, String> {
+        let (world, trace) = (&stage.office.world, stage.office.trace.clone());
+        let (desk, mut tasks) = (Desk { trace, target: target.clone(), book: Arc::default() }, Vec::new());
+        let rng = |number: u64| Rng::new(world.seed, STREAM + 10 + number);
+        let outside = Vec::from_iter((1..=world.nodes).filter(|node| !target.holders.contains(node)));
+        let mut writers =
+            vec![(Writer::Target, outside.clone(), SHORT_DEADLINE), (Writer::Rest, outside.clone(), CALL_DEADLINE)];
+        if loss.is_cut_off {
+            writers.push((Writer::Stranded, target.victims.iter().copied().collect(), SHORT_DEADLINE));
+        }
+        for (writer, nodes, deadline) in writers {
+            let client = stage.client("agency-0", nodes, deadline)?;
+            tasks.push(tokio::spawn(desk.clone().keep_writing(writer, client, rng(writer as u64))));
+        }
+        let lane = stage.client("officer-0", outside, QUESTION_DEADLINE)?;
+        tasks.push(tokio::spawn(desk.clone().keep_inspecting(lane, None, rng(3))));
+        for node in 1..=world.nodes {
+            let lane = stage.client("officer-0", vec![node], SHORT_DEADLINE / 2)?;
+            tasks.push(tokio::spawn(desk.clone().keep_inspecting(lane, Some(node), rng(3 + node))));
+        }
+        Ok(Self { desk, tasks })
+    }
+
+    /// Whether the lost group has acknowledged such a write that was begun after a moment.
+    pub fn has_written(&self, is_lookout: bool, since_ms: u64) -> bool {
+        let is_it = |it: &Written| it.is_in_target && it.is_lookout == is_lookout && it.begun_ms >= since_ms;
+        self.desk.book().written.iter().any(is_it)
+    }
+
+    pub fn stop(self) -> Book {
+        self.tasks.iter().for_each(JoinHandle::abort);
+        std::mem::take(&mut *self.desk.book())
+    }
+}
+
+/// A name that resembles no other, so that only its own lookout refers it.
+fn name(rng: &mut Rng) -> String {
+    let mut word = || {
+        let letters = (0..9).map(|at| if at % 2 == 0 { &b"BDFGKLMNPRSTVZ"[..] } else { &b"AEIOU"[..] });
+        String::from_iter(letters.filter_map(|letters| rng.pick(letters).copied().map(char::from)))
+    };
+    format!("{} {}", word(), word())
+}
+
+async fn create(client: &Client, request_id: String, name: &str, is_lookout: bool) -> Result<(), ClientError> {
+    let names = vec![v1::Name { kind: "primary".into(), full: name.into(), ..Default::default() }];
+    if is_lookout {
+        let (action, reason) = ("refer".into(), "warrant".into());
+        let lookout = Some(v1::Lookout { subject: "person".into(), names, action, reason, ..Default::default() });
+        client.create_lookout(v1::CreateLookoutRequest { request_id, lookout, ..Default::default() }).await.map(drop)
+    } else {
+        let subject = Some(v1::Subject { subject: "person".into(), names, ..Default::default() });
+        client.create_subject(v1::CreateSubjectRequest { request_id, subject, ..Default::default() }).await.map(drop)
+    }
+}
+
+impl Desk {
+    fn book(&self) -> MutexGuard<'_, Book> {
+        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn keep_writing(self, writer: Writer, client: Client, mut rng: Rng) {
+        let is_in_target = writer != Writer::Rest;
+        let fits = |request: &_| self.target.slots.contains(RecordId::of_request(*request).slot()) == is_in_target;
+        for number in 0u64.. {
+            pause(rng.between(100, if is_in_target { 400 } else { 1_500 })).await;
+            // None if the other groups have no slots.
+            let Some(request) = (0..4_096).map(|_| client.new_request_id()).find(fits) else { return };
+            // A stranded lookout only waits for the directory.
+            let is_lookout = number.is_multiple_of(if writer == Writer::Stranded { 6 } else { 2 });
+            let (id, name, begun_ms) = (RecordId::of_request(request), name(&mut rng), self.trace.now_ms());
+            let told = create(&client, request.to_string(), &name, is_lookout).await;
+            let (ended_ms, failure) = (self.trace.now_ms(), told.err().map(|error| error.to_string()));
+            event!(self.trace, "written {writer:?} {id} {is_lookout} {failure:?}");
+            let mut book = self.book();
+            if failure.is_none() {
+                let acknowledged_ms = ended_ms;
+                book.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
+            }
+            if writer == Writer::Rest {
+                book.served.push(Served { is_lane: false, begun_ms, ended_ms, failure });
+            }
+        }
+    }
+
+    /// A lookout that every lane must know by now. Most are among the last of the lost group.
+    fn wanted(&self, rng: &mut Rng) -> Option<Written> {
+        let (book, now, is_recent) = (self.book(), self.trace.now_ms(), rng.percent(75));
+        let due = book.written.iter().rev().filter(|it| it.is_lookout && it.acknowledged_ms + SEEN_AFTER_MS < now);
+        let due = due.filter(|it| it.is_in_target || !is_recent).take(if is_recent { 3 } else { usize::MAX });
+        rng.pick(&Vec::from_iter(due)).copied().cloned()
+    }
+
+    /// At one node, which need not answer, or at any that does not hold the lost group.
+    async fn keep_inspecting(self, client: Client, node: Option<u64>, mut rng: Rng) {
+        loop {
+            pause(rng.between(200, if node.is_some() { 2_500 } else { 600 })).await;
+            let Some(wanted) = self.wanted(&mut rng) else { continue };
+            let travellers = vec![v1::Traveller { name: wanted.name.clone(), ..Default::default() }];
+            let begun_ms = self.trace.now_ms();
+            let told = client.inspect(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
+            let failure = match &told {
+                Ok(answer) => answer.partial.then(|| format!("it is partial: {:?}", answer.unchecked)),
+                Err(error) => Some(error.to_string()),
+            };
+            let advice = told.map(|answer| answer.advice).unwrap_or_default();
+            event!(self.trace, "inspected {node:?} {} {advice} {failure:?}", wanted.id);
+            let mut book = self.book();
+            if advice == "go" {
+                book.cleared.push((wanted, begun_ms, node.map_or("a node".into(), |node| format!("node {node}"))));
+            }
+            if node.is_none() {
+                book.served.push(Served { is_lane: true, begun_ms, ended_ms: self.trace.now_ms(), failure });
+            }
+        }
+    }
+}

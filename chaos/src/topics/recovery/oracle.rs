@@ -1,0 +1,188 @@
+//! Recovered: a recovery loses only what its plan said, and nothing that was acknowledged after it. No lane clears a
+//! wanted traveller, the other groups and the lanes are served meanwhile, and the group serves again at every node.
+
+use client::{Client, ErrorKind, v1};
+use futures_util::future::join_all;
+use model::base::ids::RecordId;
+use model::cluster::recovery::Plan;
+use model::records::record::Dataset;
+
+use super::act::eventually;
+use super::ground::{Target, groups_of};
+use super::load::{Book, Served, Writer, Written};
+use super::{OLD_QUORUM_WROTE, SERVED, WRITE_LOST};
+use crate::clock::EPOCH_MS;
+use crate::drive::{STEADY_AFTER_MS, Stage};
+use crate::workload::QUESTION_DEADLINE;
+
+/// A plan's times are those of nodes, whose clocks are off by less than this.
+const SKEW_MS: u64 = 500;
+/// Records that are read at once.
+const READS_MAX: usize = 16;
+
+/// What happened in the second act.
+pub(super) struct Story {
+    pub target: Target,
+    pub plan: Plan,
+    pub lost_ms: u64,
+    /// When the operators were told that the group is recovered.
+    pub done_ms: u64,
+    /// When each fault began and ended.
+    pub faults: Vec<(u64, u64)>,
+    /// The group's records from the first act, with their versions.
+    pub earlier: Vec<(RecordId, u64)>,
+    pub book: Book,
+}
+
+impl Story {
+    fn may_be_lost(&self, written: &Written) -> bool {
+        let Plan { source, watch, .. } = &self.plan;
+        let complete_ms = source.complete_until.0.0.saturating_sub(EPOCH_MS);
+        // Two wrong clocks of the first act may have left the log time in the future, and then it says nothing.
+        let is_after_source = written.acknowledged_ms + SKEW_MS >= complete_ms || complete_ms > self.done_ms;
+        written.is_in_target
+            && written.acknowledged_ms < self.done_ms
+            && is_after_source
+            && !(written.is_lookout && watch.is_mark_reached)
+    }
+
+    fn is_steady(&self, call: &Served) -> bool {
+        self.faults.iter().all(|(from_ms, to_ms)| call.ended_ms < *from_ms || call.begun_ms >= to_ms + STEADY_AFTER_MS)
+    }
+}
+
+async fn versions_on(stage: &Stage, node: u64, target: &Target, ids: &[RecordId]) -> Result<Vec<u64>, String> {
+    let (groups, mut versions) = (groups_of(stage, node).await?, Vec::new());
+    let group = groups.get(target.group).map_err(|error| error.to_string())?;
+    for id in ids {
+        let record = group.read(|state| state.record(Dataset::Tecs, *id)).map_err(|error| error.to_string())?;
+        versions.push(record.map_or(0, |record| record.header.version));
+    }
+    Ok(versions)
+}
+
+/// The records that the first act left in the group. Crossings are left out, because a purge may still be running.
+pub(super) async fn earlier_records(stage: &Stage, target: &Target) -> Result<Vec<(RecordId, u64)>, String> {
+    let mut ids = Vec::from_iter(stage.first.seen().stored.keys().map(|(id, _)| *id));
+    ids.retain(|id| target.slots.contains(id.slot()));
+    ids.dedup();
+    let versions = versions_on(stage, target.holders.first().copied().unwrap_or(1), target, &ids).await?;
+    Ok(ids.into_iter().zip(versions).filter(|(_, version)| *version > 0).collect())
+}
+
+pub(super) async fn has_new_voters(stage: &Stage, target: &Target, plan: &Plan) -> Result<(), String> {
+    let voters = stage.voters().await.remove(&target.group).unwrap_or_default();
+    match voters.len() >= plan.holders.len() && voters.is_disjoint(&target.victims) {
+        true => Ok(()),
+        false => Err(format!("the voters of {} are {voters:?}, and not {:?}", target.group, plan.holders)),
+    }
+}
+
+pub(super) async fn judge(stage: &Stage, story: &Story) -> Result<(), String> {
+    let Story { book, lost_ms, .. } = story;
+    if let Some((lookout, at_ms, node)) = book.cleared.iter().find(|(lookout, ..)| !story.may_be_lost(lookout)) {
+        return Err(format!("at {at_ms} ms {node} said GO in spite of {lookout:?}"));
+    }
+    judge_service(stage, story)?;
+    let kept = judge_losses(stage, story).await?;
+    eventually(stage, || has_sound_replicas(stage, story)).await?;
+    if book.written.iter().any(|it| it.writer == Writer::Stranded && it.begun_ms > *lost_ms) {
+        stage.office.trace.mark(OLD_QUORUM_WROTE);
+    }
+    // The last lookout of the old log, and the last of the new one.
+    let lookouts = Vec::from_iter(kept.into_iter().filter(|it| it.is_lookout && it.is_in_target));
+    let wanted = [lookouts.iter().rfind(|it| it.begun_ms < *lost_ms), lookouts.last()];
+    let mut searches = Vec::new();
+    for node in stage.living().await {
+        for lookout in wanted.into_iter().flatten() {
+            searches.push(is_found(stage, node, lookout));
+        }
+    }
+    join_all(searches).await.into_iter().collect()
+}
+
+fn judge_service(stage: &Stage, story: &Story) -> Result<(), String> {
+    // As in the first act, no call is judged near an automatic move, and the loss starts one after the other.
+    if stage.office.world.repair_after_ms().is_some() {
+        return Ok(());
+    }
+    // If no copy has reached the watch mark, lanes must not answer.
+    let is_owed = |call: &&Served| story.is_steady(call) && (!call.is_lane || story.plan.watch.is_mark_reached);
+    for Served { is_lane, begun_ms, ended_ms, failure } in story.book.served.iter().filter(is_owed) {
+        if let Some(failure) = failure {
+            let what = if *is_lane { "an inspection" } else { "a write to another group" };
+            return Err(format!("{what} at {begun_ms} ms failed: {failure}"));
+        }
+        if *is_lane && *begun_ms > story.lost_ms && *ended_ms < story.done_ms {
+            stage.office.trace.mark(SERVED);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the acknowledged writes that are there.
+async fn judge_losses(stage: &Stage, story: &Story) -> Result<Vec<Written>, String> {
+    let nodes = (1..=stage.office.world.nodes).filter(|node| !story.target.holders.contains(node)).collect();
+    let (client, mut kept) = (stage.client("agency-0", nodes, QUESTION_DEADLINE)?, Vec::new());
+    for some in story.book.written.chunks(READS_MAX) {
+        let (client, mut reads) = (&client, Vec::new());
+        for written in some {
+            reads.push(eventually(stage, move || exists(client, written)));
+        }
+        let found = join_all(reads).await;
+        for (written, exists) in some.iter().zip(found) {
+            match exists? {
+                true => kept.push(written.clone()),
+                false if story.may_be_lost(written) => stage.office.trace.mark(WRITE_LOST),
+                false => {
+                    let (done_ms, plan) = (story.done_ms, story.plan.text());
+                    return Err(format!("{written:?} is lost; the recovery was done at {done_ms} ms, by\n{plan}"));
+                }
+            }
+        }
+    }
+    Ok(kept)
+}
+
+async fn exists(client: &Client, Written { id, is_lookout, .. }: &Written) -> Result<bool, String> {
+    let read = match is_lookout {
+        true => client.get_lookout(v1::GetLookoutRequest { id: id.to_string(), version: 0 }).await.map(drop),
+        false => client.get_subject(v1::GetSubjectRequest { id: id.to_string(), version: 0 }).await.map(drop),
+    };
+    match read {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind == ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(format!("{id} cannot be read: {error}")),
+    }
+}
+
+/// Each replica has the records of the first act, and the group has delivered its messages.
+async fn has_sound_replicas(stage: &Stage, Story { target, earlier, .. }: &Story) -> Result<(), String> {
+    let (ids, before): (Vec<RecordId>, Vec<u64>) = earlier.iter().copied().unzip();
+    for node in stage.voters().await.remove(&target.group).unwrap_or_default() {
+        let after = versions_on(stage, node, target, &ids).await?;
+        if let Some(at) = (0..ids.len()).find(|at| after[*at] < before[*at]) {
+            return Err(format!("node {node} has version {} of {}, and not {}", after[at], ids[at], before[at]));
+        }
+        let groups = groups_of(stage, node).await?;
+        let waiting = groups.get(target.group).and_then(|group| group.read(|state| state.outbox_length(1)));
+        if waiting.map_err(|error| error.to_string())? > 0 {
+            return Err(format!("{} does not deliver its outbox", target.group));
+        }
+    }
+    Ok(())
+}
+
+/// The node comes to answer a linearizable query, and its first complete answer has the lookout.
+async fn is_found(stage: &Stage, node: u64, lookout: &Written) -> Result<(), String> {
+    let client = stage.client("officer-0", vec![node], QUESTION_DEADLINE)?;
+    let hits = eventually(stage, || search(&client, &lookout.name)).await;
+    let hits = hits.map_err(|error| format!("node {node} does not serve the recovered group: {error}"))?;
+    hits.contains(&lookout.id.to_string()).then_some(()).ok_or_else(|| format!("node {node} misses {lookout:?}"))
+}
+
+async fn search(client: &Client, name: &str) -> Result<Vec<String>, String> {
+    let request = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
+    let answer = client.screen(request).await.map_err(|error| error.to_string())?;
+    (!answer.partial).then(|| answer.hits.into_iter().map(|hit| hit.id).collect()).ok_or_else(|| "it is partial".into())
+}

@@ -32,6 +32,8 @@ fn two_people_recover_a_group_whose_old_nodes_then_return() {
     let backups = playground.text_path(&format!("data/backup-{}", pair[0]));
     let plan = ["recover-group", "plan", &group, "--reason", "a fire", "--from", &backups, "--out", &file];
     administrator.run(&plan).fails(7, &["has a majority"]);
+    let audit = ["recover-group", "plan", "audit-0", "--reason", "a fire", "--out", &file];
+    administrator.run(&audit).fails(2, &["would fork", "backup salvage", "restore plan"]);
     administrator.json(&["backup", "now"]);
     pair.into_iter().for_each(|node| playground.kill(node));
 
@@ -55,7 +57,7 @@ fn two_people_recover_a_group_whose_old_nodes_then_return() {
     std::fs::write(playground.path("altered.json"), altered.to_string()).unwrap();
     refused(&playground.text_path("altered.json"), "does not match");
 
-    let applied = administrator.run(&["recover-group", "apply", &file, "--wait", "90"]);
+    let applied = administrator.run(&["recover-group", "apply", &file, "--wait", "120"]);
     let logs = Vec::from_iter((1..=5).map(|node| playground.node_log(node)));
     let notes = Vec::from_iter(logs.iter().flat_map(|log| log.lines()).filter(|line| line.contains("recover")));
     assert_eq!(applied.code, Some(0), "{}\n{}", applied.stderr, notes.join("\n"));

@@ -36,6 +36,7 @@ static SHARED_ENV: LazyLock<Env> = LazyLock::new(|| Env::in_memory(Arc::new(Memo
 
 pub mod certified;
 mod json;
+mod partition;
 pub mod people;
 mod restored;
 
@@ -227,6 +228,7 @@ pub struct Cluster {
     pub port_indexes: Option<(std::path::PathBuf, watch::Receiver<bool>)>,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
+    side: partition::Side,
     nodes: Vec<Option<(Node, Runtime)>>,
     /// What callers see.
     cuts: Cuts,
@@ -386,6 +388,7 @@ impl Cluster {
             vaults: BTreeMap::new(),
             clocks,
             members,
+            side: Default::default(),
             nodes,
             cuts,
             gated,
@@ -463,7 +466,7 @@ impl Cluster {
         let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));
         let mut env = Env {
             spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
-            network: Arc::new(certified::Certified(None)),
+            network: self.network_of(address),
             clock: clock.clone(),
             gauges: Some(Arc::new(disk.clone())),
             vault: self.vaults.get(&node).cloned(),

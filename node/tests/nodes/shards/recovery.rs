@@ -6,10 +6,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures_util::future::join;
+use futures_util::future::{join, join_all};
 use model::base::ids::{GroupId, NodeId, RecordId};
 use model::base::time::Clock;
 use model::cluster::backup::Wish;
+use model::cluster::level::Level;
 use model::cluster::placement;
 use model::cluster::recovery::{Plan, SignedPlan};
 use model::command::place::Rebalance;
@@ -18,6 +19,7 @@ use model::records::record::Dataset;
 use portcullis_node::backup::{Archive, Directory, pick, rehearse};
 use portcullis_node::env::SystemClock;
 use proto::v1;
+use raft::outbox::of_the_cluster;
 use raft::storage::memory::MemoryEngine;
 use serde_json::{Value, json};
 
@@ -33,6 +35,16 @@ const EARLY: &str = "Ottilie Vandermolen";
 const LATE: &str = "Tancred Ishiguro-Bell";
 const LATE_DOCUMENT: &str = "T0000001";
 const PAUSE: Duration = Duration::from_millis(100);
+/// Long enough for an election on a busy machine.
+const LEASE: Duration = Duration::from_secs(10);
+
+/// Starts the nodes again, with a lease that a test can wait out.
+fn with_short_lease(mut cluster: Cluster) -> Cluster {
+    cluster.options.recovery_lease = Some(LEASE);
+    cluster.power_cut();
+    cluster.power_on();
+    cluster
+}
 
 fn person(cluster: &Cluster, node: usize, user: &str) -> Person {
     cluster.run(node, async |channel| Person::new(&channel, user))
@@ -74,6 +86,12 @@ fn creation(cluster: &Cluster, group: GroupId, lookout: Value) -> Value {
     let is_placed = |id: &_| routing.holder(RecordId::of_request(*id).slot()).unwrap().id() == group;
     let id = std::iter::repeat_with(new_id).find(is_placed).unwrap();
     json!({ "request_id": id.to_string(), "lookout": lookout })
+}
+
+/// The request for a record of the lost group that is outside its watch set.
+fn subject_creation(cluster: &Cluster) -> Value {
+    let subject = json!({ "subject": "person", "names": [{ "kind": "primary", "full": "Ivo Brandt" }] });
+    json!({ "request_id": creation(cluster, LOST, Value::Null)["request_id"], "subject": subject })
 }
 
 #[track_caller]
@@ -181,7 +199,7 @@ fn only_a_records_group_without_a_majority_is_recovered() {
     for (group, reason, from, refusal) in [
         ("records-1", "a fire", "/nowhere", "has a majority"),
         ("records-7", "a fire", "/nowhere", "not a group of this cluster"),
-        ("directory", "a fire", "/nowhere", "whole restore"),
+        ("directory", "a fire", "/nowhere", "backup salvage"),
         ("audit-0", "a fire", "/nowhere", "would fork"),
         ("records-1", "two\nlines", "/nowhere", "one line"),
         ("records-1", "a fire", "relative", "absolute path"),
@@ -197,7 +215,7 @@ fn only_a_records_group_without_a_majority_is_recovered() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
-    let mut cluster = Cluster::start().sharded();
+    let mut cluster = with_short_lease(Cluster::start()).sharded();
     let [survivor, second, third] = cluster.holders(LOST)[..] else { panic!("three holders") };
     let core = (1..=3).find(|node| ![survivor, second].contains(node)).unwrap();
     let early = create(&cluster, PORT, LOST, lookout(EARLY));
@@ -252,7 +270,7 @@ fn set_apart(cluster: &Cluster, lost: &[GroupId]) {
     let (id, plan) = (new_id(), placement::Plan { placement, layout, audit: BTreeMap::new() });
     let command = Command::Rebalance(Rebalance { id, follows: Some(before.id), plan });
     cluster.run(1, async |_| {
-        assert_eq!(cluster.inject(&raft::outbox::of_the_cluster(command)).await, Outcome::Done(()));
+        assert_eq!(cluster.inject(&of_the_cluster(command)).await, Outcome::Done(()));
         let is_placed =
             |node: usize| cluster.group(node, LOST).is_mirror() == (node <= 3) && cluster.node(node).ready();
         until("the group is apart", async || applied().id == id && applied().reached && (1..=6).all(is_placed)).await;
@@ -284,14 +302,10 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     let (own, old) = (stores[0].path(), stores[1].path());
     cluster.vaults.insert(FOUNDER, Arc::new(Directory(own.into())));
     cluster.vaults.insert(4, Arc::new(Directory(old.into())));
-    cluster.power_cut();
-    cluster.power_on();
-    let mut cluster = cluster.grown(3, 1);
+    let mut cluster = with_short_lease(cluster).grown(3, 1);
     set_apart(&cluster, &[LOST]);
     let early = create(&cluster, LANE, LOST, lookout(EARLY));
-    let subject = json!({ "subject": "person", "names": [{ "kind": "primary", "full": "Ivo Brandt" }] });
-    let request = json!({ "request_id": creation(&cluster, LOST, Value::Null)["request_id"], "subject": subject });
-    let unwatched = expect(&cluster, LANE, "Subjects/Create", request, |_| true)["id"].take();
+    let unwatched = expect(&cluster, LANE, "Subjects/Create", subject_creation(&cluster), |_| true)["id"].take();
     let now = SystemClock.now().0;
     let has_it = |group: &Value| group["group"] == LOST.to_string() && group["complete_ms"].as_u64() > Some(now);
     expect(&cluster, 4, "Backups/Status", json!({}), |it| it["groups"].as_array().unwrap().iter().any(has_it));
@@ -353,7 +367,7 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
 #[ignore = "long: scripts/test --full"]
 fn two_groups_that_are_lost_together_are_recovered_together() {
     const LANE: usize = 7;
-    let mut cluster = Cluster::start().grown(3, 1);
+    let mut cluster = with_short_lease(Cluster::start()).grown(3, 1);
     set_apart(&cluster, &[LOST, OTHER]);
     let early = create(&cluster, LANE, OTHER, lookout(EARLY));
     expect_hit(&cluster, 4, json!({ "name": EARLY }), &early);
@@ -370,4 +384,102 @@ fn two_groups_that_are_lost_together_are_recovered_together() {
     expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
     expect_carried(&cluster, 1, late);
     expect_event(&cluster, 1, &create(&cluster, LANE, OTHER, lookout("Mia Solano")), "create");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn old_replicas_that_keep_their_quorum_acknowledge_nothing_after_the_recovery() {
+    const LANE: usize = 7;
+    const STRANDED: [usize; 2] = [5, 6];
+    let cluster = with_short_lease(Cluster::start()).grown(3, 1);
+    set_apart(&cluster, &[LOST]);
+    let late = create_late(&cluster, LANE);
+    expect_hit(&cluster, 4, json!({ "name": LATE }), &late.0);
+    cluster.partition(&STRANDED);
+    // For all they know, the directory is only briefly down.
+    expect(&cluster, 5, "Subjects/Create", subject_creation(&cluster), |_| true);
+
+    let (text, _) = plan(&cluster, 1, LOST, &[]);
+    let (operator, harmless) = (person(&cluster, 1, "operator"), of_the_cluster(Command::RaiseLevel(Level::NEWEST)));
+    cluster.run(1, async |_| {
+        apply(&cluster, &operator, &text).await;
+        for group in STRANDED.map(|node| cluster.group(node, LOST)) {
+            let refusals = [group.propose(&harmless, PAUSE).await.err(), group.linearize(PAUSE).await.err()];
+            for refusal in refusals.map(|error| error.map(|error| error.to_string())) {
+                assert!(refusal.as_ref().is_some_and(|it| it.contains("not heard from the directory")), "{refusal:?}");
+            }
+            assert!(group.log_start() == 0 && group.watch_staleness().is_none_or(|age| age >= LEASE / 10));
+        }
+    });
+    assert!(STRANDED.iter().any(|node| cluster.group(*node, LOST).leads()), "{}", state(&cluster));
+    let refused = try_call(&cluster, 5, "Subjects/Create", subject_creation(&cluster));
+    assert!(refused.is_err(), "{refused:?}");
+
+    cluster.partition(&[]);
+    expect_harmless(&cluster, &STRANDED, LANE, &late.0);
+}
+
+/// Waits until a survivor has applied its log up to an entry, and then heard the watch marks. It must still know that it may
+/// lack a lookout that was acknowledged before a moment.
+fn expect_stale(cluster: &Cluster, survivor: usize, last: u64, acknowledged: Instant) {
+    let [lost, other] = [LOST, OTHER].map(|group| cluster.group(survivor, group));
+    cluster.run(1, async |_| {
+        until("its log is applied", async || lost.read(|state| state.position()).unwrap().index() >= last).await;
+        let applied = Instant::now();
+        let has_heard = async || other.watch_staleness().is_some_and(|age| age + PAUSE < applied.elapsed());
+        until("the directory has vouched for the other group", has_heard).await;
+        until("no lane may use so old a copy", async || acknowledged.elapsed() > Duration::from_secs(5)).await;
+    });
+    let (missed, age) = (acknowledged.elapsed(), lost.watch_staleness());
+    assert!(age.is_none_or(|age| age >= missed), "it claims an age of {age:?}, and is {missed:?} behind");
+    let answer =
+        try_call(cluster, survivor, "Primary/Inspect", json!({ "lane": "1", "travellers": [{ "name": LATE }] }));
+    assert!(!answer.as_ref().is_ok_and(|answer| answer["advice"] == "go"), "{answer:?}");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn the_uncommitted_entries_of_a_replaced_leader_do_not_reach_the_watch_mark() {
+    const LANE: usize = 7;
+    const UNCOMMITTED: u64 = 200;
+    let mut cluster = with_short_lease(Cluster::start()).grown(3, 1);
+    // The first recovery then waits for the other group, with the survivor's log applied.
+    set_apart(&cluster, &[LOST, OTHER]);
+    create(&cluster, LANE, LOST, lookout(EARLY));
+    let survivor = eventually(|| (4..=6).find(|node| cluster.group(*node, LOST).leads()));
+    cluster.run(1, async |_| {
+        let group = cluster.group(survivor, LOST);
+        let (before, harmless) = (group.status().last_log, of_the_cluster(Command::RaiseLevel(Level::NEWEST)));
+        cluster.partition(&[survivor]);
+        let proposals = join_all((0..UNCOMMITTED).map(|_| group.propose_here(harmless.clone())));
+        drop(tokio::time::timeout(PAUSE, proposals).await);
+        until("its log has them", async || group.status().last_log >= before + UNCOMMITTED).await;
+    });
+    let (late, acknowledged) = (create_late(&cluster, LANE), Instant::now());
+    (4..=6).filter(|node| *node != survivor).for_each(|node| cluster.cut_off(node));
+    cluster.partition(&[]);
+
+    let (text, first) = plan(&cluster, 1, LOST, &[]);
+    let (source, mark) = (&first.source, first.watch.mark.unwrap());
+    assert!(source.node.0 == survivor as u64 && source.committed < mark && mark < source.last.index, "{text}");
+    let operator = person(&cluster, 1, "operator");
+    cluster.run(1, async |_| {
+        tokio::select! {
+            () = apply(&cluster, &operator, &text) => {}
+            () = until("it is ordered", async || cluster.group(survivor, LOST).log_start() > 0) => {}
+        }
+    });
+    expect_stale(&cluster, survivor, source.last.index, acknowledged);
+
+    // The state now looks as if all of it were committed.
+    cluster.run(1, async |_| cluster.group(survivor, LOST).machine().flush().await.unwrap());
+    cluster.cut_off(survivor);
+    cluster.restart(survivor);
+    expect_stale(&cluster, survivor, source.last.index, acknowledged);
+    let (again, second) = plan(&cluster, 1, LOST, &[]);
+    assert!(second.source.committed == source.committed && second.watch.node != source.node, "{again}");
+
+    let (other, _) = plan(&cluster, 1, OTHER, &[]);
+    cluster.run(1, async |_| join(apply(&cluster, &operator, &text), apply(&cluster, &operator, &other)).await);
+    expect_carried(&cluster, 1, late);
 }

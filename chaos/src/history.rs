@@ -52,6 +52,9 @@ pub enum Call {
     GetCrossing { id: String },
     Manifest { travellers: Vec<v1::ManifestTraveller> },
     Updates,
+    Declare { outbound: Vec<String> },
+    Feed { cursor: String },
+    Vetting(crate::topics::vetting::Request),
 }
 
 /// What a client was told.
@@ -74,13 +77,15 @@ pub enum Answer {
     Listed(v1::ListLookoutsResponse),
     Versions(v1::HistoryResponse),
     Done,
-    /// A hold or a purge order was accepted. Neither makes a version of a record.
+    /// A change that makes no version of a record was accepted, such as a hold or a purge order.
     Accepted(v1::ChangeResponse),
     Certificates(v1::ListPurgeCertificatesResponse),
     Cases(v1::ListCasesResponse),
     Crossing(Box<v1::GetCrossingResponse>),
     Submitted(v1::SubmitManifestResponse),
     Updates(v1::BoardingUpdatesResponse),
+    Fed(v1::FeedPage),
+    Hits(Box<v1::SubscriptionHitsResponse>),
 }
 
 /// A question about somebody, with its answer.
@@ -209,6 +214,8 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Crossing(it) => it.encode_to_vec(),
         Answer::Submitted(it) => it.encode_to_vec(),
         Answer::Updates(it) => it.encode_to_vec(),
+        Answer::Fed(it) => it.encode_to_vec(),
+        Answer::Hits(it) => it.encode_to_vec(),
         Answer::Done => Vec::new(),
     };
     let mut hasher = DefaultHasher::new();
@@ -259,6 +266,9 @@ impl Call {
             Self::GetCrossing { .. } => "get of a crossing",
             Self::Manifest { .. } => "manifest",
             Self::Updates => "boarding updates",
+            Self::Declare { .. } => "approval of an interface",
+            Self::Feed { .. } => "page of a feed",
+            Self::Vetting(_) => "call on a subscription",
         }
     }
 }

@@ -252,7 +252,12 @@ pub fn founding(world: &World) -> v1::FoundRequest {
                 let more = if keeps_records(role) { RECORD_KEEPING } else { &[] };
                 let approving: &[&[Function]] =
                     if world.edits && *role == "supervisor" { &[&[LookoutApprove]] } else { &[] };
-                v1::FoundingRole { id: role.to_string(), functions: texts(&[*functions, more, approving].concat()) }
+                let feeding: &[&[Function]] =
+                    if crate::topics::feeds::is_in(world) && *role == "policy" { &[&[InterfaceManage]] } else { &[] };
+                v1::FoundingRole {
+                    id: role.to_string(),
+                    functions: texts(&[*functions, more, approving, feeding].concat()),
+                }
             })
             .collect(),
         founders: accounts(world).into_iter().map(founder).collect(),

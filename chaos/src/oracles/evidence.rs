@@ -193,6 +193,11 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Updates(it) => {
             vec![(receipt(&it.audit), v1::BoardingUpdatesResponse { audit: None, ..it.clone() }.encode_to_vec())]
         }
+        Answer::Fed(it) if it.items.is_empty() => Vec::new(),
+        Answer::Fed(it) => vec![(receipt(&it.audit), v1::FeedPage { audit: None, ..it.clone() }.encode_to_vec())],
+        Answer::Hits(it) => {
+            vec![(receipt(&it.audit), v1::SubscriptionHitsResponse { audit: None, ..(**it).clone() }.encode_to_vec())]
+        }
         Answer::Accepted(_) => Vec::new(),
         Answer::Imported(steps) => steps
             .iter()

@@ -159,6 +159,8 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Complete", complete::judge),
         ("NoFalseClear", no_false_clear::judge),
         ("Withdrawn", withdrawn::judge),
+        ("Fed", crate::topics::feeds::judge),
+        ("Vetted", crate::topics::vetting::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

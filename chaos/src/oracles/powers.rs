@@ -244,7 +244,10 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
             Function::PrimaryQuery
         }
         Call::Screen { .. } => Function::SubjectQuery,
-        Call::Vet { .. } => Function::BatchVetting,
+        Call::Vet { .. } | Call::Vetting(_) => Function::BatchVetting,
+        Call::Declare { .. } => Function::InterfaceManage,
+        // A partner's system has no account. `Fed` judges what it gets.
+        Call::Feed { .. } => return None,
         Call::Import { .. } => Function::ListImport,
         Call::ReadAudit { .. } | Call::Checkpoint { .. } => Function::AuditRead,
         Call::List { .. } => Function::RecordList,

@@ -1,10 +1,14 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
 pub mod archive;
+pub mod feeds;
 pub mod group_removal;
+mod moves;
 pub mod readmission;
 pub mod recovery;
 pub mod restore;
+mod timeline;
+pub mod vetting;
 
 use crate::rng::Rng;
 use crate::world::World;
@@ -34,8 +38,15 @@ pub struct Bug {
 }
 
 /// All topics.
-pub const ALL: &[&Topic] =
-    &[&recovery::TOPIC, &group_removal::TOPIC, &readmission::TOPIC, &archive::TOPIC, &restore::TOPIC];
+pub const ALL: &[&Topic] = &[
+    &feeds::TOPIC,
+    &vetting::TOPIC,
+    &recovery::TOPIC,
+    &group_removal::TOPIC,
+    &readmission::TOPIC,
+    &archive::TOPIC,
+    &restore::TOPIC,
+];
 
 /// The topic with this name.
 pub fn find(name: &str) -> Result<&'static Topic, String> {

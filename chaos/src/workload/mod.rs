@@ -41,6 +41,7 @@ use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::archive::Archive;
+use crate::topics::vetting;
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -142,29 +143,29 @@ impl Office {
         message
     }
 
-    fn over(&self) -> bool {
+    pub(crate) fn over(&self) -> bool {
         self.closing.load(Ordering::Relaxed)
     }
 }
 
 /// One client at its desk.
-struct Desk {
-    office: Office,
-    client: Client,
-    user: String,
-    rng: Rng,
-    calls: u64,
+pub(crate) struct Desk {
+    pub(crate) office: Office,
+    pub(crate) client: Client,
+    pub(crate) user: String,
+    pub(crate) rng: Rng,
+    pub(crate) calls: u64,
 }
 
 impl Desk {
     /// Another desk in the same session, with a random stream of its own.
-    fn beside(&self, number: u64) -> Self {
+    pub(crate) fn beside(&self, number: u64) -> Self {
         let rng = Rng::new(self.rng.clone().number(), number);
         Self { office: self.office.clone(), client: self.client.clone(), user: self.user.clone(), rng, calls: 0 }
     }
 
     /// Waits a drawn time before the next call; false when the day is over.
-    async fn next(&mut self) -> bool {
+    pub(crate) async fn next(&mut self) -> bool {
         let longest = self.office.world.clients.pause_ms;
         tokio::time::sleep(Duration::from_millis(self.rng.between(5, longest.max(6)))).await;
         self.calls += 1;
@@ -172,7 +173,7 @@ impl Desk {
     }
 
     /// Awaits a client's call, and records it with its answer in the history.
-    async fn call<T: Clone>(
+    pub(crate) async fn call<T: Clone>(
         &self,
         client: &Client,
         call: Call,
@@ -376,6 +377,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if let Some(archive) = office.archive.clone().filter(|_| (role, number) == (Role::Auditor, 0)) {
             drop(tokio::spawn(receipts::work(desk.beside(89), archive)));
+        }
+        if vetting::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
+            vetting::start(&office, &means);
         }
         drop(match role {
             Role::Officer => tokio::spawn(officer::work(desk)),

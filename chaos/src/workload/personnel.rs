@@ -12,6 +12,7 @@ use v1::change_user_request::Change;
 use super::{CALL_DEADLINE, Desk, Means, Role, client_of, liaison};
 use crate::people;
 use crate::rng::{Rng, mix};
+use crate::topics::feeds;
 
 /// What strangers are given at times.
 const GIVEN: [Function; 2] = [Function::RecordList, Function::RecordHistory];
@@ -44,6 +45,9 @@ pub(super) async fn work(desk: Desk, means: Means) {
         let beside = Desk { office, client, user, rng, calls: 0 };
         let makers = [&chief, &author, &approver].map(Client::clone);
         drop(tokio::spawn(liaison::work(beside, means.clone(), makers)));
+    }
+    if feeds::is_in(&world) {
+        drop(tokio::spawn(feeds::work(desk.beside(81), means, [&chief, &author, &approver].map(Client::clone))));
     }
     let mut personnel = Personnel { desk, chief, author, approver, base: None };
     while personnel.desk.next().await {

@@ -172,7 +172,9 @@ impl Reconciler {
         if !directory.leads() {
             return Ok(false);
         }
-        let Some(applied) = open()? else { return self.release_port(directory).await };
+        let Some(applied) = open()? else {
+            return Ok(self.release_port(directory).await? || self.admit_port(directory).await?);
+        };
         let (group, step) = match Survey::towards(&self.groups, &applied, DEADLINE).await?.next(&applied) {
             Next::Take(group, step) => (group, step),
             Next::Wait(..) => return Ok(false),
@@ -221,6 +223,33 @@ impl Reconciler {
             directory.linearize(DEADLINE).await?;
             if directory.leads() && self.groups.layout()?.is_some_and(|layout| layout.ports.contains_key(&node)) {
                 directory.change(&group::Step::Remove(node), STEP_DEADLINE).await?;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// A placement does not wait for a silent port, so a new one may have missed its turn to get the directory. It
+    /// becomes a learner once it answers. Ports that have ever had the directory are in `NODES`, and are not probed.
+    async fn admit_port(&self, directory: &Group) -> Result<bool, ApiError> {
+        let (router, id) = (self.groups.router(), directory.id());
+        let Some(layout) = self.groups.layout()? else { return Ok(false) };
+        if model::base::known_bugs::injected("silent-new-port-forgotten") {
+            return Ok(false);
+        }
+        let mut known = BTreeSet::from_iter(directory.read(|state| state.nodes())?.into_iter().map(|it| it.node));
+        known.extend(directory.status().addresses.into_keys());
+        let new = Vec::from_iter(layout.ports.iter().filter(|(node, _)| !known.contains(*node)));
+        let replies = join_all(new.iter().map(|(_, address)| router.describe(address, PROBE))).await;
+        for ((&node, address), said) in new.into_iter().zip(replies) {
+            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
+            if said.is_none_or(|said| report(&said).has_copy(id)) {
+                continue;
+            }
+            self.record(id, &Step::AddLearner(node, address.clone())).await?;
+            directory.linearize(DEADLINE).await?;
+            if directory.leads() && self.groups.layout()?.is_some_and(|layout| layout.ports.contains_key(&node)) {
+                directory.change(&group::Step::AddLearner(node, address.clone()), STEP_DEADLINE).await?;
                 return Ok(true);
             }
         }

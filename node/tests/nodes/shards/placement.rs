@@ -44,6 +44,26 @@ fn a_port_is_a_member_without_a_group_and_stays_ready_while_a_shard_is_lost() {
 }
 
 #[test]
+fn a_new_port_that_is_silent_during_its_rebalance_joins_when_it_returns() {
+    let mut cluster = Cluster::start().grown(0, 0);
+    let (add, port) = (vec![cluster.join(true)], 4);
+    let request = v1::RebalanceRequest { add, ..Default::default() };
+    cluster.operate(async |operator| call!(&operator, placement_client::PlacementClient.rebalance(request)).unwrap());
+    cluster.cut_off(port);
+    cluster.run(1, async |_| {
+        let applied = || cluster.group(1, GroupId::Directory).read(|state| state.placement()).unwrap().unwrap();
+        let is_reached = || applied().reached && applied().placement.members.contains_key(&NodeId(port as u64));
+        until("the placement is reached without the port", async || is_reached()).await;
+    });
+
+    cluster.restart(port);
+    cluster.run(1, async |_| {
+        let has_mirrors = || cluster.node(port).groups().iter().all(|group| group.is_mirror());
+        until("the port serves from mirrors", async || has_mirrors() && cluster.node(port).ready()).await;
+    });
+}
+
+#[test]
 fn a_dead_holder_and_a_port_leave_only_by_a_drain_and_settings_are_kept() {
     let mut cluster = Cluster::start().sharded();
     cluster.rebalance(v1::RebalanceRequest { require_issuer_record: Some(true), ..Default::default() });

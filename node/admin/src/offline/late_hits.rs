@@ -37,6 +37,7 @@ impl IslandService {
 
     /// The token that lists a port's late hits.
     pub(super) fn late_at(&self, port: &PortId) -> Token {
+        let port = if model::base::known_bugs::injected("late-hits-of-every-port") { "" } else { port.as_str() };
         self.records.keys().ring().position(format!("late hits of {port}").as_bytes())
     }
 

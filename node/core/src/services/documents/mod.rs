@@ -186,6 +186,9 @@ impl DocumentLookup {
                 known.unchecked = Some(share.id());
             }
         }
+        if model::base::known_bugs::injected("status-change-unread") {
+            known.records.retain(|record| record.header.version == 1);
+        }
         Ok(known)
     }
 

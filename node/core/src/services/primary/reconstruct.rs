@@ -159,6 +159,9 @@ impl Inspector {
                     finding = Some(now.state);
                 }
             }
+            if model::base::known_bugs::injected("late-check-skips-lost-and-revoked") {
+                finding.take_if(|state| ["lost", "revoked"].contains(&state.as_str()));
+            }
             reported.extend(finding.map(|state| (place, state)));
         }
         Ok(reported)

@@ -39,6 +39,8 @@ pub struct Holds {
     pub versions: BTreeSet<(RecordId, u64)>,
     /// Links from their ends, and ends from their links: from the first the second is found.
     pub linked: BTreeSet<(RecordId, RecordId)>,
+    /// The keys of all rows, if it is a mirror of a records group.
+    pub keys: Vec<Vec<u8>>,
     /// Notices by whom they are for.
     pub mailboxes: Vec<Mailbox>,
     /// Purged records that still have a row, each with the tag of its table.
@@ -183,7 +185,15 @@ impl Disk {
 
     /// The same of a mirror.
     pub fn mirror_holds(&self, group: GroupId) -> Holds {
-        self.holds_in(group, self.mirror_side(group).and_then(|side| self.memory.mirror(group, side).ok()))
+        let store = self.mirror_side(group).and_then(|side| self.memory.mirror(group, side).ok());
+        let mut holds = self.holds_in(group, store.clone());
+        if let Some(store) = store.filter(|_| group.is_records()) {
+            drop(store.scan(&[0], &[0xff], &mut |key, _| {
+                holds.keys.push(key.to_vec());
+                true
+            }));
+        }
+        holds
     }
 
     fn holds_in(&self, group: GroupId, store: Option<Arc<dyn Store>>) -> Holds {

@@ -410,7 +410,7 @@ impl Kind {
     }
 
     /// Whether it befalls a node itself, or the way of clients to it.
-    fn befalls(&self, number: u64) -> bool {
+    pub fn befalls(&self, number: u64) -> bool {
         match self {
             Self::Crash { node, .. }
             | Self::KillAt { node, .. }

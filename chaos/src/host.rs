@@ -130,7 +130,7 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
         keyring: keyring(),
         region: region(world.region(node)),
         zone: format!("zone-{}", node % 2),
-        port: if world.is_port(node) { people::STATION } else { "none" }.to_string(),
+        port: world.station(node).unwrap_or("none").to_string(),
         island: Default::default(),
         bind: None,
         backups: Schedule { states_every: Duration::from_secs(12), logs_every: Duration::from_millis(700), keep: 2 },

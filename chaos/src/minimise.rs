@@ -63,6 +63,7 @@ fn candidates(world: &World) -> Vec<World> {
         // The last node, if no fault names it, and as long as three are left.
         let names_it = |fault: &crate::fault::Fault| fault.kind.names(world.nodes);
         if world.nodes <= 3
+            || world.further_ports.iter().any(|port| *port >= world.nodes)
             || (world.sharded.is_some() && (world.nodes == 4 || world.is_port(world.nodes)))
             || world.faults.iter().any(names_it)
         {

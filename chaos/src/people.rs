@@ -24,8 +24,10 @@ use crate::world::World;
 pub const CLUSTER: ClusterId = ClusterId([9; 16]);
 /// The agency that all are of.
 pub const AGENCY: &str = "CBP";
-/// Where all work.
+/// Where all work, but the supervisors of further ports.
 pub const STATION: &str = "2404";
+/// The stations of all ports.
+pub const STATIONS: [&str; 3] = [STATION, "2506", "2604"];
 /// The one-time secret of the ceremony.
 pub const SECRET: &[u8] = b"the simulation's ceremony";
 /// Who assigns functions and suspends; the second is above the first.
@@ -55,6 +57,8 @@ pub const SHARED_CLASS: &str = "CBP/shared";
 pub const CLERK: &str = "clerk-0";
 /// The supervisor of the port that is cut off at times.
 pub const PORT_CHIEF: &str = "port-0";
+/// The supervisors of all ports, in the order of their stations.
+pub const PORT_CHIEFS: [&str; 3] = [PORT_CHIEF, "port-1", "port-2"];
 /// Who holds and purges records, and works in secondary. A ceremony has no room for more accounts.
 pub const RECORD_KEEPERS: [&str; 2] = ["agency-0", "agency-1"];
 
@@ -119,8 +123,13 @@ pub fn accounts(world: &World) -> Vec<(String, &'static str)> {
     all.extend(POLICY.map(|user| (user.to_string(), "policy")));
     all.extend(world.outside.then(|| (LIAISON.to_string(), "liaison")));
     all.extend(world.passwords.then(|| (CLERK.to_string(), "clerk")));
-    all.extend(world.port.map(|_| (PORT_CHIEF.to_string(), "port")));
+    all.extend(many("port", world.islands().len() as u64));
     all
+}
+
+/// Where somebody works.
+pub fn station_of(user: &str) -> &'static str {
+    PORT_CHIEFS.into_iter().zip(STATIONS).find(|(chief, _)| *chief == user).map_or(STATION, |(_, station)| station)
 }
 
 /// Of which agency somebody is.
@@ -223,7 +232,7 @@ pub fn founding(world: &World) -> v1::FoundRequest {
         v1::Founder {
             category: category.to_string(),
             roles: vec![role.to_string()],
-            stations: vec![STATION.to_string()],
+            stations: vec![station_of(&user).to_string()],
             datasets: datasets.iter().map(ToString::to_string).collect(),
             certificates: certificate_name(&user).into_iter().collect(),
             control_officer: above.to_string(),
@@ -250,13 +259,15 @@ pub fn founding(world: &World) -> v1::FoundRequest {
             .filter(|(role, _)| !(world.upgraded && *role == "port"))
             .map(|(role, functions)| {
                 let more = if keeps_records(role) { RECORD_KEEPING } else { &[] };
+                let issues = *role == "agency" && crate::topics::documents::is_in(world);
+                let issuing: &[&[Function]] = if issues { &[&[RecordUpdate, DocumentFeed]] } else { &[] };
                 let approving: &[&[Function]] =
                     if world.edits && *role == "supervisor" { &[&[LookoutApprove]] } else { &[] };
                 let feeding: &[&[Function]] =
                     if crate::topics::feeds::is_in(world) && *role == "policy" { &[&[InterfaceManage]] } else { &[] };
                 v1::FoundingRole {
                     id: role.to_string(),
-                    functions: texts(&[*functions, more, approving, feeding].concat()),
+                    functions: texts(&[*functions, more, issuing, approving, feeding].concat()),
                 }
             })
             .collect(),

@@ -50,6 +50,9 @@ pub struct World {
     /// The port that is cut off at times, in a world with islands.
     #[serde(default)]
     pub port: Option<Port>,
+    /// The nodes of further ports, each with a station of its own. One above `nodes` is added during the run.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_ports: Vec<u64>,
     /// Whether nodes begin with the oldest program, and are upgraded.
     #[serde(default)]
     pub upgraded: bool,
@@ -171,6 +174,7 @@ impl World {
             outside: false,
             passwords: false,
             port: None,
+            further_ports: Vec::new(),
             upgraded: false,
             backed_up: Rng::new(seed, 19).percent(BACKED_UP_PERCENT),
             mixed_actions: true,
@@ -264,7 +268,20 @@ impl World {
 
     /// Whether a node stands at a port.
     pub fn is_port(&self, node: u64) -> bool {
-        self.port.is_some_and(|port| port.node == node) || self.sharded.as_ref().is_some_and(|it| it.port == Some(node))
+        self.port.is_some_and(|port| port.node == node)
+            || self.sharded.as_ref().is_some_and(|it| it.port == Some(node))
+            || self.further_ports.contains(&node)
+    }
+
+    /// The nodes of the ports that have a supervisor and can be islands, in the order of their stations.
+    pub fn islands(&self) -> Vec<u64> {
+        self.port.iter().flat_map(|port| [port.node].into_iter().chain(self.further_ports.iter().copied())).collect()
+    }
+
+    /// The station of a node at a port.
+    pub fn station(&self, node: u64) -> Option<&'static str> {
+        let number = self.further_ports.iter().position(|port| *port == node).map_or(0, |at| at + 1);
+        crate::people::STATIONS.get(number).copied().filter(|_| self.is_port(node))
     }
 
     /// The grace period, if it is short enough for the cluster to repair itself within a run.
@@ -279,7 +296,9 @@ impl World {
 
     /// Whether a node has spools: one that is to be removed or replaced would take its evidence with it.
     pub fn has_spools(&self, node: u64) -> bool {
-        self.port.is_some() && node <= self.nodes && !self.faults.iter().any(|fault| fault.kind.ends(node))
+        self.port.is_some()
+            && (node <= self.nodes || self.is_port(node))
+            && !self.faults.iter().any(|fault| fault.kind.ends(node))
     }
 
     /// The group of a place in the order directory, records, audit, as a number.
@@ -364,6 +383,9 @@ impl fmt::Display for World {
         )?;
         if let Some(Port { node, spared }) = self.port {
             writeln!(f, "  islands; the port's node is {node}, and is spared: {spared}")?;
+        }
+        if !self.further_ports.is_empty() {
+            writeln!(f, "  further ports on the nodes {:?}", self.further_ports)?;
         }
         if let Some(sharding) = &self.sharded {
             writeln!(f, "  {sharding:?}")?;

@@ -75,7 +75,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             _ => false,
         };
         // The port asks one node alone, whether it is there or not.
-        if !is_judged || operation.user == crate::people::PORT_CHIEF {
+        if !is_judged || crate::people::PORT_CHIEFS.contains(&operation.user.as_str()) {
             continue;
         }
         let Some(steady) = steady_time(case, operation).or(bridged) else { continue };

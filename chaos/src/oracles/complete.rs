@@ -71,7 +71,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 }
 
 /// By id, the passport of each regular's crossing and when it was first applied.
-fn of_regulars(case: &Case<'_>) -> BTreeMap<String, (String, u64)> {
+pub(super) fn of_regulars(case: &Case<'_>) -> BTreeMap<String, (String, u64)> {
     let all = case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing);
     all.filter_map(|((id, _), seen)| {
         let document = case.opened::<Crossing>(&seen.record)?.document?.number;

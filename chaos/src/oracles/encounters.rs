@@ -15,7 +15,7 @@ use model::records::record::{RecordHeader, RecordKind};
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
-use crate::people::PORT_CHIEF;
+use crate::people::PORT_CHIEFS;
 
 /// The crossings of an encounter, by their places.
 type Crossings = Vec<(RecordId, Crossing)>;
@@ -108,7 +108,8 @@ fn deliveries(case: &Case<'_>) -> Findings {
             let party: Vec<_> = logs.values().filter(|(_, body)| body.encounter == Some(crossing.encounter)).collect();
             let times = party.iter().flat_map(|(_, body)| &body.log).filter(|entry| entry.record == Some(*id)).count();
             // Other officers change nodes, so their referral may be delivered after their final decision.
-            let is_in_order = created.by.as_str() == PORT_CHIEF && party.iter().all(|(at, _)| *at <= created.at);
+            let is_in_order =
+                PORT_CHIEFS.contains(&created.by.as_str()) && party.iter().all(|(at, _)| *at <= created.at);
             if times > 1 || (times == 0 && is_in_order && case.run.closed) {
                 found.push((event.applied_ms, format!("the final decision {id} is in its inspection {times} times")));
             }

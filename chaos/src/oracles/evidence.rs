@@ -165,6 +165,10 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Crossing(it) => {
             vec![(receipt(&it.audit), v1::GetCrossingResponse { audit: None, ..(**it).clone() }.encode_to_vec())]
         }
+        Answer::LateHits(it) => {
+            vec![(receipt(&it.audit), v1::LateHitsResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
+        Answer::Placed(_) => Vec::new(),
         Answer::Walked(it) => {
             vec![(receipt(&it.audit), v1::LinksResponse { audit: None, ..it.clone() }.encode_to_vec())]
         }

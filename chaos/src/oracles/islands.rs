@@ -15,7 +15,7 @@ use super::no_missed_lookout::{is_default_hit, query, weighed};
 use super::{Case, Findings};
 use crate::history::{Call, Operation};
 use crate::host::tables;
-use crate::people::PORT_CHIEF;
+use crate::people::PORT_CHIEFS;
 use crate::workload::{PURPOSE, port};
 
 /// The longest gap at a port that is cut off.
@@ -147,7 +147,11 @@ pub(super) fn available(case: &Case<'_>) -> Findings {
     if !case.run.world.port.is_some_and(|port| port.spared) {
         return Vec::new();
     }
-    let own = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == PORT_CHIEF);
+    PORT_CHIEFS.into_iter().flat_map(|chief| available_to(case, chief)).collect()
+}
+
+fn available_to(case: &Case<'_>, chief: &str) -> Findings {
+    let own = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == chief);
     let is_ready = |operation: &Operation| matches!(&operation.call, Call::Operate { what } if what == port::READY);
     let late = |(number, operation): (usize, &Operation)| {
         let (_, at, told) = operation.ended.as_ref()?;
@@ -159,6 +163,7 @@ pub(super) fn available(case: &Case<'_>) -> Findings {
         .map(|what| (operation.begun_ms, what))
     };
     // A decision is a write: one that is under way when the link fails waits out its attempt.
-    let is_query = |(_, operation): &(usize, &Operation)| !matches!(operation.call, Call::Dispose { .. });
+    let is_query =
+        |(_, operation): &(usize, &Operation)| !matches!(operation.call, Call::Dispose { .. } | Call::LateHits);
     own.skip_while(|(_, operation)| !is_ready(operation)).filter(is_query).filter_map(late).collect()
 }

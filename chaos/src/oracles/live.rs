@@ -42,7 +42,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     // Whatever goes wrong, a client is told something within its deadline and the margin of its last attempt.
     for (number, operation) in case.operations.iter().enumerate() {
-        let timed = !matches!(operation.call, Call::Operate { .. } | Call::Import { .. });
+        let timed = !matches!(operation.call, Call::Operate { .. } | Call::Import { .. } | Call::DocumentFeed { .. });
         let latest = operation.begun_ms + operation.deadline_ms * 11 / 10 + 500;
         let ended = operation.ended.as_ref().map_or(case.run.trace.now_ms(), |(_, at, _)| *at);
         if timed && ended > latest {

@@ -10,6 +10,7 @@ mod complete;
 pub mod corrections;
 pub mod dated;
 mod deadlines;
+mod documents;
 mod durable;
 mod encounters;
 mod evidence;
@@ -28,6 +29,7 @@ mod notices;
 mod outbox_once;
 mod overridden;
 mod placed;
+mod ports;
 mod powers;
 mod readmitted;
 mod removed;
@@ -151,6 +153,8 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Corrections", corrections::judge),
         ("OutboxOnce", outbox_once::judge),
         ("Islands", islands::judge),
+        ("Ports", ports::judge),
+        ("Documents", documents::judge),
         ("Links", links::judge),
         ("Moved", moved::judge),
         ("Placed", placed::judge),

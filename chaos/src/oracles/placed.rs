@@ -67,7 +67,10 @@ fn defect(case: &Case<'_>, Stand { node, group, status, holds, .. }: &Stand) -> 
             || case.opened::<TravelDocument>(&seen.record).is_some_and(|it| it.status != DocumentStatus::Valid);
         let is_watched = match seen.record.header.kind {
             RecordKind::Lookout => true,
-            RecordKind::TravelDocument => has_documents || is_reported(),
+            // Only the newest version of a document is mirrored.
+            RecordKind::TravelDocument => {
+                !case.seen.beside.contains_key(&(*id, version + 1)) && (has_documents || is_reported())
+            }
             _ => false,
         };
         let belongs = is_watched && home == *group && index <= status.applied;

@@ -1,9 +1,11 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
 pub mod archive;
+pub mod documents;
 pub mod feeds;
 pub mod group_removal;
 mod moves;
+pub mod ports;
 pub mod readmission;
 pub mod recovery;
 pub mod restore;
@@ -39,6 +41,8 @@ pub struct Bug {
 
 /// All topics.
 pub const ALL: &[&Topic] = &[
+    &documents::TOPIC,
+    &ports::TOPIC,
     &feeds::TOPIC,
     &vetting::TOPIC,
     &recovery::TOPIC,

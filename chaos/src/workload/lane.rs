@@ -5,7 +5,7 @@ use client::v1;
 use model::records::case::secondary::{LANE, REFERRED};
 
 use super::officer::{deadline, question};
-use super::{Desk, PURPOSE, correction};
+use super::{Desk, PURPOSE, correction, port};
 use crate::history::{Answer, Call};
 use crate::people;
 
@@ -101,10 +101,14 @@ async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) -> bool {
     for _ in 0..3 {
         let call = Call::Dispose { request, message: message.clone() };
         let number = desk.office.history.begin(&desk.user, deadline(), call);
+        if let Some(node) = port::crashing_node(desk) {
+            desk.office.history.aim(number, node);
+        }
         let told = desk.client.dispose(message.clone()).await;
         let (is_recorded, unknown) = (told.is_ok(), told.as_ref().is_err_and(|error| error.outcome_unknown));
         is_pending = told.as_ref().map_or(is_pending, |answer| answer.pending);
-        let is_listed = is_recorded && !is_pending && message.lane != LANE && desk.user != people::PORT_CHIEF;
+        let is_listed =
+            is_recorded && !is_pending && message.lane != LANE && !people::PORT_CHIEFS.contains(&desk.user.as_str());
         let first = told.as_ref().ok().and_then(|answer| answer.crossings.first().cloned());
         desk.office.history.end(number, told.map(Answer::Disposed));
         // Chosen by the request id, which is random, so that the desk's own draws stay as they are.

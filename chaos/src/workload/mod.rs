@@ -8,6 +8,7 @@ mod auditor;
 pub mod carrier;
 mod clerk;
 mod correction;
+pub mod documents;
 mod edits;
 mod importer;
 mod lane;
@@ -254,7 +255,7 @@ pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
         desk.push((Role::Personnel, 0));
         desk.extend(world.outside.then_some((Role::Outsider, 0)));
         desk.extend(world.passwords.then_some((Role::Clerk, 0)));
-        desk.extend(world.port.map(|_| (Role::Port, 0)));
+        desk.extend((0..world.islands().len() as u64).map(|number| (Role::Port, number)));
     }
     desk.extend(world.record_keeping.then_some((Role::RecordKeeper, 0)));
     desk.extend(world.manifests.then_some((Role::Carrier, 0)));
@@ -314,7 +315,7 @@ fn config_of(world: &World, user: &str, nodes: Vec<u64>, deadline: Duration) -> 
         deadline,
         attempt: if user == regulars::READER { deadline } else { Duration::from_millis(1_000) },
         attempt_write: Duration::from_millis(2_000),
-        ..Config::new(endpoints, user, people::agency_of(user), people::STATION, purpose)
+        ..Config::new(endpoints, user, people::agency_of(user), people::station_of(user), purpose)
     }
 }
 
@@ -372,6 +373,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         if office.world.sharded.is_some() && number == 0 {
             start_regulars(role, desk.beside(0), &means);
         }
+        if number == 0 && crate::topics::documents::is_in(&office.world) {
+            documents::start(role, &desk, &means);
+        }
         if let Some(supervisor) = chief.clone().filter(|_| (role, number) == (Role::Agency, 0)) {
             drop(tokio::spawn(edits::work(desk.beside(93), supervisor)));
         }
@@ -394,7 +398,7 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
             Role::RecordKeeper => tokio::spawn(keep_records(desk, means.clone())),
             Role::Carrier => tokio::spawn(carrier::work(desk)),
             Role::Clerk => tokio::spawn(clerk::work(desk, means.clone())),
-            Role::Port => tokio::spawn(port::work(desk, office.world.port.map_or(1, |port| port.node))),
+            Role::Port => tokio::spawn(port::work(desk, means.clone())),
         });
     }
     std::future::pending::<()>().await;

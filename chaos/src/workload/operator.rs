@@ -275,6 +275,10 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             };
             let applied = through.rebalance(request).await?;
             reached(client, &applied.id).await;
+            if !office.world.further_ports.is_empty() {
+                let number = office.history.begin(people::MAINTENANCE, 0, Call::Rebalanced { add: add.clone() });
+                office.history.end(number, Ok(Answer::Placed(Box::new(applied))));
+            }
             office.trace.mark(if office.world.upgraded { "rebalanced after an upgrade" } else { "rebalanced" });
             Ok(())
         }

@@ -1,26 +1,53 @@
 //! The supervisor of a port that is cut off at times: he authorises its island, and then stands at a lane whose terminal knows the
-//! port's node alone.
+//! port's node alone. Where there are several ports, the same travellers cross at all of them.
 
 use std::time::Duration;
 
 use client::{Client, v1};
 use model::base::time::UnixMillis;
 
-use super::{Desk, lane, officer};
+use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_at, lane, officer, regulars};
 use crate::clock::EPOCH_MS;
-use crate::history::Answer;
+use crate::history::{Answer, Call};
 use crate::people;
 
 /// What he has done once his node says that it can be an island.
 pub const READY: &str = "island ready";
 /// Longer than any run.
 const AUTHORISED_MS: u64 = 12 * 60 * 60 * 1_000;
+/// For so long one regular traveller is at every port.
+const VISIT_MS: u64 = 2_000;
 
-pub(super) async fn work(mut desk: Desk, node: u64) {
-    let Some(own) = desk.client.per_endpoint(super::QUESTION_DEADLINE).into_iter().nth(node as usize - 1) else {
-        return;
-    };
+/// The node of a port's supervisor.
+fn node_of(desk: &Desk) -> Option<u64> {
+    let mut ports = people::PORT_CHIEFS.into_iter().zip(desk.office.world.islands());
+    ports.find(|(chief, _)| *chief == desk.user).map(|(_, node)| node)
+}
+
+/// The same where several ports may crash late in the run, while the rest is healthy. A decision then need not be taken.
+pub(super) fn crashing_node(desk: &Desk) -> Option<u64> {
+    let world = &desk.office.world;
+    node_of(desk).filter(|_| !world.further_ports.is_empty() && world.port.is_some_and(|port| !port.spared))
+}
+
+/// A client of that node alone, once the node has been started.
+async fn own_client(desk: &Desk, node: u64, means: &Means) -> Option<Client> {
+    let world = &desk.office.world;
+    if node <= world.nodes {
+        return desk.client.per_endpoint(QUESTION_DEADLINE).into_iter().nth(node as usize - 1);
+    }
+    let added_ms = world.faults.iter().find(|fault| fault.kind.brings().contains(&node))?.at_ms;
+    while desk.office.trace.now_ms() <= added_ms {
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+    client_at(world, (&desk.user, vec![node]), means, QUESTION_DEADLINE)
+}
+
+pub(super) async fn work(mut desk: Desk, means: Means) {
+    let Some(node) = node_of(&desk) else { return };
+    let Some(own) = own_client(&desk, node, &means).await else { return };
     desk.client = own;
+    let has_several = !desk.office.world.further_ports.is_empty();
     while !is_ready(&desk.client).await {
         if desk.office.over() {
             return;
@@ -30,20 +57,30 @@ pub(super) async fn work(mut desk: Desk, node: u64) {
     let number = desk.operate(READY.to_string());
     desk.office.history.end(number, Ok(Answer::Done));
     while desk.next().await {
-        if desk.rng.percent(30) {
+        if has_several && desk.rng.percent(15) {
+            let message = regulars::inspection(desk.office.trace.now_ms() / VISIT_MS, 1);
+            lane::encounter_of(&mut desk, message).await;
+        } else if desk.rng.percent(30) {
             lane::encounter(&mut desk).await;
         } else {
             let message = v1::ScreenRequest { freshness: "local".into(), ..officer::question(&mut desk) };
             officer::ask(&desk, message).await;
         }
     }
+    if has_several || crate::topics::documents::is_in(&desk.office.world) {
+        let number = desk.office.history.begin(&desk.user, CALL_DEADLINE.as_millis() as u64, Call::LateHits);
+        desk.office.history.aim(number, node);
+        let told = desk.client.late_hits(v1::LateHitsRequest { page_size: 1_000, ..Default::default() }).await;
+        desk.office.history.end(number, told.map(Answer::LateHits));
+    }
 }
 
 /// Whether the node could be an island now; authorises it where that is what it lacks.
 async fn is_ready(client: &Client) -> bool {
     let Ok(status) = client.island_status().await else { return false };
-    if status.authorisations.is_empty() {
-        let (port, until) = (people::STATION.to_string(), UnixMillis(EPOCH_MS + AUTHORISED_MS).rfc3339_seconds());
+    let port = client.config().port.clone();
+    if status.authorisations.iter().all(|given| given.port != port) {
+        let until = UnixMillis(EPOCH_MS + AUTHORISED_MS).rfc3339_seconds();
         // What came of it the next look tells.
         drop(client.authorise_island(v1::AuthoriseIslandRequest { port, until, ..Default::default() }).await);
         return false;

@@ -43,7 +43,7 @@ fn traveller(number: u64) -> v1::Traveller {
     }
 }
 
-fn inspection(first: u64, count: u64) -> v1::InspectRequest {
+pub(super) fn inspection(first: u64, count: u64) -> v1::InspectRequest {
     let travellers = (first..first + count).map(traveller).collect();
     v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }
 }

@@ -72,6 +72,7 @@ impl Services {
         serve_backup_ages(&parts.groups, parts.backups.clone());
         let overview = Arc::new(OverviewService {
             groups: parts.groups.clone(),
+            island: parts.island.clone(),
             metrics: parts.metrics.clone(),
             requests: core.requests.clone(),
         });

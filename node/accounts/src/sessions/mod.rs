@@ -371,7 +371,7 @@ impl SessionService {
             other => UserId::new(other)?,
         };
         if user != admitted.caller.user && !self.gate.may_use(admitted, Function::SessionEnd) {
-            return Err(ApiError::denied(model::access::denial::Denial::Function));
+            return Err(ApiError::denied(model::access::denial::Denial::Function).naming(Function::SessionEnd));
         }
         let directory = self.groups.get(GroupId::Directory)?;
         directory.linearize(admitted.left()?).await?;

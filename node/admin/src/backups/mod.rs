@@ -10,7 +10,7 @@ use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
 use node_core::audit::Released;
 use node_core::backup::shards::exempt;
-use node_core::backup::{Backups, NO_SIGNERS, can_be_approved};
+use node_core::backup::{Backups, NO_SIGNERS, barred_signers, can_be_approved};
 use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -18,6 +18,9 @@ use node_core::services::requests::{Call, Requests};
 use node_core::services::writing::operations::Operations;
 use proto::v1 as message;
 use raft::groups::Groups;
+
+/// A warning names at most this many users.
+const SIGNERS_NAMED_MAX: usize = 8;
 
 /// Serves backups.
 #[derive(Clone)]
@@ -52,7 +55,7 @@ impl BackupService {
         let all = BTreeSet::from_iter(self.groups.ids().chain(directory.read(|state| state.added())?.into_keys()));
         Ok(message::BackupsResponse {
             groups: all.difference(&directory.read(exempt)?).copied().map(covered).collect(),
-            warning: if is_fit { String::new() } else { NO_SIGNERS.to_string() },
+            warning: if is_fit { String::new() } else { no_signers(directory.read(barred_signers)?) },
             node: router.me().0,
             keeps: self.backups.is_some() && !directory.is_mirror(),
             now_ms: router.clock().now().0,
@@ -77,5 +80,14 @@ impl BackupService {
             Ok(Released::without_record_data(before))
         };
         self.operations.administer(TAKE, admitted, ask).await
+    }
+}
+
+/// The warning, with the signers whose accounts are in the way.
+fn no_signers(barred: BTreeSet<String>) -> String {
+    let named = Vec::from_iter(barred.into_iter().take(SIGNERS_NAMED_MAX)).join(", ");
+    match named.is_empty() {
+        true => NO_SIGNERS.to_string(),
+        false => format!("{NO_SIGNERS}. These have a key, but their accounts are suspended or have lapsed: {named}"),
     }
 }

@@ -10,6 +10,8 @@ use model::base::ids::{GroupId, NodeId};
 use model::cluster::overview::{Backup, GroupOverview, Observed, ObservedNode, Overview, Problem};
 use model::storage::tables::REPAIR;
 use node_core::audit::Released;
+use node_core::audit::island::Island;
+use node_core::backup::can_be_approved;
 use node_core::gate::Need;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -27,6 +29,7 @@ pub(crate) use observe::serve_backup_ages;
 #[derive(Clone)]
 pub struct OverviewService {
     pub(crate) groups: Groups,
+    pub(crate) island: Option<Island>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) requests: Arc<Requests>,
 }
@@ -44,8 +47,10 @@ impl OverviewService {
             let reason = "this node is not a member of the cluster; try another node".to_string();
             return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
         }
-        let observed = observe::cluster(&self.groups, Ports::Probed).await?;
+        let mut observed = observe::cluster(&self.groups, Ports::Probed).await?;
         let directory = self.groups.get(GroupId::Directory)?;
+        observed.restored_to = self.island.as_ref().and_then(Island::restored_to);
+        observed.lacks_signers = !directory.read(can_be_approved)?;
         let (repair, applied) =
             directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;
         let repair = message::OverviewRepair {

@@ -72,6 +72,12 @@ pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, G
         }
     }
     observed.nodes = join_all(probes).await.into_iter().collect();
+    // A port that starts offline serves its lanes, and has no vote that waits for a confirmation.
+    for (id, node) in &mut observed.nodes {
+        if node.state == NodeState::Unconfirmed && node.site.port.is_some() && !voters.contains(id) {
+            node.state = NodeState::Up;
+        }
+    }
     Ok(observed)
 }
 

@@ -350,7 +350,15 @@ fn described(state: &str, survey: &Survey, applied: Option<&Applied>) -> message
         let (steps, end) = survey.foresee(open);
         let step = |(group, step): (GroupId, Step)| message::PlacementStep {
             group: group.to_string(),
-            step: step.to_string(),
+            step: match step {
+                // In a sharded cluster, a node that leaves a group stays a member unless it is drained.
+                Step::Remove(node) if survey.layout.is_some() && !open.placement.removed.contains(&node) => match group
+                {
+                    GroupId::Audit(_) => format!("drop the replica of node {node}"),
+                    _ => format!("replace the replica of node {node} with a mirror"),
+                },
+                step => step.to_string(),
+            },
         };
         body.steps = steps.into_iter().map(step).collect();
         // No node builds a mirror for a mere plan.

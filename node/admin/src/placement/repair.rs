@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::ids::GroupId;
 use model::cluster::level::Level;
+use model::cluster::placement::repair::PAUSED;
 use model::command::repair::Change;
 use model::storage::tables::REPAIR;
 use node_core::audit::Released;
@@ -52,7 +53,9 @@ impl PlacementService {
             _ if !is_on => format!("it needs feature level {}", Level::REPAIR),
             None => "the directory has no leader".to_string(),
             Some(leader) => match self.groups.inventory_of(leader, PROBE).await {
-                Ok(inventory) => inventory.repair_waits,
+                Ok(inventory) if repair.is_paused => inventory.repair_waits,
+                // The reason is that of the leader's last round, which may have preceded the resume.
+                Ok(inventory) => inventory.repair_waits.replace(PAUSED, "it was just resumed, and starts shortly"),
                 Err(_) => "the directory's leader does not answer".to_string(),
             },
         };

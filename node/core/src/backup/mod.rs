@@ -35,7 +35,7 @@ pub use crate::runtime::vault::Vault;
 pub use crate::runtime::vault::{Directory, open, open_path};
 pub use archive::{Archive, Found};
 pub use keeper::{BackupMetrics, Backups, Keeper};
-pub use restore::{NO_SIGNERS, can_be_approved};
+pub use restore::{NO_SIGNERS, barred_signers, can_be_approved};
 pub use restore::{Picks, carry_out, pick, rehearse};
 
 /// How often a node backs up, and how much it keeps.

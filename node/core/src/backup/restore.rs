@@ -4,7 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::access::function::Function;
 use model::access::people::Profile;
+use model::access::principal::Principal;
+use model::access::standing::standing;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Verdict};
 use model::audit::groups::FIRST;
 use model::audit::note::Note;
@@ -239,12 +242,26 @@ fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) 
 /// Whether the directory has two users with signing keys who may approve a restore, or no accounts at all. Keys cannot
 /// be registered after the loss.
 pub fn can_be_approved(directory: State<'_>) -> raft::storage::Result<bool> {
+    Ok(may_approve(&signers(&directory)?, directory.position()?.time) || directory.profiles(None, 1)?.rows.is_empty())
+}
+
+/// The users who have a signing key and a function that approves restores, and whose accounts are unusable now.
+pub fn barred_signers(directory: State<'_>) -> raft::storage::Result<BTreeSet<String>> {
+    let now = directory.position()?.time;
+    let approves =
+        |it: &Principal| it.holds(Function::ClusterAdministration, now) || it.holds(Function::AuditRead, now);
+    let barred = signers(&directory)?.into_iter().filter(|it| approves(it) && standing(it, now).is_err());
+    Ok(barred.map(|it| it.user.to_string()).collect())
+}
+
+/// The users who have a signing key.
+fn signers(directory: &State<'_>) -> raft::storage::Result<Vec<Principal>> {
     let (now, mut signers) = (directory.position()?.time, Vec::new());
     for key in directory.signing_keys()? {
         let facts = directory.profile(&key.user)?.map(|profile| directory.facts_of(&profile, now)).transpose()?;
         signers.extend(facts.flatten().map(|facts| facts.principal));
     }
-    Ok(may_approve(&signers, now) || directory.profiles(None, 1)?.rows.is_empty())
+    Ok(signers)
 }
 
 /// The possible losses, in words for the signers.

@@ -299,7 +299,7 @@ impl Authority {
                 "an access policy could not be evaluated; the request is refused"
             );
         }
-        if *allowed { Ok(()) } else { Err(self.denied(codes.clone())) }
+        if *allowed { Ok(()) } else { Err(self.denied(codes.clone()).naming(function)) }
     }
 
     fn request(
@@ -352,7 +352,7 @@ impl Authority {
     fn denied(&self, codes: Vec<Denial>) -> ApiError {
         let denial = codes.first().copied().unwrap_or(Denial::Closed);
         self.metrics.denied.with_label_values(&[denial.code()]).inc();
-        ApiError::Denied { denial, codes }
+        ApiError::Denied { denial, codes, lacks: None }
     }
 
     fn unknown(&self, why: Unknown) -> ApiError {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use model::access::denial::Denial;
+use model::access::function::Function;
 use model::access::id_token::TokenError;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::known_bugs::{KnownBug, planted};
@@ -65,9 +66,10 @@ pub enum ApiError {
     FactorsNeeded,
     #[error("this terminal is at {station}: set `port` in the context to that station")]
     OtherTerminal { station: String },
-    /// Access is denied. `codes` lists every rule that refuses; the caller sees the first.
-    #[error("{} {}: {}", .denial.rule(), .denial.code(), .denial.text())]
-    Denied { denial: Denial, codes: Vec<Denial> },
+    /// Access is denied. `codes` lists every rule that refuses; the caller sees the first, and any function that
+    /// they lack.
+    #[error("{} {}: {}{}", .denial.rule(), .denial.code(), .denial.text(), needed(*lacks))]
+    Denied { denial: Denial, codes: Vec<Denial>, lacks: Option<Function> },
     /// The caller's daily record quota is spent, or the agency's is and the caller has used more than their share.
     #[error("{} daily record quota is reached; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
     BudgetSpent { by_agency: bool, until: UnixMillis },
@@ -99,10 +101,22 @@ fn whose(by_agency: bool) -> &'static str {
     if by_agency { "your agency's" } else { "your" }
 }
 
+fn needed(lacks: Option<Function>) -> String {
+    lacks.map(|function| format!(" (needed: {function})")).unwrap_or_default()
+}
+
 impl ApiError {
     /// A denial by one rule.
     pub fn denied(denial: Denial) -> Self {
-        Self::Denied { denial, codes: vec![denial] }
+        Self::Denied { denial, codes: vec![denial], lacks: None }
+    }
+
+    /// Names the request's function, if this is a denial for the lack of it.
+    pub fn naming(mut self, function: Function) -> Self {
+        if let Self::Denied { denial: Denial::Function | Denial::Transaction | Denial::Duty, lacks, .. } = &mut self {
+            *lacks = Some(function);
+        }
+        self
     }
 
     /// The stable code.
@@ -308,6 +322,13 @@ pub enum AuditError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_denial_names_the_function_only_if_that_is_what_the_caller_lacks() {
+        let text = |denial| ApiError::denied(denial).naming(Function::ClusterStatus).public_text();
+        assert!(text(Denial::Function).ends_with("(needed: cluster-status)"), "{}", text(Denial::Function));
+        assert!(!text(Denial::Suspended).contains("cluster-status"));
+    }
 
     #[test]
     fn t05_of_what_is_missing_and_what_is_hidden_the_audit_keeps_one_code_and_texts_of_one_length() {

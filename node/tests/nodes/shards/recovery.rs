@@ -230,7 +230,7 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     assert_eq!((plan.source.node, &plan.source.backup), (NodeId(survivor as u64), &None));
     assert_eq!(plan.lost_nodes, BTreeSet::from([second, third].map(|node| NodeId(node as u64))));
     assert!(plan.watch.is_mark_reached && plan.watch.last > plan.source.last, "{text}");
-    assert!(plan.may_be_lost[0].starts_with("No acknowledged lookout"), "{text}");
+    assert!(plan.text().contains("\nkept: Every acknowledged lookout"), "{text}");
     create(&cluster, PORT, OTHER, lookout("Mia Solano"));
     let innocent = json!({ "lane": "1", "travellers": [{ "name": "Ann Lee" }] });
     expect(&cluster, PORT, "Primary/Inspect", innocent, |answer| answer["advice"] == "go");

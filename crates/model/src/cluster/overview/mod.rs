@@ -7,7 +7,7 @@ mod problems;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use problems::{Problem, State};
+pub use problems::{CLUSTER_RESTORED, Problem, State};
 
 use super::placement::Site;
 use crate::base::ids::{GroupId, NodeId};
@@ -53,7 +53,7 @@ impl RepairState {
 pub enum Backup {
     /// It has every write that is older than this many milliseconds.
     Age(u64),
-    /// A node has one, and did not tell its age.
+    /// A node has one and did not tell its age, or no voter of the group answers.
     Unknown,
     Missing,
 }
@@ -86,6 +86,10 @@ pub struct Observed {
     pub groups: BTreeMap<GroupId, ObservedGroup>,
     pub is_sharded: bool,
     pub repair: RepairState,
+    /// The node of a restored cluster to which the observing node uploads its spools.
+    pub restored_to: Option<NodeId>,
+    /// Whether no two users could sign a restore now.
+    pub lacks_signers: bool,
 }
 
 /// The verdict on one group.
@@ -179,16 +183,22 @@ impl Observed {
             wanted: group.voters.len().max(group.planned),
             leader: group.leader.filter(|leader| working.contains(leader)),
             working,
-            backup: self.backup(id),
+            backup: self.backup(id, group),
         }
     }
 
+    /// Whether none of the group's voters answers.
+    fn is_silent(&self, group: &ObservedGroup) -> bool {
+        group.voters.iter().all(|voter| self.nodes.get(voter).is_none_or(|node| node.state == NodeState::Down))
+    }
+
     /// The best backup on any node. An old one proves nothing while another's age is unknown.
-    fn backup(&self, group: GroupId) -> Backup {
+    fn backup(&self, id: GroupId, group: &ObservedGroup) -> Backup {
         let all: BTreeSet<Backup> =
-            self.nodes.values().filter_map(|node| node.backups.as_ref()?.get(&group).copied()).collect();
+            self.nodes.values().filter_map(|node| node.backups.as_ref()?.get(&id).copied()).collect();
         match all.first() {
             Some(Backup::Age(ms)) if *ms >= BACKUP_OLD_MS && all.contains(&Backup::Unknown) => Backup::Unknown,
+            None if self.is_silent(group) => Backup::Unknown,
             best => best.copied().unwrap_or(Backup::Missing),
         }
     }

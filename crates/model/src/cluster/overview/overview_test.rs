@@ -15,7 +15,7 @@ fn node(region: &str, zone: &str) -> ObservedNode {
 fn cluster() -> Observed {
     let sites = [("east", "a"), ("east", "a"), ("east", "b"), ("east", "b"), ("west", "a")];
     let nodes = (1..).map(NodeId).zip(sites.map(|(region, zone)| node(region, zone))).collect();
-    let mut observed = Observed { nodes, groups: BTreeMap::new(), is_sharded: true, repair: RepairState::On };
+    let mut observed = Observed { nodes, is_sharded: true, repair: RepairState::On, ..Observed::default() };
     for (group, voters) in [(GroupId::Directory, &[1, 2, 3, 4, 5][..]), (RECORDS, &[1, 3, 5]), (AUDIT, &[2, 4, 5])] {
         for voter in voters {
             let node = member(&mut observed, *voter);
@@ -64,7 +64,7 @@ fn a_dead_node_leaves_its_groups_under_replicated_and_other_zones_critical() {
     assert_eq!((overview.state(), codes(&overview)), (State::Degraded, vec!["under-replicated", "node-down"]));
     assert_eq!((overview.tolerates(), overview.limiting_groups()), (Some(0), vec![RECORDS]));
     assert_eq!(overview.problems[0].text, "Under-replicated: directory, records-0");
-    assert!(overview.problems[1].next_step.contains("--drain"), "{overview:?}");
+    assert!(overview.problems[1].next_step.contains("placement apply --remove"), "{overview:?}");
     assert_eq!(Vec::from_iter(&overview.critical_zones), ["east/b", "west/a"]);
     assert_eq!(overview.oldest_backup(), Some((RECORDS, 3_000)));
 }
@@ -160,4 +160,47 @@ fn each_group_has_the_best_backup_of_any_node() {
         (overview.state(), codes(&overview), overview.oldest_backup()),
         (State::Warning, vec!["no-backups"], None)
     );
+}
+
+#[test]
+fn a_lost_majority_leads_to_the_recovery_that_fits() {
+    for (stopped, repair, remedy) in [
+        (&[1, 3][..], RepairState::On, "recover-group plan records-0"),
+        (&[1, 3], RepairState::Off, "portcullis-node restore"),
+        (&[2, 4], RepairState::On, "portcullis-node restore"),
+        (&[1, 2, 3], RepairState::On, "portcullis-node restore"),
+    ] {
+        let overview = after(|it| {
+            it.repair = repair;
+            stopped.iter().for_each(|node| stop(it, *node));
+        });
+        assert!(overview.problems[0].next_step.contains(remedy), "{overview:?}");
+        assert!(overview.problems.iter().all(|problem| !problem.next_step.contains("--remove")), "{overview:?}");
+    }
+}
+
+#[test]
+fn the_backups_of_nodes_that_do_not_answer_are_unknown() {
+    let overview = after(|it| (1..=5).for_each(|node| stop(it, node)));
+    assert_eq!(codes(&overview), ["no-quorum", "node-down"]);
+    assert!(overview.groups.values().all(|group| group.backup == Backup::Unknown), "{overview:?}");
+    let overview = after(|it| [1, 3, 5].into_iter().for_each(|node| stop(it, node)));
+    assert_eq!(overview.groups_where(|group| group.backup == Backup::Unknown), [RECORDS]);
+    assert!(codes(&overview).iter().all(|code| !code.contains("backup")), "{overview:?}");
+}
+
+#[test]
+fn a_node_from_before_a_restore_reports_only_that() {
+    let overview = after(|it| {
+        (1..=5).for_each(|node| stop(it, node));
+        it.restored_to = Some(NodeId(11));
+    });
+    assert_eq!((overview.state(), codes(&overview)), (State::Unavailable, vec![CLUSTER_RESTORED]));
+    assert!(overview.problems[0].text.contains("uploads to node 11"), "{overview:?}");
+}
+
+#[test]
+fn backups_that_nobody_could_restore_are_a_warning() {
+    let overview = after(|it| it.lacks_signers = true);
+    assert_eq!((overview.state(), codes(&overview)), (State::Warning, vec!["no-signers"]));
 }

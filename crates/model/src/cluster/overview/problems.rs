@@ -10,6 +10,9 @@ use crate::base::ids::{GroupId, NodeId};
 /// A sentence names at most this many groups or nodes.
 const NAMED_MAX: usize = 8;
 
+/// The code of the only problem that a node from before a restore reports.
+pub const CLUSTER_RESTORED: &str = "cluster-restored";
+
 crate::coded! {
     /// How a cluster is doing, from best to worst.
     pub enum State {
@@ -57,10 +60,40 @@ fn named(items: &[impl Display]) -> String {
 }
 
 pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
-    let all = replication(observed, overview).into_iter().chain(nodes(observed)).chain(backups(observed, overview));
+    // Every other problem would be one of the old cluster, which must not be started again.
+    if let Some(node) = observed.restored_to {
+        return vec![restored(node)];
+    }
+    let all = replication(observed, overview).into_iter().chain(nodes(observed, overview));
+    let all = all.chain(backups(observed, overview));
     let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).collect();
     problems.sort_by_key(|problem| Reverse(problem.severity));
     problems
+}
+
+fn restored(node: NodeId) -> Problem {
+    Problem {
+        severity: State::Unavailable,
+        code: CLUSTER_RESTORED,
+        groups: Vec::new(),
+        nodes: vec![node],
+        text: format!("The cluster was restored. This node uploads to node {node} and receives no new lookouts"),
+        next_step: "Move its lanes to the restored cluster, then replace this node (runbook \
+                    PortcullisIslandSuperseded). Do not start the old core nodes"
+            .to_string(),
+    }
+}
+
+/// What to do if these groups never regain their quorum.
+fn recovery(observed: &Observed, lost: &[GroupId]) -> String {
+    // `recover-group` needs the same feature level as repair.
+    let is_recoverable = observed.repair != RepairState::Off && lost.iter().all(|group| group.is_records());
+    let plan = |group: &dyn Display| format!("`portcullis recover-group plan {group} --reason TEXT --out FILE`");
+    match lost {
+        [group] if is_recoverable => format!("run {}", plan(group)),
+        _ if is_recoverable => format!("run {} for each group", plan(&"GROUP")),
+        _ => "restore the cluster (`portcullis-node restore --help`). Never start them after a restore".to_string(),
+    }
 }
 
 fn paused_repair(observed: &Observed) -> Option<Problem> {
@@ -84,19 +117,15 @@ fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4]
     let without_quorum = overview.groups.values().filter(|group| !has_quorum(group));
     let absent: BTreeSet<NodeId> = without_quorum.flat_map(|group| &group.voters - &group.working).collect();
     let absent = Vec::from_iter(absent);
+    let lost = overview.groups_where(|group| !has_quorum(group));
     let restart = format!(
-        "Start or reconnect the missing voters ({}). If their data is lost, follow the runbook PortcullisNoLeader",
-        named(&absent)
+        "Start or reconnect the missing voters ({}). If they are lost for good, {}",
+        named(&absent),
+        recovery(observed, &lost)
     );
     [
-        Problem::of_groups(
-            State::Unavailable,
-            "no-quorum",
-            overview.groups_where(|group| !has_quorum(group)),
-            "No quorum",
-            &restart,
-        )
-        .map(|problem| Problem { nodes: absent, ..problem }),
+        Problem::of_groups(State::Unavailable, "no-quorum", lost, "No quorum", &restart)
+            .map(|problem| Problem { nodes: absent, ..problem }),
         Problem::of_groups(
             State::Unavailable,
             "no-leader",
@@ -121,16 +150,18 @@ fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4]
     ]
 }
 
-fn nodes(observed: &Observed) -> [Option<Problem>; 4] {
+fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
     let votes = |id: &NodeId| observed.groups.values().any(|group| group.voters.contains(id));
     let is_core = |id: &NodeId, node: &ObservedNode| node.site.port.is_none() || votes(id);
     let such = |state: NodeState, core: Option<bool>| {
         let nodes = observed.nodes.iter().filter(|(_, node)| node.state == state);
         Vec::from_iter(nodes.filter(|(id, node)| core.is_none_or(|core| core == is_core(id, node))).map(|(id, _)| *id))
     };
-    let replace = match observed.is_sharded {
-        true => "portcullis cluster rebalance --drain NODE",
-        false => "portcullis placement replace NODE --with ADDRESS",
+    let remove = "If one is lost for good, run `portcullis placement apply --remove NODE`";
+    let then = match overview.tolerates() {
+        None => "Remove none until every group has a quorum".to_string(),
+        Some(_) if observed.is_sharded => remove.to_string(),
+        Some(_) => format!("{remove}, with `--add ADDRESS` for its replacement"),
     };
     [
         Problem::of_nodes(
@@ -138,7 +169,7 @@ fn nodes(observed: &Observed) -> [Option<Problem>; 4] {
             "node-down",
             such(NodeState::Down, Some(true)),
             "Core nodes down",
-            &format!("Start each node and read its log. If one is lost for good, run `{replace}`"),
+            &format!("Start each node and read its log. {then}"),
         ),
         Problem::of_nodes(
             State::Degraded,
@@ -166,6 +197,10 @@ fn nodes(observed: &Observed) -> [Option<Problem>; 4] {
 
 fn backups(observed: &Observed, overview: &Overview) -> Vec<Option<Problem>> {
     if observed.nodes.values().all(|node| node.backups.is_none()) {
+        // The nodes that do not answer may keep backups.
+        if observed.groups.values().all(|group| observed.is_silent(group)) {
+            return Vec::new();
+        }
         return vec![Some(Problem {
             severity: State::Warning,
             code: "no-backups",
@@ -175,7 +210,18 @@ fn backups(observed: &Observed, overview: &Overview) -> Vec<Option<Problem>> {
             next_step: "Start the core nodes with --backup-dir".to_string(),
         })];
     }
+    let mut unknown = overview.groups_where(|group| group.backup == Backup::Unknown);
+    // A group that is silent is reported as having no quorum.
+    unknown.retain(|id| observed.groups.get(id).is_some_and(|group| !observed.is_silent(group)));
     vec![
+        observed.lacks_signers.then(|| Problem {
+            severity: State::Warning,
+            code: "no-signers",
+            groups: Vec::new(),
+            nodes: Vec::new(),
+            text: "No two users could approve a restore".to_string(),
+            next_step: "Run `portcullis backup status` for the reason".to_string(),
+        }),
         Problem::of_groups(
             State::Degraded,
             "backup-missing",
@@ -193,7 +239,7 @@ fn backups(observed: &Observed, overview: &Overview) -> Vec<Option<Problem>> {
         Problem::of_groups(
             State::Warning,
             "backup-unknown",
-            overview.groups_where(|group| group.backup == Backup::Unknown),
+            unknown,
             "Backups of unknown age",
             "Run `portcullis backup status`. Nodes tell each other the age from feature level 13",
         ),

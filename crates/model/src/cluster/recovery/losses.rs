@@ -2,13 +2,15 @@
 
 use super::{Plan, Watch};
 
+const WATCHED: &str = "lookout, override or report of a lost, stolen or revoked document";
+
 impl Plan {
     /// The sentences of [`Plan::may_be_lost`], from the other fields.
     pub fn losses(&self) -> Vec<String> {
         let Self { group, source, watch, ledger, .. } = self;
         let (until, last) = (source.complete_until.0, source.last.index);
-        let mut sentences = vec![
-            lookouts(watch, last),
+        let mut sentences = Vec::from_iter(lost_lookouts(watch));
+        sentences.extend([
             format!(
                 "Other changes to {group} that were acknowledged after {until} (entry {last}): crossings \
                  (including those that offline ports delivered), cases, manifests, subject records, images, valid \
@@ -29,7 +31,7 @@ impl Plan {
             },
             "Change feeds report a gap, and partners must fetch a new handover. Running imports must be repeated."
                 .into(),
-        ];
+        ]);
         if source.committed < last {
             sentences.push(format!(
                 "The entries after {} may never have been acknowledged. They are applied.",
@@ -38,20 +40,27 @@ impl Plan {
         }
         sentences
     }
+
+    /// What is known to survive, if anything is.
+    pub(super) fn kept(&self) -> Option<String> {
+        let Watch { mark, node, last, is_mark_reached } = &self.watch;
+        let how = match last.index > self.source.last.index {
+            true => format!("those that the source lacks are taken from node {node}"),
+            false => "the source has them all".to_string(),
+        };
+        (mark.is_some() && *is_mark_reached).then(|| format!("Every acknowledged {WATCHED}: {how}."))
+    }
 }
 
-fn lookouts(Watch { mark, node, last, is_mark_reached }: &Watch, source: u64) -> String {
-    let what = "lookout, override or report of a lost, stolen or revoked document";
-    let remedy = "Import the lists again, and enter recent lookouts again from the audit log.";
-    match mark {
-        Some(_) if *is_mark_reached && last.index > source => {
-            format!("No acknowledged {what}: those that the source lacks are taken from node {node}.")
-        }
-        Some(_) if *is_mark_reached => format!("No acknowledged {what}: the source has them all."),
+fn lost_lookouts(Watch { mark, is_mark_reached, .. }: &Watch) -> Option<String> {
+    let doubt = match mark {
+        Some(_) if *is_mark_reached => return None,
         Some(mark) => format!(
-            "LOOKOUTS MAY BE LOST: a {what} may have been acknowledged as late as entry {mark}, which no reachable \
-             copy is known to have. {remedy}"
+            "a {WATCHED} may have been acknowledged as late as entry {mark}, which no reachable copy is known to have"
         ),
-        None => format!("LOOKOUTS MAY BE LOST: without a watch mark it is unknown whether any {what} is. {remedy}"),
-    }
+        None => format!("without a watch mark it is unknown whether any {WATCHED} is"),
+    };
+    Some(format!(
+        "LOOKOUTS MAY BE LOST: {doubt}. Import the lists again, and enter recent lookouts again from the audit log."
+    ))
 }

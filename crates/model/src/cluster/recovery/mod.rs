@@ -186,6 +186,7 @@ impl Plan {
             lines.extend(place.clone().map(|place| ("ledger location", place)));
         }
         lines.push(("new voters", listed(holders)));
+        lines.extend(self.kept().map(|sentence| ("kept", sentence)));
         lines.extend(may_be_lost.iter().map(|sentence| ("may be lost", sentence.clone())));
         lines
     }

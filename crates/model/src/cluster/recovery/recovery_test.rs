@@ -42,7 +42,9 @@ fn the_mark_is_reached_by_a_committed_entry_of_any_copy() {
     for (mark, is_reached) in [(Some(60), true), (Some(61), false), (None, false)] {
         let watch = survey.watch(&source, mark).expect("a copy");
         assert_eq!((watch.node, watch.is_mark_reached), (NodeId(4), is_reached));
-        let losses = Plan { source: source.clone(), watch, ..plan(UnixMillis(0)) }.losses();
+        let plan = Plan { source: source.clone(), watch, ..plan(UnixMillis(0)) };
+        assert_eq!(plan.text().contains("\nkept: Every acknowledged lookout"), is_reached);
+        let losses = plan.losses();
         assert_eq!(losses[0].starts_with("LOOKOUTS MAY BE LOST"), !is_reached, "{losses:?}");
     }
 }
@@ -104,6 +106,8 @@ fn the_signed_text_keeps_its_form_and_no_value_leaves_its_line() {
         watch mark: 55\n\
         watch mark reached: yes\n\
         new voters: 1, 4, 5\n\
+        kept: Every acknowledged lookout, override or report of a lost, stolen or revoked document: those that the \
+        source lacks are taken from node 4.\n\
         may be lost: crossings\n";
     assert!(plan.text() == expected && plan.is_well_formed(), "{}", plan.text());
     assert!(!Plan { reason: "one\nlost nodes: 2".into(), ..plan.clone() }.is_well_formed());

@@ -60,7 +60,12 @@ impl Island {
     pub(super) async fn close(&self, code: &str) {
         let mut is_open = self.0.is_open.lock().await;
         if std::mem::take(&mut *is_open) {
-            tracing::warn!(event = "island", why = code, "the island is closed");
+            let what = match code {
+                CONNECTED => "the node is connected again",
+                super::restored::RESTORED => "the node goes on as an island, and receives no new lookouts",
+                _ => "the island is closed",
+            };
+            tracing::warn!(event = "island", why = code, "{what}");
             let closing = self.own_event(EventKind::IslandClose, Some(code));
             // The spools report their own failures.
             drop(self.0.spools.append(closing.into_iter().collect()).await);

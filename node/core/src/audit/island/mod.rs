@@ -139,6 +139,8 @@ struct Inner {
     is_open: tokio::sync::Mutex<bool>,
     spooled: Notify,
     successor: std::sync::Mutex<Option<raft::restore::upload::Successor>>,
+    /// The latest successor. It stays set while an upload fails.
+    restored_to: std::sync::Mutex<Option<model::base::ids::NodeId>>,
     started: Instant,
 }
 
@@ -151,8 +153,8 @@ impl Island {
         let spools = Spools::new((router.cluster(), router.me()), devices);
         spools.load(None).await;
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        let ((is_open, spooled, successor), started) = (Default::default(), Instant::now());
-        let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, successor, started }));
+        let ((is_open, spooled, successor, restored_to), started) = (Default::default(), Instant::now());
+        let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, successor, restored_to, started }));
         island.show();
         (island, waiting)
     }

@@ -4,6 +4,7 @@
 use std::sync::PoisonError;
 use std::time::Duration;
 
+use model::base::ids::NodeId;
 use raft::restore::upload::Successor;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -13,7 +14,7 @@ use super::Island;
 /// The interval between searches while the directory is out of reach.
 const LOOK: Duration = Duration::from_secs(2);
 /// The code of the event that tells the restored cluster where the chain ends.
-const RESTORED: &str = "restored";
+pub(super) const RESTORED: &str = "restored";
 
 impl Island {
     /// The restored node that takes this node's uploads, if there is one.
@@ -25,6 +26,16 @@ impl Island {
         *self.0.successor.lock().unwrap_or_else(PoisonError::into_inner) = successor;
     }
 
+    /// The node of a restored cluster that this node has found, if any.
+    pub fn restored_to(&self) -> Option<NodeId> {
+        *self.0.restored_to.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn set_restored_to(&self, node: Option<NodeId>) {
+        *self.0.restored_to.lock().unwrap_or_else(PoisonError::into_inner) = node;
+        self.0.ground.metrics.superseded.set(node.is_some().into());
+    }
+
     /// Looks for a restored cluster whenever the directory is out of reach, until the node stops. `join` is the address
     /// from the command line.
     pub async fn keep_seeking(self, join: Option<String>, stopping: CancellationToken) {
@@ -34,7 +45,7 @@ impl Island {
                 sleep(LOOK).await;
                 if !self.lacks_the_directory() {
                     self.set_successor(None);
-                    self.0.ground.metrics.superseded.set(0);
+                    self.set_restored_to(None);
                 } else if self.successor().is_none()
                     && self.seek(join.as_deref(), &mut last_refusal).await
                     && !std::mem::replace(&mut is_announced, true)
@@ -63,7 +74,7 @@ impl Island {
                         address,
                         "the cluster was restored; this node uploads its spools there until a new node replaces it"
                     );
-                    self.0.ground.metrics.superseded.set(1);
+                    self.set_restored_to(Some(node));
                     self.set_successor(Some(found));
                     return true;
                 }

@@ -12,7 +12,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use liveness::{Liveness, Round};
-pub use planner::{Decision, Situation, decide};
+pub use planner::{Decision, PAUSED, Situation, decide};
 
 use super::{Applied, Cluster, Site, Wish};
 use crate::base::codec::Stored;

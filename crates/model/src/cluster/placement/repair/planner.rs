@@ -52,6 +52,9 @@ pub struct Situation {
     pub split_above: u64,
 }
 
+/// The reason for waiting during a pause.
+pub const PAUSED: &str = "repair is paused";
+
 /// What to do now.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
@@ -76,7 +79,7 @@ pub fn decide(situation: &Situation) -> Decision {
     let decision = planner.abandon().or_else(|| planner.rebuild()).unwrap_or_else(|| planner.improve());
     match decision {
         Decision::Idle | Decision::Wait(_) => decision,
-        _ if situation.repair.is_paused => Decision::Wait("repair is paused".into()),
+        _ if situation.repair.is_paused => Decision::Wait(PAUSED.into()),
         _ => decision,
     }
 }

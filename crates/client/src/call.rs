@@ -278,6 +278,8 @@ impl Client {
         let mut round = Round::default();
         // What a node said last: of several failures the one that explains.
         let mut said: Option<ClientError> = None;
+        // The last failure of each endpoint that gave no answer.
+        let mut unanswered = std::collections::BTreeMap::new();
         // The first answer that was not whole, and how many endpoints were asked since.
         let mut part: Option<usize> = None;
         let mut elsewhere = 0;
@@ -406,6 +408,8 @@ impl Client {
             let cut_short = failure.error.code == DEADLINE && timeout < plan.attempt;
             if failure.said && !(cut_short && said.is_some()) {
                 said = Some(failure.error.clone());
+            } else if !failure.said {
+                unanswered.insert(address.to_string(), failure.error.clone());
             }
             let mut pause = Duration::ZERO;
             if round_is_over {
@@ -416,7 +420,7 @@ impl Client {
                 pause = pause.max(again);
             }
             if Instant::now() + pause >= until {
-                return Err(course.finish(said.unwrap_or(failure.error), false));
+                return Err(course.finish(said.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false));
             }
             if failure.error.code == BUSY {
                 at = round.after_pause(self, pause, at).await;

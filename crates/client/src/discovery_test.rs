@@ -196,3 +196,27 @@ async fn per_member_knows_a_member_under_another_address() {
     fake.nodes.lock().expect("lock").get_mut("n1:1").expect("a node").status.node = 3;
     assert_eq!(members(&client(&fake, &[1, 2]), Members::All).await, "n1:1 n2:1");
 }
+
+#[tokio::test(start_paused = true)]
+async fn per_member_is_refused_once_however_many_endpoints_there_are() {
+    let mut refusal = Status::permission_denied("R11 FUNC");
+    refusal.metadata_mut().insert(proto::metadata::CODE, "FUNC".parse().expect("ASCII"));
+    for first in [Fail(refusal.clone()), Down, Silent] {
+        let fake = cluster(&[1, 2, 3, 4, 5]);
+        set(&fake, &[2, 3, 4, 5], &[Fail(refusal.clone())]);
+        set(&fake, &[1], &[first]);
+        let found = client(&fake, &[1, 2, 3, 4, 5]).per_member(Members::All, SHORT).await;
+        assert!(found.is_err_and(|error| error.counts_against_account()));
+        assert_eq!((1..=5).map(|node| fake.calls(&address(node)).len()).sum::<usize>(), 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_that_no_node_answers_names_every_endpoint() {
+    let fake = cluster(&[1, 2, 3]);
+    set(&fake, &[1, 2, 3], &[Down]);
+    let text = client(&fake, &[1, 2, 3]).status().await.expect_err("all are down").text;
+    assert!(text.starts_with("no node answered: ") && (1..=3).all(|node| text.contains(&address(node))), "{text}");
+    let text = client(&fake, &[1]).status().await.expect_err("it is down").text;
+    assert!(text.starts_with("n1:1"), "{text}");
+}

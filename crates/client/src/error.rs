@@ -1,5 +1,6 @@
 //! What a call can end with other than an answer.
 
+use model::access::denial::Denial;
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::RequestId;
 use model::base::wording::plain_error;
@@ -14,6 +15,9 @@ pub(crate) const BUSY: &str = "busy";
 
 /// The code of a node that was not done when the time of the attempt was over.
 pub(crate) const DEADLINE: &str = "deadline";
+
+/// An error names at most this many endpoints.
+const ENDPOINTS_NAMED_MAX: usize = 8;
 
 /// What an error asks of the caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,6 +76,29 @@ impl ClientError {
     /// Whether the node is of a release that does not have the call.
     pub fn is_unknown_call(&self) -> bool {
         self.text.ends_with(Code::Unimplemented.description())
+    }
+
+    /// Whether the caller may not use the call's function. A few such refusals suspend the account, so do not repeat
+    /// the call, here or at another node.
+    #[doc(hidden)]
+    pub fn counts_against_account(&self) -> bool {
+        use Denial::{Duty, Function, Station, SystemLink, Transaction};
+        matches!(Denial::from_code(&self.code), Some(Function | Duty | Transaction | Station | SystemLink))
+    }
+
+    /// One error for the failures of several endpoints: what a node said, or else each endpoint's reason.
+    #[doc(hidden)]
+    pub fn of_all(errors: impl IntoIterator<Item = Self>) -> Self {
+        let errors = Vec::from_iter(errors);
+        match (errors.iter().find(|error| error.code != "unavailable"), &errors[..]) {
+            (Some(error), _) | (None, [error]) => error.clone(),
+            (None, all) => {
+                let mut reasons = Vec::from_iter(all.iter().take(ENDPOINTS_NAMED_MAX).map(|error| error.text.clone()));
+                let more = all.len() - reasons.len();
+                reasons.extend((more > 0).then(|| format!("and {more} more")));
+                Self::unavailable(format!("no node answered: {}", reasons.join("; ")))
+            }
+        }
     }
 
     pub(crate) fn invalid(field: &str, text: impl Into<String>) -> Self {

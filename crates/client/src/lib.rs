@@ -58,6 +58,7 @@ mod sources;
 mod stream;
 mod subjects;
 mod subscriptions;
+mod turns;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -83,6 +84,8 @@ pub use session::{InMemory, SessionStore};
 pub use session_file::SessionFile;
 pub use signing::act_of;
 pub use subscriptions::known_matches;
+#[doc(hidden)]
+pub use turns::Turns;
 
 use endpoints::Endpoints;
 

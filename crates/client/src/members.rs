@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 
 use crate::call::{Worth, send};
 use crate::error::Failure;
-use crate::{Client, ClientError};
+use crate::{Client, ClientError, ErrorKind, Turns};
 
 /// Rounds of requests: the seeds, the nodes that they name, and the nodes that those name.
 const ROUNDS_MAX: usize = 3;
@@ -36,7 +36,7 @@ pub enum Members<'a> {
 struct Asked {
     address: Arc<str>,
     channel: Channel,
-    status: Result<v1::StatusResponse, Failure>,
+    status: Result<v1::StatusResponse, ClientError>,
 }
 
 impl Client {
@@ -79,11 +79,12 @@ impl Client {
         for _ in 0..ROUNDS_MAX {
             asked.extend(self.ask_each(next, within).await);
             let view = best_view(&asked);
-            let refusal = asked.iter().find_map(|it| it.status.as_ref().err().filter(|it| it.said && !it.retry));
+            let refusal =
+                asked.iter().find_map(|it| it.status.as_ref().err().filter(|it| it.kind == ErrorKind::Refused));
             match (view, refusal) {
                 (Some(view), _) if view.ready => break,
                 // Each further refusal would count against the account.
-                (None, Some(refusal)) => return Err(refusal.error.clone()),
+                (None, Some(refusal)) => return Err(refusal.clone()),
                 _ => {}
             }
             let mut addresses = BTreeSet::from_iter(endpoints.learned().iter().map(|(address, _)| address.to_string()));
@@ -97,27 +98,35 @@ impl Client {
         Ok(asked)
     }
 
-    /// One attempt at each endpoint, all at once. The result has their order.
+    /// One attempt at each endpoint, all at once after the first has answered. The result has their order.
     async fn ask_each(&self, endpoints: Vec<(Arc<str>, Channel)>, within: Duration) -> Vec<Asked> {
-        let mut asking = JoinSet::new();
+        let (mut asking, turns) = (JoinSet::new(), Arc::new(Turns::default()));
         for (at, (address, channel)) in endpoints.into_iter().enumerate() {
-            let request = self.request(Bytes::new(), within);
+            let (request, turns) = (self.request(Bytes::new(), within), turns.clone());
             asking.spawn(async move {
-                let mut answer = v1::StatusResponse::default();
-                let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Worth::Whole));
-                let sent =
-                    timeout(within, send(channel.clone(), rpc::cluster::STATUS.path, request, &mut decode)).await;
-                let status = match sent {
-                    Ok(Ok(_)) => Ok(answer),
-                    Ok(Err(status)) => Err(Failure::of(&status, &address)),
-                    Err(_) => Err(Failure::timed_out(&address, within)),
-                };
+                let status = turns.take(ask(channel.clone(), address.clone(), request, within)).await;
                 (at, Asked { address, channel, status })
             });
         }
         let mut asked = asking.join_all().await;
         asked.sort_by_key(|(at, _)| *at);
         asked.into_iter().map(|(_, asked)| asked).collect()
+    }
+}
+
+async fn ask(
+    channel: Channel,
+    address: Arc<str>,
+    request: tonic::Request<Bytes>,
+    within: Duration,
+) -> Result<v1::StatusResponse, ClientError> {
+    let mut answer = v1::StatusResponse::default();
+    let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Worth::Whole));
+    let sent = timeout(within, send(channel, rpc::cluster::STATUS.path, request, &mut decode)).await;
+    match sent {
+        Ok(Ok(_)) => Ok(answer),
+        Ok(Err(status)) => Err(Failure::of(&status, &address).error),
+        Err(_) => Err(Failure::timed_out(&address, within).error),
     }
 }
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use cli_base::error::CliError;
 use cli_base::output::note;
-use client::{Client, Config, Discovery, Members};
+use client::{Client, ClientError, Config, Discovery, Members, Turns};
+use futures_util::future::join_all;
 
 const VARIABLE: &str = "PORTCULLIS_DISCOVERY";
 
@@ -47,6 +48,37 @@ pub(crate) async fn members(client: &Client, wanted: Members<'_>, deadline: Dura
         }
     }
     Ok(members)
+}
+
+/// Makes one call to each node. A user who lacks the function is refused once, not by every node.
+pub(crate) async fn ask_all<T, F>(calls: impl IntoIterator<Item = F>) -> Vec<Result<T, ClientError>>
+where
+    F: Future<Output = Result<T, ClientError>>,
+{
+    let turns = Turns::default();
+    let mut taken = Vec::new();
+    for call in calls {
+        taken.push(turns.take(call));
+    }
+    join_all(taken).await
+}
+
+/// Fails if no node answered, or if one refused in a way that must not be repeated.
+pub(crate) fn check<'a, T: 'a>(answers: impl IntoIterator<Item = &'a Result<T, ClientError>>) -> Result<(), CliError> {
+    let answers = Vec::from_iter(answers);
+    refusal(answers.iter().copied())?;
+    match answers.iter().any(|answer| answer.is_ok()) {
+        true => Ok(()),
+        false => Err(ClientError::of_all(answers.iter().filter_map(|answer| answer.as_ref().err().cloned())).into()),
+    }
+}
+
+/// Fails if a node refused in a way that counts towards a suspension. A loop that polls must end then.
+pub(crate) fn refusal<'a, T: 'a>(
+    answers: impl IntoIterator<Item = &'a Result<T, ClientError>>,
+) -> Result<(), CliError> {
+    let mut errors = answers.into_iter().filter_map(|answer| answer.as_ref().err());
+    errors.find(|error| error.counts_against_account()).map_or(Ok(()), |error| Err(error.clone().into()))
 }
 
 #[cfg(test)]

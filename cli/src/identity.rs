@@ -26,7 +26,7 @@ pub struct Identity {
 
 impl Identity {
     /// A playground's sample user also has the duties that its context file cannot list.
-    fn has_duty(&self, function: Function) -> bool {
+    pub(crate) fn has_duty(&self, function: Function) -> bool {
         let mut sample = everyone().filter(|it| it.user == self.user && it.listed_duties() == self.duties);
         self.duties.contains(&function) || sample.any(|it| it.duties().contains(&function))
     }

@@ -6,6 +6,7 @@ pub mod commands;
 pub mod context;
 mod discovery;
 pub mod founding;
+mod functions;
 pub mod identity;
 mod messages;
 mod paths;

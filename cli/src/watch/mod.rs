@@ -10,10 +10,11 @@ use std::time::Duration;
 
 use cli_base::system::SystemClock;
 use client::{Client, ClientError, v1};
-use futures_util::future::join_all;
 use model::base::time::Clock;
 
 pub use samples::Samples;
+
+use crate::discovery::ask_all;
 
 /// A node that says nothing within this time is not there.
 pub const REACH_MAX: Duration = Duration::from_secs(4);
@@ -35,15 +36,15 @@ pub type Round = Vec<(String, Result<Report, ClientError>)>;
 /// Asks every node at once.
 pub async fn round(nodes: &[Client]) -> Round {
     let ask = async |node: &Client| {
-        let report = node.report().await.map(|mut told| Report {
+        node.report().await.map(|mut told| Report {
             ahead_ms: told.now_ms as i64 - SystemClock.now().0 as i64,
             status: told.status.take().unwrap_or_default(),
             samples: Samples::parse(&std::mem::take(&mut told.metrics)),
             told,
-        });
-        (node.config().endpoints.concat(), report)
+        })
     };
-    join_all(nodes.iter().map(ask)).await
+    let reports = ask_all(nodes.iter().map(ask)).await;
+    nodes.iter().map(|node| node.config().endpoints.concat()).zip(reports).collect()
 }
 
 /// A node as it is now, and as it was a moment ago.

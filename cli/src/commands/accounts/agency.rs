@@ -64,7 +64,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Put(_) => Function::AgencyAdministration,
         _ => Function::UserView,
     };
-    let client = globals.client_for(function)?;
+    let client = globals.client_with(function, Function::UserView).await?;
     match command {
         Command::Put(args) => put(globals, &client, args).await,
         Command::Show { agency } => {

@@ -141,7 +141,8 @@ async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
         expires: args.expires,
     });
     convert::people::agreement_terms_from(terms.clone())?;
-    let (client, named) = (globals.client_for(Function::AgreementDraft)?, args.named);
+    let named = args.named;
+    let client = named.versioned.client(globals, Function::AgreementDraft, Function::UserView).await?;
     let expected_version = named.version(&client).await?;
     let send = async |request_id| {
         let (agency, agreement) = (named.agency.clone(), named.agreement.clone());
@@ -161,7 +162,7 @@ fn system(text: &str) -> Result<v1::SystemPrincipal, CliError> {
 
 async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliError> {
     let function = convert::people::agreement_step(step)?.function();
-    let client = globals.client_for(function)?;
+    let client = named.versioned.client(globals, function, Function::UserView).await?;
     let expected_version = named.version(&client).await?;
     let send = async |request_id| {
         let (agency, agreement, step) = (named.agency.clone(), named.agreement.clone(), step.to_string());

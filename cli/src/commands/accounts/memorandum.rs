@@ -138,7 +138,7 @@ async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliErro
         "accept" => Function::MemorandumAccept,
         _ => Function::AgreementDraft,
     };
-    let client = globals.client_for(function)?;
+    let client = versioned.client(globals, function, Function::UserView).await?;
     let read = async || {
         let found = client.get_memorandum(v1::GetMemorandumRequest { memorandum: memorandum.clone() }).await?;
         Ok(found.memorandum.map_or(0, |memorandum| memorandum.version))

@@ -20,6 +20,7 @@ pub mod user_change;
 use cli_base::error::CliError;
 use cli_base::output::note;
 use client::{Client, ClientError, ErrorKind, v1};
+use model::access::function::Function;
 use model::base::ids::RequestId;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 
@@ -38,17 +39,21 @@ pub struct Versioned {
 }
 
 impl Versioned {
+    /// A client for `function`. Without the flag, its user needs `reader` too.
+    async fn client(&self, globals: &Globals, function: Function, reader: Function) -> Result<Client, CliError> {
+        let client = globals.client_for(function)?;
+        if self.expected_version.is_none() {
+            let remedy = "it reads the newest version unless you give --expected-version";
+            globals.require(&client, (function, reader), remedy).await?;
+        }
+        Ok(client)
+    }
+
     /// The version given by flag, or else the current one.
     async fn or_read(&self, read: impl AsyncFnOnce() -> Result<u64, ClientError>) -> Result<u64, CliError> {
         match self.expected_version {
             Some(version) => Ok(version),
-            None => read().await.map_err(|error| match error.code.as_str() {
-                "not-entitled" => {
-                    let hint = "the newest version could not be read; name the one you saw by --expected-version";
-                    ClientError { text: format!("{}; {hint}", error.text), ..error }.into()
-                }
-                _ => error.into(),
-            }),
+            None => Ok(read().await?),
         }
     }
 

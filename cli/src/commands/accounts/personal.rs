@@ -150,7 +150,7 @@ Example:
 
 pub async fn change(globals: &Globals, args: ChangedPersonal) -> Result<(), CliError> {
     let ChangedPersonal { user, name, holder, near, mut versioned } = args;
-    let client = globals.client_for(Function::StandingRecord)?;
+    let client = globals.client_with(Function::StandingRecord, Function::UserView).await?;
     let found = client.get_user(v1::GetUserRequest { user: user.clone() }).await?;
     let mut personal = found.personal.unwrap_or_default();
     personal.name = name.unwrap_or(personal.name);

@@ -141,7 +141,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 }
 
 async fn record(globals: &Globals, Account { user, versioned }: Account, fact: Fact) -> Result<(), CliError> {
-    let client = globals.client_for(recorder(&fact_from(fact.clone())?))?;
+    let client = versioned.client(globals, recorder(&fact_from(fact.clone())?), Function::UserView).await?;
     let told = match fact {
         Fact::ProposeExtension(_) => format!("proposed for {user}: an approver must repeat it with --confirm"),
         _ => format!("recorded in the file of {user}"),

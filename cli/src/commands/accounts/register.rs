@@ -176,7 +176,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             (Item::Transfer(v1::TransferAuthority { grantor, sender, recipient, record, reference, until }), versioned)
         }
     };
-    let client = globals.client_for(item_from(item.clone())?.key().section.writer())?;
+    let part = item_from(item.clone())?.key().section;
+    let client = versioned.client(globals, part.writer(), part.reader()).await?;
     put(globals, &client, item, versioned).await
 }
 
@@ -216,7 +217,7 @@ fn named(flag: &str, codes: &[String]) -> Result<Vec<String>, CliError> {
 
 async fn controls(globals: &Globals, on: &[String], off: &[String], mut versioned: Versioned) -> Result<(), CliError> {
     let (mut on, off) = (named("--on", on)?, named("--off", off)?);
-    let client = globals.client_for(Section::Controls.writer())?;
+    let client = globals.client_with(Section::Controls.writer(), Section::Controls.reader()).await?;
     let entry = current(&client, &Section::Controls.key("")).await?;
     let before = if let Some(Item::Controls(it)) = entry.item.and_then(|it| it.item) { it.on } else { Vec::new() };
     if on.is_empty() && off.is_empty() {

@@ -71,7 +71,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 async fn put(globals: &Globals, args: Put) -> Result<(), CliError> {
     let Put { role, function, versioned } = args;
     convert::people::functions("--function", &function)?;
-    let client = globals.client_for(Function::AccessPolicies)?;
+    let client = versioned.client(globals, Function::AccessPolicies, Function::UserView).await?;
     let read = async || {
         let found = client.get_role(v1::GetRoleRequest { role: role.clone(), version: 0 }).await;
         or_none(found, |found| found.role.map_or(0, |role| role.version))

@@ -173,7 +173,7 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
         }
         None => {
             note(&banner.text);
-            acknowledged()?;
+            acknowledged(&banner.sha256)?;
             banner.sha256
         }
     };
@@ -183,11 +183,12 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
     globals.output.show(&begun, |begun| format!("{} is logged on until {} at the latest", begun.user, begun.ends_at))
 }
 
-fn acknowledged() -> Result<(), CliError> {
+fn acknowledged(digest: &str) -> Result<(), CliError> {
     let stdin = std::io::stdin();
     if !stdin.is_terminal() {
-        return Err(CliError::Usage("cannot prompt to acknowledge the banner: give --acknowledge SHA256".into()));
+        return Err(CliError::Usage(format!("cannot prompt to acknowledge the banner: give --acknowledge {digest}")));
     }
+    note(format!("The banner's SHA-256, for --acknowledge: {digest}"));
     note("Type `yes` to acknowledge it and to consent:");
     let mut line = String::new();
     stdin.lock().read_line(&mut line).map_err(|error| CliError::io("stdin", error))?;

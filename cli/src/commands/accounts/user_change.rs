@@ -360,7 +360,7 @@ async fn change(
 ) -> Result<(), CliError> {
     // Validate locally, so that a bad flag is reported by name.
     let function = convert::people::change_from(Some(wanted.clone()))?.function();
-    let client = globals.client_for(function)?;
+    let client = versioned.client(globals, function, Function::UserView).await?;
     let read = async || Ok(client.get_user(v1::GetUserRequest { user: user.clone() }).await?.version);
     let expected_version = versioned.or_read(read).await?;
     // A caller who gives the version may lack user-view, and a denied read would count towards suspension.

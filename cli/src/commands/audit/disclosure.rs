@@ -380,7 +380,7 @@ async fn account(globals: &Globals, records: Vec<String>, as_csv: bool) -> Resul
 
 async fn form(globals: &Globals, record: String, receipt: Option<String>) -> Result<(), CliError> {
     convert::disclosure::id("record", &record)?;
-    let client = globals.client_for(Function::DisclosureRead)?;
+    let client = globals.client_with(Function::DisclosureRead, Function::Print).await?;
     let args = List { record, agency: String::new(), component: String::new(), since: None, until: None, csv: false };
     let (mut found, mut count) = (None, 0);
     each(&client, &args, false, |entries| {
@@ -458,6 +458,11 @@ async fn cases(globals: &Globals, paging: Paging) -> Result<(), CliError> {
 
 async fn scope(globals: &Globals, everybody: Option<bool>, once: Once) -> Result<(), CliError> {
     let client = globals.client_for(Function::DisclosureRead)?;
+    if everybody.is_some() {
+        globals
+            .require(&client, (Function::DisclosureApprove, Function::DisclosureRead), crate::functions::ASK)
+            .await?;
+    }
     let before = client.disclosure_scope(v1::GetDisclosureScopeRequest {}).await?;
     let Some(everybody) = everybody else {
         return globals.output.show(&Scope::from(before), Scope::to_text);

@@ -81,7 +81,7 @@ pub(super) async fn write(
     let years = Years::of(&client, &group.to_string()).await?;
     let asked = Search {
         format: Search::FORMAT,
-        cluster_id: client.status().await?.cluster_id,
+        cluster_id: super::cluster_id(&client, &group.to_string()).await?,
         group: group.to_string(),
         question: question.fields(),
         from: from.unwrap_or_default(),

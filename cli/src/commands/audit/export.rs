@@ -74,8 +74,8 @@ struct Exported {
 /// Exports a year, verifying it on the way.
 pub async fn run(globals: &Globals, (group, year): (Option<GroupId>, Option<u16>), out: &Path) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
-    let cluster = client.status().await?.cluster_id;
     let log = YearLog::find(&client, &one_group(&client, group).await?.to_string(), year).await?;
+    let cluster = super::cluster_id(&client, &log.group).await?;
     let wanted = size_now(&client, &log, 0).await?;
     let signed = signed(&client, &log, wanted).await?;
     let stated = Checkpoint::parse(&signed.text).map_err(|error| CliError::Verification(error.to_string()))?;

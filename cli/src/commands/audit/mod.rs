@@ -94,6 +94,14 @@ pub(super) async fn groups(client: &Client, named: Option<GroupId>) -> Result<Ve
     Ok((0..AUDIT_GROUPS_MAX).take(count as usize).map(GroupId::Audit).collect())
 }
 
+/// The cluster's id, from the name of a log's key: the cluster's status would need a function that auditors may lack. An
+/// empty group means the first.
+pub(super) async fn cluster_id(client: &Client, group: &str) -> Result<String, CliError> {
+    let key = client.published(v1::PublishedRequest { group: group.to_string(), year: 0 }).await?.key;
+    let id = key.strip_prefix("portcullis/").and_then(|rest| rest.split('/').next());
+    id.map(str::to_string).ok_or_else(|| CliError::Verification("the log's key names no cluster".into()))
+}
+
 /// The named audit group, or else the only one. Never picks one of several silently.
 pub(super) async fn one_group(client: &Client, named: Option<GroupId>) -> Result<GroupId, CliError> {
     only(&groups(client, named).await?)

@@ -87,7 +87,7 @@ async fn online(
 ) -> Result<Vec<VerifiedLog>, CliError> {
     let remembered = state.map(SavedCheckpoints::read).transpose()?;
     let client = globals.client_for(Function::AuditRead)?;
-    let cluster = client.status().await?.cluster_id;
+    let cluster = super::cluster_id(&client, &group.map(|group| group.to_string()).unwrap_or_default()).await?;
     match group {
         Some(group) => sought.of_log(&cluster, &group.to_string()),
         None => sought.of_cluster(&cluster),

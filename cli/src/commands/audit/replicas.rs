@@ -15,7 +15,7 @@ use verify::chain::{Chain, Summary};
 use verify::hex;
 use verify::remembered::{Checkpoint, Seen, compare};
 
-use super::{YearLog, leaves};
+use super::{YearLog, cluster_id, leaves};
 use crate::discovery;
 
 /// An endpoint that takes longer counts as unreachable.
@@ -54,25 +54,32 @@ pub struct Replicas {
 impl Replicas {
     /// Probes the configured endpoints, and every other member with a replica of the log.
     pub async fn reach(client: &Client, log: YearLog) -> Result<Self, CliError> {
+        Self::reach_with(client, log, true).await
+    }
+
+    /// The same. Without `sees_members` it probes only the configured endpoints, and needs no `cluster-status`.
+    pub(super) async fn reach_with(client: &Client, log: YearLog, sees_members: bool) -> Result<Self, CliError> {
         let deadline = client.config().deadline;
-        let members = discovery::members(client, Members::Of(&log.group), deadline).await?;
-        let probes = Vec::from_iter(members.iter().flat_map(|it| it.per_endpoint(deadline.min(REACH_MAX))));
-        let answers = join_all(probes.iter().map(Client::status)).await;
-        let Some(cluster) = answers.iter().find_map(|answer| answer.as_ref().ok()).map(|one| one.cluster_id.clone())
-        else {
+        let (members, answers) = if sees_members {
+            let members = discovery::members(client, Members::Of(&log.group), deadline).await?;
+            let probes = Vec::from_iter(members.iter().flat_map(|it| it.per_endpoint(deadline.min(REACH_MAX))));
+            let answers = discovery::ask_all(probes.iter().map(Client::status)).await;
+            (members, Vec::from_iter(answers.into_iter().map(|it| it.map(|it| it.cluster_id).map_err(CliError::from))))
+        } else {
+            let members = client.per_endpoint(deadline);
+            let answers = join_all(members.iter().map(|it| cluster_id(it, &log.group))).await;
+            (members, answers)
+        };
+        let Some(cluster) = answers.iter().find_map(|answer| answer.as_ref().ok()).cloned() else {
             // Report the first failure on behalf of all.
-            return Err(match answers.into_iter().find_map(Result::err) {
-                Some(error) => error.into(),
-                None => CliError::Failed("the context names no endpoint".to_string()),
-            });
+            let none = || CliError::Failed("the context names no endpoint".to_string());
+            return Err(answers.into_iter().find_map(Result::err).unwrap_or_else(none));
         };
         let reached = answers.into_iter().map(|answer| match answer {
-            Ok(answer) if answer.cluster_id != cluster => {
-                let text = format!("belongs to the cluster {}, others to {cluster}", answer.cluster_id);
-                Err(CliError::Verification(text))
+            Ok(other) if other != cluster => {
+                Err(CliError::Verification(format!("belongs to the cluster {other}, others to {cluster}")))
             }
-            Ok(_) => Ok(()),
-            Err(error) => Err(error.into()),
+            answer => answer.map(drop),
         });
         let each = members.into_iter().zip(reached).collect();
         Ok(Self { cluster, log, each })

@@ -207,13 +207,24 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if args.since_checkpoint.is_some() {
         only(&all)?;
     }
+    let sees_members = match &source {
+        Source::Cluster(client) => globals.may_use(client, Function::ClusterStatus).await,
+        Source::Export(_) | Source::StoppedNode(_) => true,
+    };
+    if !sees_members {
+        note(
+            "note: reading only the context's endpoints; finding the other replicas needs the function cluster-status",
+        );
+    }
     let mut failed = Vec::new();
     for group in all.iter().map(GroupId::to_string) {
         let mut replicas = Vec::new();
         let verified = match &source {
             Source::Export(dir) => offline(dir, state, trust, None),
             Source::StoppedNode(dir) => stopped_node(dir, (&group, args.year), state, trust, None),
-            Source::Cluster(client) => online(client, (&group, args.year), state, trust, &mut replicas).await,
+            Source::Cluster(client) => {
+                online((client, sees_members), (&group, args.year), state, trust, &mut replicas).await
+            }
         };
         let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
         {
@@ -251,7 +262,7 @@ async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Resul
     for (cluster, group) in
         remembered.iter().flat_map(SavedCheckpoints::groups).filter(|(_, group)| !all.contains(group))
     {
-        if cluster == client.status().await?.cluster_id {
+        if cluster == super::cluster_id(client, "").await? {
             return Err(CliError::Verification(format!("{group} was seen before, but the cluster no longer lists it")));
         }
     }
@@ -354,7 +365,7 @@ impl Signed {
 }
 
 async fn online(
-    client: &Client,
+    (client, sees_members): (&Client, bool),
     (group, year): (&str, Option<u16>),
     state: Option<&Path>,
     trust: Option<&Trust>,
@@ -363,7 +374,7 @@ async fn online(
     let mut remembered = state.map(SavedCheckpoints::read).transpose()?;
     let log = YearLog::find(client, group, year).await?;
     let name = log.name();
-    let replicas = Replicas::reach(client, log.clone()).await?;
+    let replicas = Replicas::reach_with(client, log.clone(), sees_members).await?;
     let earlier = remembered.as_ref().and_then(|remembered| remembered.get(replicas.cluster(), &name));
     let cluster = replicas.cluster().to_string();
     let (each, now) = replicas.verify(earlier).await;

@@ -40,7 +40,7 @@ pub async fn run(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     // Check the case and the text before the record is changed.
     client::convert::cases::reason("--text", &text)?;
     let client = globals.client_for(Function::RedressCase)?;
-    let case = case_of(&client, typed, 0).await?;
+    let case = case_of(globals, &client, typed, 0).await?;
     if typed.get::<u64>("expected-version").is_some_and(|version| version != case.version) {
         let stale = Invalid::new("--expected-version", format!("the case is now at version {}", case.version));
         let code = RefusalCode::StaleVersion.to_string();

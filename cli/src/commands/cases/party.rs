@@ -66,7 +66,9 @@ pub async fn step(
     }
     // Whoever takes a party must see its safety warnings.
     if step == StepKind::Take && globals.output.form() == Form::Text {
-        globals.output.line(describe(&case_of(client, typed, 0).await.unwrap_or_else(|_| case.clone())).trim_end())?;
+        globals
+            .output
+            .line(describe(&case_of(globals, client, typed, 0).await.unwrap_or_else(|_| case.clone())).trim_end())?;
     }
     Ok(())
 }
@@ -93,7 +95,7 @@ pub async fn queue(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
 /// `escalate` and `decide`. Without a flag, the hit is the only one to which the command applies.
 pub async fn hit(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let ((client, request_id), escalates) = (client_of(globals, typed)?, typed.verb.action == Action::Escalate);
-    let case = case_of(&client, typed, 0).await?;
+    let case = case_of(globals, &client, typed, 0).await?;
     let version = typed.get::<u64>("expected-version").unwrap_or(case.version);
     let mut request = typed.fill(json!({ "request_id": request_id, "id": case.id, "expected_version": version }))?;
     if request.get("lookout").is_none() && request.get("partner_hit").is_none() {

@@ -10,8 +10,10 @@ use serde_json::json;
 
 use super::KINDS;
 use super::verb::{Action, Typed, renamed};
+use super::write::function_of;
 use crate::commands::records::crossing::PAGE_SHOWN;
 use crate::context::Globals;
+use crate::functions::ASK;
 use crate::messages::{from_json, to_json};
 use crate::view::cases as view;
 
@@ -36,15 +38,26 @@ async fn get(client: &Client, argument: &str, request: v1::GetCaseRequest) -> Re
 }
 
 /// Replaces the number in `--parent` with its id.
-pub async fn resolve_parent(client: &Client, parent: &mut String) -> Result<(), CliError> {
+pub async fn resolve_parent(
+    globals: &Globals,
+    client: &Client,
+    typed: &Typed,
+    parent: &mut String,
+) -> Result<(), CliError> {
     if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
+        globals.require(client, (function_of(typed), Function::RecordView), "give the id in --parent").await?;
         *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())
 }
 
 /// The case that a command names, which must be of the command's kind. Version 0 is the newest.
-pub async fn case_of(client: &Client, typed: &Typed, version: u64) -> Result<v1::CaseRecord, CliError> {
+pub async fn case_of(
+    globals: &Globals,
+    client: &Client,
+    typed: &Typed,
+    version: u64,
+) -> Result<v1::CaseRecord, CliError> {
     let request = v1::GetCaseRequest { id: typed.get("case").unwrap_or_default(), version };
     // The port's own service has no daily quota. Calls without its function would count towards a suspension.
     if typed.kind == RecordKind::Secondary
@@ -57,6 +70,7 @@ pub async fn case_of(client: &Client, typed: &Typed, version: u64) -> Result<v1:
             answer => return Ok(answer?),
         }
     }
+    globals.require(client, (function_of(typed), Function::RecordView), ASK).await?;
     let case = get(client, "CASE", request).await?;
     if case.kind != typed.kind.code() {
         let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);
@@ -88,7 +102,7 @@ pub fn describe(case: &v1::CaseRecord) -> String {
 pub async fn one(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let mut request: v1::GetCaseRequest = from_json("GetCaseRequest", typed.fill(json!({}))?)?;
     let client = reader(globals, typed.kind, Function::RecordView)?;
-    let case = case_of(&client, typed, request.version).await?;
+    let case = case_of(globals, &client, typed, request.version).await?;
     request.id = case.id.clone();
     match typed.verb.action {
         Action::Stops => print(globals, "StopsResponse", client.redress_stops(request).await?, view::stops),

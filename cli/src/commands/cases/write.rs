@@ -18,13 +18,18 @@ use crate::messages::{from_json, to_json};
 use crate::view::cases::Changed;
 use crate::view::record::Change;
 
-pub fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), CliError> {
-    let client = globals.client_for(match (typed.verb.action, typed.kind) {
+/// The function that works on a command's case.
+pub fn function_of(typed: &Typed) -> Function {
+    match (typed.verb.action, typed.kind) {
         (Action::Review(_), _) => Function::CaseApprove,
         (_, RecordKind::Secondary) => Function::SecondaryInspect,
         (_, RecordKind::Redress) => Function::RedressCase,
         _ => Function::CaseWrite,
-    })?;
+    }
+}
+
+pub fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), CliError> {
+    let client = globals.client_for(function_of(typed))?;
     let request_id = typed.get::<RequestId>("request-id").unwrap_or_else(|| client.new_request_id());
     Ok((client, request_id.to_string()))
 }
@@ -32,7 +37,7 @@ pub fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), C
 pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let mut message: v1::CreateCaseRequest = from_json("CreateCaseRequest", typed.fill(json!({}))?)?;
     let (client, request_id) = client_of(globals, typed)?;
-    resolve_parent(&client, &mut message.parent).await?;
+    resolve_parent(globals, &client, typed, &mut message.parent).await?;
     message.request_id = request_id.clone();
     let answer = match typed.kind {
         RecordKind::Redress => client.open_redress(message).await?,
@@ -42,7 +47,7 @@ pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let changed = Changed { number: number_of(id.parse()?), change: Change::new(answer, request_id), record: None };
     globals.output.show(&changed, Changed::to_text)?;
     // Totals, terms and deadlines come from the cluster. The case exists by now, so this must not fail the command.
-    if globals.output.form() == Form::Text {
+    if globals.output.form() == Form::Text && globals.may_use(&client, Function::RecordView).await {
         match client.get_case(v1::GetCaseRequest { id, version: 0 }).await {
             Ok(case) => globals.output.line(describe(&case).trim_end())?,
             Err(error) => note(format!("warning: the case was created, but cannot be shown: {error}")),
@@ -53,7 +58,7 @@ pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
 
 pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let (client, request_id) = client_of(globals, typed)?;
-    let case = case_of(&client, typed, 0).await?;
+    let case = case_of(globals, &client, typed, 0).await?;
     let version = typed.get::<u64>("expected-version").unwrap_or(case.version);
     let request = json!({ "request_id": request_id, "id": case.id, "expected_version": version });
     let request = typed.fill(with_defaults(request, typed, &case)?)?;
@@ -89,7 +94,7 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     globals.output.show(&changed, Changed::to_text)?;
     // Whoever takes an inspection must see its safety warnings.
     if step == StepKind::Take && globals.output.form() == Form::Text {
-        globals.output.line(describe(&case_of(&client, typed, 0).await.unwrap_or(case)).trim_end())?;
+        globals.output.line(describe(&case_of(globals, &client, typed, 0).await.unwrap_or(case)).trim_end())?;
     }
     Ok(())
 }

@@ -7,7 +7,6 @@ use cli_base::error::CliError;
 use cli_base::files::write_atomically;
 use cli_base::progress::Progress;
 use client::{Client, Members};
-use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::note::Note;
 use model::base::limits::DEADLINE_MAX_MS;
@@ -69,15 +68,14 @@ fn endpoint(node: &Client) -> String {
 }
 
 async fn nodes(globals: &Globals, function: Function) -> Result<Vec<Client>, CliError> {
-    discovery::members(&globals.client_for(function)?, Members::WithReplicas, REACH_MAX).await
+    let client = globals.client_with(function, Function::ClusterStatus).await?;
+    discovery::members(&client, Members::WithReplicas, REACH_MAX).await
 }
 
 /// Fails where no node answers.
 async fn status(nodes: &[Client]) -> Result<Coverage, CliError> {
-    let mut answers = join_all(nodes.iter().map(Client::backup_status)).await;
-    if answers.iter().all(Result::is_err) {
-        answers.pop().transpose()?;
-    }
+    let answers = discovery::ask_all(nodes.iter().map(Client::backup_status)).await;
+    discovery::check(&answers)?;
     Ok(Coverage::of(nodes.iter().map(endpoint).zip(answers).collect()))
 }
 
@@ -99,6 +97,7 @@ async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
                 Ok(told) if told.failed_ms >= asked => {
                     return Err(CliError::Failed(format!("the backup of node {} failed: {}", told.node, told.failure)));
                 }
+                Err(error) if error.counts_against_account() => return Err(error.into()),
                 _ if begun.elapsed().as_secs() >= wait => {
                     return Err(CliError::Failed(format!("not done after {wait} s: see `portcullis backup status`")));
                 }

@@ -10,6 +10,7 @@ use client::{Client, v1};
 use model::access::function::Function;
 
 use crate::context::{Context, Globals};
+use crate::discovery;
 use crate::view::placement::{AuditGroup, Placement};
 
 /// The polling interval.
@@ -115,6 +116,14 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
     let (context, path) = (globals.acting_for(function)?, globals.context_path()?);
     let client = context.client(path)?;
+    match &command {
+        Command::Apply { wait, .. }
+        | Command::Replace { wait, .. }
+        | Command::AddAuditGroup { wait, dry_run: false, .. } => {
+            wait.check(globals, &client).await?;
+        }
+        _ => {}
+    }
     let placement = match command {
         Command::Status => client.placement_status().await?.into(),
         Command::Plan(wish) => client.plan_placement(wish.into()).await?.into(),
@@ -132,9 +141,28 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     globals.output.show(&placement, Placement::to_text)
 }
 
+impl Wait {
+    /// Fails before anything is ordered if the user could not wait for the result.
+    pub(super) async fn check(&self, globals: &Globals, client: &Client) -> Result<(), CliError> {
+        check_wait(globals, client, self.wait).await
+    }
+}
+
+/// Waiting for a change polls its status, which is a function of its own.
+pub(super) async fn check_wait(globals: &Globals, client: &Client, seconds: u64) -> Result<(), CliError> {
+    if seconds == 0 {
+        return Ok(());
+    }
+    let functions = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(client, functions, "it waits for the result unless you give --wait 0").await
+}
+
 async fn apply(client: &Client, context: (Context, &Path), wish: Wish, wait: Wait) -> Result<Placement, CliError> {
-    let added = wish.add.clone();
-    follow(client.apply_placement(wish.into()).await?.into(), context, &added, wait).await
+    let (added, removed) = (wish.add.clone(), wish.remove.clone());
+    let applied = Placement::from(client.apply_placement(wish.into()).await?);
+    let silent = applied.nodes.iter().filter(|it| !it.alive && removed.contains(&it.node));
+    silent.for_each(|it| note(super::rebalance::unchecked_spools(it.node)));
+    follow(applied, context, &added, wait).await
 }
 
 /// Waits until a placement is reached. `added` holds `ADDRESS` or `ID=ADDRESS`.
@@ -160,7 +188,8 @@ pub(super) async fn follow(
     let (mut progress, mut left) = (Progress::new("placement", all), String::new());
     let nodes = context.client(path)?.per_endpoint(Duration::from_secs(5));
     while begun.elapsed().as_secs() < wait {
-        let told = futures_util::future::join_all(nodes.iter().map(Client::placement_status)).await;
+        let told = discovery::ask_all(nodes.iter().map(Client::placement_status)).await;
+        discovery::refusal(&told)?;
         let told = told.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
         let is_over = |now: &Placement| matches!(now.state.as_str(), "reached" | "degraded");
         if let Some(now) = told.min_by_key(|now| (!is_over(now), now.steps.len())) {
@@ -185,12 +214,18 @@ async fn add_audit_group(
 ) -> Result<AuditGroup, CliError> {
     let v1::AddAuditGroupResponse { key, voters, abroad } = client.add_audit_group(message.clone()).await?;
     let (v1::AddAuditGroupRequest { group, region, plan }, begun) = (message, Instant::now());
-    let is_partial = client.shares().await.is_ok_and(|shares| shares.partial);
+    let waits = !plan && wait > 0;
+    let is_partial = waits && client.shares().await.is_ok_and(|shares| shares.partial);
     let is_whole = |now: v1::PlacementResponse| {
         let has_all = |it: &v1::PlacedGroup| is_partial || it.voters.len() + it.learners.len() == now.nodes.len();
         now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
     };
-    while !plan && wait > 0 && !client.placement_status().await.is_ok_and(is_whole) {
+    let is_done = async || {
+        let told = client.placement_status().await;
+        discovery::refusal([&told])?;
+        Ok::<_, CliError>(told.is_ok_and(is_whole))
+    };
+    while waits && !is_done().await? {
         if begun.elapsed().as_secs() >= wait {
             let text = format!(
                 "{group} does not have all members after {wait} s; it continues in the background: see \

@@ -47,6 +47,9 @@ Examples:
 /// Starts a rebalance and waits for it.
 pub(super) async fn run(globals: &Globals, client: &Client, context: Context, args: Args) -> Result<(), CliError> {
     let Args { add, drain, require_issuer_record, documents_at, snapshot_mib, dry_run: plan, wait } = args;
+    if !plan {
+        wait.check(globals, client).await?;
+    }
     let documents_at = documents_at.map(|nodes| v1::NodeIds { nodes });
     let request = v1::RebalanceRequest {
         add: add.clone(),
@@ -64,6 +67,14 @@ pub(super) async fn run(globals: &Globals, client: &Client, context: Context, ar
     globals.output.show(&placement, |placement| placement.to_text_of("cluster rebalance"))
 }
 
+/// The warning for a node that is removed while it does not answer.
+pub(super) fn unchecked_spools(node: u64) -> String {
+    format!(
+        "Warning: node {node} does not answer, so its spools cannot be checked. Keep its disks: they may hold events \
+         that the audit log lacks."
+    )
+}
+
 /// What the plan does to nodes that did not answer.
 fn warnings(placement: &Placement, drained: &[u64]) -> Vec<String> {
     let mut lines = Vec::new();
@@ -71,10 +82,7 @@ fn warnings(placement: &Placement, drained: &[u64]) -> Vec<String> {
         let lost = placement.groups.iter().filter(|it| it.voters.contains(&node) && !it.wanted.contains(&node));
         let lost = Vec::from_iter(lost.map(|it| it.group.as_str())).join(", ");
         if drained.contains(&node) {
-            lines.push(format!(
-                "Warning: node {node} does not answer, so its spools cannot be checked. Keep its disks: they may hold \
-                 events that the audit log lacks."
-            ));
+            lines.push(unchecked_spools(node));
         } else if !lost.is_empty() {
             lines.push(format!(
                 "Warning: node {node} does not answer, so other nodes replace it in {lost}. Rebalance again when it is back."

@@ -89,6 +89,13 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let function =
         if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
     let client = globals.client_for(function)?;
+    match &command {
+        Command::AddGroup { wait, .. }
+        | Command::Move { wait, dry_run: false, .. }
+        | Command::Split { wait, .. }
+        | Command::Stop { wait } => super::placement::check_wait(globals, &client, wait.wait).await?,
+        _ => {}
+    }
     let slots = match command {
         Command::Status => client.slots_status().await?.into(),
         Command::AddGroup { group, wait } => {
@@ -129,7 +136,9 @@ async fn watch(
             )));
         }
         tokio::time::sleep(LOOK).await;
-        let Ok(told) = client.slots_status().await.map(Slots::from) else { continue };
+        let told = client.slots_status().await;
+        crate::discovery::refusal([&told])?;
+        let Ok(told) = told.map(Slots::from) else { continue };
         // A lagging node may still report the previous move.
         if ordered.as_ref().is_none_or(|ordered| told.last.as_ref().is_some_and(|last| last.id >= ordered.id)) {
             now = told;

@@ -9,7 +9,6 @@ use cli_base::error::CliError;
 use cli_base::output::{Form, note};
 use cli_base::system::{SystemClock, node_program};
 use client::{Client, Members, v1};
-use futures_util::future::join_all;
 use model::access::function::Function;
 use model::base::time::{Clock, UnixMillis};
 use serde::Serialize;
@@ -93,12 +92,13 @@ pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliE
     let nodes = nodes(globals, Members::WithReplicas).await?;
     let (mut before, mut is_first) = (round(&nodes).await, true);
     loop {
+        discovery::refusal(before.iter().map(|(_, report)| report))?;
         tokio::time::sleep(Duration::from_secs(every)).await;
         let now = round(&nodes).await;
-        let (seen, mut silent) = Seen::of(&before, &now);
-        if let Some((_, error)) = silent.pop_if(|_| seen.is_empty() && is_first) {
-            return Err(error.into());
+        if is_first {
+            discovery::check(now.iter().map(|(_, report)| report))?;
         }
+        let (seen, silent) = Seen::of(&before, &now);
         if !once && globals.output.form() == Form::Text && std::io::stdout().is_terminal() {
             globals.output.bytes(CLEAR)?;
         }
@@ -126,11 +126,10 @@ pub async fn doctor(globals: &Globals, Doctor { data_dir, node_id, list_days }: 
 
 async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliError> {
     let (before, ()) = tokio::join!(round(nodes), tokio::time::sleep(PAUSE));
+    discovery::refusal(before.iter().map(|(_, report)| report))?;
     let now = round(nodes).await;
-    let (seen, mut silent) = Seen::of(&before, &now);
-    if let Some((_, error)) = silent.pop_if(|_| seen.is_empty()) {
-        return Err(error.into());
-    }
+    discovery::check(now.iter().map(|(_, report)| report))?;
+    let (seen, silent) = Seen::of(&before, &now);
     let answering = nodes.iter().zip(&now).filter_map(|(node, (_, report))| Some((node, report.as_ref().ok()?)));
     let placement = match answering.max_by_key(|(_, report)| report.status.ready) {
         Some((node, _)) => node.placement_status().await.ok(),
@@ -176,10 +175,11 @@ pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Ev
     // The last event seen from each endpoint; None while it is unreachable.
     let mut told: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
     loop {
-        let mut answers =
-            join_all(nodes.iter().map(|node| node.events(v1::NodeEventsRequest { since_ms: since.0 }))).await;
-        if told.is_empty() && answers.iter().all(Result::is_err) {
-            answers.pop().transpose()?;
+        let answers =
+            discovery::ask_all(nodes.iter().map(|node| node.events(v1::NodeEventsRequest { since_ms: since.0 }))).await;
+        discovery::refusal(&answers)?;
+        if told.is_empty() {
+            discovery::check(&answers)?;
         }
         let mut new = Vec::new();
         for (at, answer) in answers.into_iter().enumerate() {

@@ -285,7 +285,7 @@ async fn find(globals: &Globals, Find { number, country }: Find) -> Result<(), C
 /// Read, modify, write. The expected version guards against concurrent changes.
 async fn status(globals: &Globals, args: Status) -> Result<(), CliError> {
     let Status { id, status, report, expected_version, once } = args;
-    let client = globals.client_for(Function::RecordUpdate)?;
+    let client = globals.client_with(Function::RecordUpdate, Function::RecordView).await?;
     let seen = client.get_document(v1::GetDocumentRequest { id: id.clone(), version: expected_version }).await?;
     let document = checked(v1::TravelDocument {
         status,

@@ -73,6 +73,10 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
             model::identity::reader::lines(&line).iter().for_each(|line| take(&mut stands, line));
         } else if stands != nobody {
             match serve(globals, (&asks, &records), std::mem::replace(&mut stands, nobody.clone()), strict).await {
+                // Each further attempt would count towards a suspension.
+                Err(CliError::Client(error)) if error.counts_against_account() => {
+                    return Err(ClientError { text: format!("NOT CHECKED: {}", error.text), ..error }.into());
+                }
                 Err(CliError::Client(error)) => note(format!("NOT CHECKED: {error}")),
                 served => served?,
             }
@@ -193,6 +197,9 @@ async fn serve(
             Err(error) if error.field.as_deref().is_some_and(|field| field == "plate" || field.ends_with(".mrz")) => {
                 note(format!("{error}\n{CORRECT}"));
                 break;
+            }
+            Err(error) if error.counts_against_account() => {
+                return Err(CliError::Failed(format!("the decision was refused: {error}")));
             }
             Err(error) => {
                 has_failed = true;

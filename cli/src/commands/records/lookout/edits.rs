@@ -99,7 +99,11 @@ pub(super) async fn decide(globals: &Globals, decision: EditDecision, args: Deci
         EditDecision::Reject => (Function::LookoutApprove, "rejected"),
         EditDecision::Withdraw => (Function::LookoutUpdate, "withdrew"),
     };
-    let client = globals.client_for(function)?;
+    let client = match decision {
+        // An approver is shown the edit.
+        EditDecision::Approve => globals.client_with(function, Function::RecordView).await?,
+        EditDecision::Reject | EditDecision::Withdraw => globals.client_for(function)?,
+    };
     if decision == EditDecision::Approve
         && let Some(edit) = edit_of(&client, &id).await?.filter(|edit| edit.version() == expected_version)
     {

@@ -1,0 +1,70 @@
+//! Keeps a command's helper calls from being refused. A refusal counts towards a suspension (R23), so a command that needs
+//! a second function first finds out whether the user has it.
+
+use cli_base::error::CliError;
+use client::{Client, ClientError, ErrorKind};
+use model::access::denial::Denial;
+use model::access::function::Function;
+
+use crate::context::Globals;
+
+/// The remedy if a command cannot do without the function.
+pub(crate) const ASK: &str = "ask your control officer";
+
+impl Globals {
+    /// Whether the client's user is known to have a function. For calls that a command can do without.
+    pub(crate) async fn may_use(&self, client: &Client, function: Function) -> bool {
+        self.is_duty(client, function)
+            || match client.who_am_i().await {
+                Ok(who) => has(&who.functions, function),
+                // Without TLS, everybody has every function.
+                Err(error) => error.code == "no-gate",
+            }
+    }
+
+    /// Fails if the user has the command's own function and lacks `helper`. The cluster refuses and audits anybody else.
+    pub(crate) async fn require(
+        &self,
+        client: &Client,
+        (own, helper): (Function, Function),
+        remedy: &str,
+    ) -> Result<(), CliError> {
+        if own == helper || self.is_duty(client, helper) {
+            return Ok(());
+        }
+        // If this fails, the command's next call reports why.
+        let Ok(who) = client.who_am_i().await else { return Ok(()) };
+        if has(&who.functions, helper) || !has(&who.functions, own) {
+            return Ok(());
+        }
+        let (rule, code) = (Denial::Function.rule(), Denial::Function.code());
+        Err(CliError::Client(ClientError {
+            kind: ErrorKind::Refused,
+            code: code.into(),
+            field: None,
+            text: format!(
+                "{rule} {code}: this command also needs the function {helper}, so nothing was done: {remedy}"
+            ),
+            outcome_unknown: false,
+            request_id: None,
+        }))
+    }
+
+    /// A client for `own`, for a command that cannot do without `helper`.
+    pub(crate) async fn client_with(&self, own: Function, helper: Function) -> Result<Client, CliError> {
+        let client = self.client_for(own)?;
+        self.require(&client, (own, helper), ASK).await?;
+        Ok(client)
+    }
+
+    /// Whether the context lists the function among the user's duties, which saves an audited call.
+    fn is_duty(&self, client: &Client, function: Function) -> bool {
+        let user = &client.config().user;
+        self.context()
+            .is_ok_and(|context| context.identities.iter().any(|it| it.user == *user && it.has_duty(function)))
+    }
+}
+
+fn has(functions: &[String], function: Function) -> bool {
+    functions.iter().any(|it| it == function.code())
+}

@@ -41,11 +41,11 @@ async fn get(client: &Client, argument: &str, request: v1::GetCaseRequest) -> Re
 pub async fn resolve_parent(
     globals: &Globals,
     client: &Client,
-    typed: &Typed,
+    own: Function,
     parent: &mut String,
 ) -> Result<(), CliError> {
     if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
-        globals.require(client, (function_of(typed), Function::RecordView), "give the id in --parent").await?;
+        globals.require(client, (own, Function::RecordView), "give the id in --parent").await?;
         *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())
@@ -136,7 +136,7 @@ pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
             if action == Action::Overstays {
                 request.state = CaseState::Overstay.to_string();
             }
-            resolve_parent(&client, &mut request.parent).await?;
+            resolve_parent(globals, &client, Function::RecordList, &mut request.parent).await?;
             print(globals, "ListCasesResponse", client.list_cases(request).await?, view::list)
         }
     }

@@ -37,7 +37,7 @@ pub fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), C
 pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let mut message: v1::CreateCaseRequest = from_json("CreateCaseRequest", typed.fill(json!({}))?)?;
     let (client, request_id) = client_of(globals, typed)?;
-    resolve_parent(globals, &client, typed, &mut message.parent).await?;
+    resolve_parent(globals, &client, function_of(typed), &mut message.parent).await?;
     message.request_id = request_id.clone();
     let answer = match typed.kind {
         RecordKind::Redress => client.open_redress(message).await?,

@@ -5,6 +5,7 @@ use std::fmt::Write;
 
 use client::v1;
 use model::base::time::UnixMillis;
+use model::cluster::overview::CLUSTER_RESTORED;
 use serde::{Deserialize, Serialize};
 
 use super::{Seen, best_view};
@@ -88,6 +89,15 @@ impl Diagnosis {
     /// Of a cluster that runs.
     pub fn of_cluster(cluster: &Cluster) -> Self {
         let mut found = Self::default();
+        for seen in cluster.seen.iter().filter(|it| it.now.samples.sum("island_superseded", &[]) > 0.0) {
+            let what = "the cluster was restored, and this node receives no new lookouts".to_string();
+            let remedy = "move its lanes to the restored cluster and replace it; do not start the old core nodes";
+            found.fault(CLUSTER_RESTORED, Some(seen.node()), what, remedy);
+        }
+        // Any other finding would be one of the old cluster.
+        if !cluster.seen.is_empty() && found.findings.len() == cluster.seen.len() {
+            return found;
+        }
         found.members(cluster);
         found.groups(&cluster.seen);
         for seen in &cluster.seen {
@@ -175,8 +185,7 @@ impl Diagnosis {
                     "no-quorum",
                     None,
                     what,
-                    "restart a majority of the voters; if they are permanently lost, see `portcullis-node \
-                     restore --help`",
+                    "restart a majority of the voters; if they are permanently lost, see `portcullis status`",
                 );
                 continue;
             }
@@ -445,7 +454,7 @@ impl Diagnosis {
                 "unrestorable-backup",
                 None,
                 backups.warning.clone(),
-                "register their signing keys now; this is impossible after the cluster is lost",
+                "restore their accounts or register their signing keys now; this is impossible after the cluster is lost",
             );
         }
         let remedy = "start a node with --backup-dir; `portcullis backup status` explains failures";

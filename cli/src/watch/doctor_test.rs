@@ -113,6 +113,7 @@ fn what_the_metrics_of_a_node_show_is_found() {
         ("island_spool_limit 100\nisland_ready 1\nisland_spooled 80", "spool-near-bound 1"),
         ("island_spool_limit 100\nisland_ready 1\nisland_spooled 79", ""),
         ("island_spool_limit 100", "island-not-ready 1"),
+        ("island_superseded 1", "cluster-restored 1"),
     ] {
         let plant = |cluster: &mut Cluster| {
             (cluster.seen[0].before.samples, cluster.seen[0].now.samples) = (samples(metrics), samples(metrics))

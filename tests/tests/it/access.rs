@@ -125,9 +125,9 @@ fn r08_nobody_asks_without_a_session_and_none_begins_without_the_banner() {
     let screen = ["screen", "--name", "Nobody Inparticular"];
     without.run(&screen).fails(7, &["session-needed", "portcullis login"]);
     without.run(&["login", "--acknowledge", &"0".repeat(64)]).fails(2, &["does not match the current banner"]);
-    without.run(&["login"]).fails(2, &["cannot prompt to acknowledge the banner"]);
     let shown = without.run(&["login", "--acknowledge", "x"]).stderr;
     let digest = shown.split("current banner, ").nth(1).and_then(|rest| rest.split(';').next()).unwrap().to_string();
+    without.run(&["login"]).fails(2, &["cannot prompt to acknowledge the banner", &digest]);
     without.run(&["login", "--acknowledge", &digest]).ok();
     without.run(&screen).ok();
     assert_eq!(without.json(&["whoami"])["user"], "officer");

@@ -43,6 +43,7 @@ mod gateway;
 mod governance;
 mod guards;
 mod guide;
+mod helper_calls;
 mod images;
 mod import;
 mod input_limits;

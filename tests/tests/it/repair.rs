@@ -105,7 +105,8 @@ fn a_large_group_splits_and_an_admitted_node_takes_a_share() {
     expect(&cli, &["slots", "status"], |now| now["last"]["state"] == "done");
 
     cli.json(&["cluster", "add-node", "4", &playground.add_node(4, &[])]);
-    cli.json(&["placement", "repair", "resume"]);
+    let resumed = cli.json(&["placement", "repair", "resume"]);
+    assert!(!resumed["waits"].to_string().contains("paused"), "{resumed}");
     expect(&cli, &["cluster", "shares"], |now| now["nodes"][3]["percent"].as_u64() > Some(0));
     cli.json(&["placement", "repair", "pause"]);
     assert_eq!(BTreeSet::from_iter(listed(&cli)), before);

@@ -50,7 +50,8 @@ fn names(list: &Value) -> BTreeSet<String> {
 fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_is_found() {
     let playground = Playground::start_with(PlaygroundOptions { backups: true, ..PlaygroundOptions::default() });
     let (inland, port_address) = (playground.cli_of(1), playground.add_node(PORT, &["--port", "2404"]));
-    inland.json(&["cluster", "rebalance", "--add", &port_address, "--snapshot-mib", "77"]);
+    let rebalance = ["cluster", "rebalance", "--add", &port_address, "--snapshot-mib", "77"];
+    inland.run(&rebalance).ok().says(&["directory: replace the replica of node 4 with a mirror"]);
     let lookout =
         |cli: &Cli, name| cli.json(&["lookout", "create", "--name", name, "--action", "refer", "--reason", "r"]);
     lookout(&inland, KNOWN);
@@ -127,6 +128,11 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     let spools = ["--spool-dir", &first, "--spool-dir", &second];
     let (island, _) = old.node(PORT, &port_address, &[&at_the_port[..], &spools].concat());
     status_when(&port, "the spools are delivered", |status| status["spools"] == "ready" && status["spooled"] == 0);
+    status_when(&port, "the port knows of the restore", |status| status["restored_to"] == 12);
+    let overview = port.run(&["status"]).fails(4, &[]).json();
+    let problems = Vec::from_iter(overview["problems"].as_array().unwrap().iter().map(|it| it["code"].clone()));
+    assert_eq!(problems, [json!("cluster-restored")], "{overview}");
+    assert!(overview["nodes"].as_array().unwrap().iter().any(|it| it["node"] == PORT && it["state"] == "up"));
     // It is still an island, which uploads as it goes.
     crossings.push(cross(&port, "Marisol Quintanilla", "go", &["admitted"]));
     let status = status_when(&restored, "all is screened again and delivered", |status| {

@@ -57,13 +57,18 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
         (is_whole && gauge("backup_timestamp_seconds").is_some()).then_some(())
     });
 
+    // The auditor is the only second signer of a restore.
+    cli.run(&["suspend", "auditor", "--cause", "sco"]).ok();
+    status_when(&cli, 0, &["no-signers"]);
+    wait_for("doctor names the signer", SOON, || cli.run(&["doctor"]).stdout.contains("lapsed: auditor").then_some(()));
+
     playground.kill(2);
-    let status = status_when(&cli, 1, &["under-replicated", "node-down"]);
+    let status = status_when(&cli, 1, &["under-replicated", "node-down", "no-signers"]);
     assert_eq!((&status["failures_tolerated"], &status["problems"][1]["nodes"]), (&json!(0), &json!([2])), "{status}");
     cli.json(&["screen", "--name", "Ottilie Vandermolen"]);
 
     playground.kill(3);
-    let status = status_when(&cli, 4, &["no-quorum", "node-down"]);
+    let status = status_when(&cli, 4, &["no-quorum", "node-down", "no-signers"]);
     assert_eq!((&status["node"], &status["failures_tolerated"]), (&json!(4), &json!(-1)), "{status}");
     assert_eq!(status["problems"][0]["nodes"], json!([2, 3]));
 }

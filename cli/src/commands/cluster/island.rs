@@ -1,15 +1,21 @@
 //! `island` and `drill`: ports that keep operating offline.
 
+use std::time::Duration;
+
 use cli_base::error::CliError;
 use cli_base::system::SystemClock;
-use client::v1;
+use client::{Client, v1};
 use model::access::function::Function;
 use model::base::limits::{ISLAND_HOURS_MAX, PAGE_DEFAULT, PAGE_MAX};
 use model::base::time::Clock;
+use model::cluster::overview::CLUSTER_RESTORED;
 use serde::Serialize;
 
 use crate::context::Globals;
 use crate::view::island::{Backlog, Drill, LateHits, Report};
+
+/// How long a node that is cut off may take to say whether the cluster was restored.
+const OVERVIEW_MAX: Duration = Duration::from_secs(3);
 
 /// The commands about islands.
 #[derive(Debug, clap::Subcommand)]
@@ -94,7 +100,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let hours = match command {
         Command::Authorise { hours } => Some(hours),
         Command::Withdraw => None,
-        Command::Status => return globals.output.show(&status(globals).await?, Backlog::to_text),
+        Command::Status => return show_status(globals).await,
         Command::LateHits { limit, page_token } => {
             let client = globals.client_for(Function::IslandAuthorise)?;
             let page = client.late_hits(v1::LateHitsRequest { page_size: limit, page_token }).await?;
@@ -114,6 +120,39 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Some(until) => format!("Port {port} may be an island until {until}."),
         None => format!("Port {port} may no longer operate as an island."),
     })
+}
+
+/// The status of a node that is from before a restore.
+#[derive(Serialize)]
+struct Superseded {
+    #[serde(flatten)]
+    backlog: Backlog,
+    /// The restored node that takes its uploads.
+    restored_to: Option<u64>,
+}
+
+async fn show_status(globals: &Globals) -> Result<(), CliError> {
+    let client = globals.client_for(Function::ClusterStatus)?;
+    let backlog = Backlog::from(client.island_status().await?);
+    let Some(problem) = restore_found(&client, &backlog).await else {
+        return globals.output.show(&backlog, Backlog::to_text);
+    };
+    globals.output.show(&Superseded { backlog, restored_to: problem.nodes.first().copied() }, |it| {
+        let (status, spooled) = (it.backlog.status.to_text(), it.backlog.decisions_spooled);
+        format!("{}.\n{}.\n{status}Decisions to deliver: {spooled} on this node.", problem.text, problem.next_step)
+    })
+}
+
+/// What the node says of a restored cluster, if it is cut off and has found one.
+async fn restore_found(client: &Client, Backlog { status, .. }: &Backlog) -> Option<v1::OverviewProblem> {
+    let now = SystemClock.now().rfc3339();
+    let is_drilled = status.drill.as_ref().is_some_and(|drill| drill.nodes.contains(&status.node) && drill.until > now);
+    if status.connected || is_drilled || status.spools == "removed" {
+        return None;
+    }
+    let overview = tokio::time::timeout(OVERVIEW_MAX, client.overview()).await.ok()?.ok()?;
+    let is_own = overview.node == status.node;
+    overview.problems.into_iter().find(|problem| is_own && problem.code == CLUSTER_RESTORED)
 }
 
 async fn status(globals: &Globals) -> Result<Backlog, CliError> {

@@ -102,7 +102,7 @@ async fn plan(globals: &Globals, request: v1::PlanRecoveryRequest, out: &Path) -
         if !answer.plan.is_empty() {
             let (signed, note) = parse(&answer.plan).map_err(CliError::Failed)?;
             write(out, &signed)?;
-            return show(globals, &signed, &note);
+            return show(globals, &signed, &note, out);
         }
         output::note(answer.progress);
     }
@@ -119,7 +119,7 @@ fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliE
         signed.signatures = note.signatures.iter().map(ToString::to_string).collect();
         write(path, &signed)?;
     }
-    show(globals, &signed, &note)
+    show(globals, &signed, &note, path)
 }
 
 async fn apply(globals: &Globals, path: &Path, wait: u64) -> Result<(), CliError> {
@@ -168,8 +168,28 @@ fn write(path: &Path, signed: &SignedPlan) -> Result<(), CliError> {
 }
 
 /// Shows exactly the text that is signed.
-fn show(globals: &Globals, signed: &SignedPlan, note: &Note) -> Result<(), CliError> {
+fn show(globals: &Globals, signed: &SignedPlan, note: &Note, path: &Path) -> Result<(), CliError> {
     let names = Vec::from_iter(note.signatures.iter().map(|signature| signature.name.as_str()));
-    let names = if names.is_empty() { "nobody".to_string() } else { names.join(", ") };
-    globals.output.show(signed, |_| format!("{}\nSigned by {names}. It needs two people's signatures.", note.text))
+    globals.output.show(signed, |_| format!("{}\n{}", note.text, next_step(&names, path)))
+}
+
+fn next_step(signers: &[&str], path: &Path) -> String {
+    let approve = format!("run `portcullis {NAME} approve {} --accept-the-loss`", path.display());
+    match signers {
+        [] => format!("Nobody has signed yet. Two people must each {approve}."),
+        [first] => format!("Signed by {first}. A second person must {approve}."),
+        _ => format!("Signed by {}. Run `portcullis {NAME} apply {}`.", signers.join(", "), path.display()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_second_signer_is_told_to_apply_the_plan() {
+        let step = |signers: &[&str]| next_step(signers, Path::new("plan.json"));
+        assert!(step(&[]).contains("approve plan.json") && step(&["ann"]).contains("approve plan.json"));
+        assert_eq!(step(&["ann", "bob"]), "Signed by ann, bob. Run `portcullis recover-group apply plan.json`.");
+    }
 }

@@ -6,7 +6,7 @@ use cli_base::error::CliError;
 use cli_base::text::span;
 use client::{ClientError, ErrorKind, v1};
 use model::access::function::Function;
-use model::cluster::overview::State;
+use model::cluster::overview::{CLUSTER_RESTORED, State};
 
 use crate::context::Globals;
 use crate::messages;
@@ -77,7 +77,9 @@ fn to_text(overview: &v1::OverviewResponse) -> String {
         ("Automatic repair", repair(&overview.repair.clone().unwrap_or_default())),
         ("Last backup", backup(&overview.backup.clone().unwrap_or_default())),
     ];
-    let mut text = columns(&[], rows.map(|(label, value)| vec![label.to_string(), value]));
+    // After a restore, the other rows would describe the old cluster.
+    let shown = if overview.problems.iter().any(|it| it.code == CLUSTER_RESTORED) { 1 } else { rows.len() };
+    let mut text = columns(&[], rows.into_iter().take(shown).map(|(label, value)| vec![label.to_string(), value]));
     for problem in &overview.problems {
         let _ =
             write!(text, "\n{} {}: {}\n    -> {}\n", problem.severity, problem.code, problem.text, problem.next_step);
@@ -123,6 +125,13 @@ mod tests {
     fn the_exit_code_follows_the_state() {
         let code = |state: &str| outcome(state).map_or_else(|error| error.exit() as u8, |()| 0);
         assert_eq!(["healthy", "warning", "degraded", "unavailable", "new"].map(code), [0, 0, 1, 4, 1]);
+    }
+
+    #[test]
+    fn a_node_from_before_a_restore_shows_nothing_of_the_old_cluster() {
+        let problems = vec![v1::OverviewProblem { code: CLUSTER_RESTORED.into(), ..Default::default() }];
+        let text = to_text(&v1::OverviewResponse { problems, ..Default::default() });
+        assert!(text.contains(CLUSTER_RESTORED) && !text.contains("Last backup"), "{text}");
     }
 
     #[test]

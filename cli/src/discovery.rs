@@ -63,7 +63,7 @@ where
     join_all(taken).await
 }
 
-/// Fails if no node answered, or if one refused in a way that must not be repeated.
+/// Fails if no node answered.
 pub(crate) fn check<'a, T: 'a>(answers: impl IntoIterator<Item = &'a Result<T, ClientError>>) -> Result<(), CliError> {
     let answers = Vec::from_iter(answers);
     refusal(answers.iter().copied())?;
@@ -73,17 +73,34 @@ pub(crate) fn check<'a, T: 'a>(answers: impl IntoIterator<Item = &'a Result<T, C
     }
 }
 
-/// Fails if a node refused in a way that counts towards a suspension. A loop that polls must end then.
+/// Fails if the nodes refuse in a way that counts towards a suspension. A loop that polls must end then. If another node
+/// answers, the one that refuses is only out of date.
 pub(crate) fn refusal<'a, T: 'a>(
     answers: impl IntoIterator<Item = &'a Result<T, ClientError>>,
 ) -> Result<(), CliError> {
-    let mut errors = answers.into_iter().filter_map(|answer| answer.as_ref().err());
-    errors.find(|error| error.counts_against_account()).map_or(Ok(()), |error| Err(error.clone().into()))
+    let errors: Option<Vec<&ClientError>> = answers.into_iter().map(|answer| answer.as_ref().err()).collect();
+    match errors.into_iter().flatten().find(|error| error.counts_against_account()) {
+        Some(error) => Err(error.clone().into()),
+        None => Ok(()),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn polling_ends_at_a_refusal_unless_another_node_answers() {
+        let error = |code: &str| {
+            let invalid = model::base::error::Invalid::new("field", "no".into());
+            Err::<(), _>(ClientError { code: code.into(), ..ClientError::from(invalid) })
+        };
+        assert!(refusal(&[error("unavailable"), error("FUNC")]).is_err());
+        assert!(refusal(&[Ok(()), error("FUNC")]).is_ok());
+        let silent = [error("unavailable"), error("unavailable")];
+        assert!(refusal(&silent).is_ok());
+        assert!(check(&silent).is_err_and(|error| error.to_string().contains("no node answered")));
+    }
 
     #[test]
     fn discovery_is_on_for_several_endpoints_unless_the_variable_says_otherwise() {

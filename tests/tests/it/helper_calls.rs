@@ -7,11 +7,10 @@ use serde_json::json;
 
 const SOON: Duration = Duration::from_secs(30);
 
-/// Leaves a sample user one function, and returns a command line whose context lists no duties.
+/// Leaves a sample user one function, and returns that user's command line.
 fn with_only(playground: &Playground, user: &str, function: &str) -> Cli {
     playground.cli_as("policy-officer").json(&["role", "put", user, "--function", function]);
     let context = Context::read(&playground.path(&format!("data/context-{user}.json")));
-    let context = context.with(&format!("only-{user}"), "identities", json!([]));
     for endpoint in context.endpoints() {
         let at_node = playground.cli_with(&context.with("at-node", "endpoints", json!([endpoint])).path);
         wait_for("the node knows the role", SOON, || {

@@ -29,7 +29,7 @@ impl Alerts {
     }
 }
 
-/// A fault of the unreliable place, which is 0 or 1. It waits until there is an object; `number` selects one.
+/// A fault of the unreliable place, which is 0 or 1. It waits until a manifest lists an object; `number` selects one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Trouble {
     /// It fails for one node, or for all.
@@ -96,7 +96,7 @@ impl Inner {
         let pick = |number: u64| listed.iter().nth((number % listed.len().max(1) as u64) as usize);
         match trouble {
             Trouble::Outage { place, node, failure, for_ms } => {
-                places.objects.first_key_value()?;
+                listed.first()?;
                 places.outages.push(Outage { place, node, failure, until_ms: now + for_ms });
             }
             Trouble::Damage { place, number, is_removed } => {

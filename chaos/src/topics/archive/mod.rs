@@ -90,7 +90,13 @@ fn draw(world: &mut World, rng: &mut Rng) {
     for (after_ms, awaits_the_year, trouble) in troubles {
         world.faults.push(Fault { at_ms: start_ms + after_ms, kind: Kind::Archive { trouble, awaits_the_year } });
     }
-    if world.port.is_none() {
+    if world.port.is_some() {
+        // A leader whose clock is far ahead would end the local period early.
+        world.faults.retain(|fault| match fault.kind {
+            Kind::ClockJump { by_ms, for_ms, .. } => (fault.at_ms + for_ms).saturating_add_signed(by_ms) < start_ms,
+            _ => true,
+        });
+    } else {
         let kind = Kind::Transfer { group: FIRST.number(), to: rng.between(1, world.nodes) };
         world.faults.push(Fault { at_ms: start_ms + rng.between(2_500, 6_000), kind });
     }

@@ -1,4 +1,4 @@
-//! The subscriber keeps a few subscriptions of three people each, reads and acknowledges their hits, and replaces them.
+//! The subscriber keeps a few subscriptions of four people each, reads and acknowledges their hits, and replaces them.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::history::{Answer, Call};
 use crate::workload::{CALL_DEADLINE, Desk};
 
 const SUBSCRIPTIONS: usize = 3;
-const ROWS: usize = 3;
+const ROWS: usize = 4;
 const POLL: Duration = Duration::from_secs(1);
 /// Of one request. After a night, it is too old for any further attempt.
 const ATTEMPTS: usize = 3;
@@ -24,7 +24,8 @@ pub(super) async fn work(mut desk: Desk, listed: Listed) {
         if open.len() < SUBSCRIPTIONS && (open.is_empty() || desk.rng.percent(50)) {
             open.extend(subscribe(&mut desk, &listed).await);
         } else if open.len() == SUBSCRIPTIONS && desk.rng.percent(15) {
-            let id = open.remove(desk.rng.below(SUBSCRIPTIONS as u64) as usize);
+            // The first one lives through all faults.
+            let id = open.remove(desk.rng.between(1, SUBSCRIPTIONS as u64 - 1) as usize);
             cancel(&desk, &id).await;
         }
         // Unread hits have time to be withdrawn.

@@ -254,6 +254,11 @@ pub enum Kind {
         trouble: Trouble,
         awaits_the_year: bool,
     },
+    /// A port that is being added is cut off from the other nodes as soon as the layout names it.
+    CutNewPort {
+        node: u64,
+        for_ms: u64,
+    },
     /// Syncs of a node's records mirrors hang, so each stops at its next change.
     StallMirrors {
         node: u64,
@@ -333,6 +338,7 @@ impl Kind {
             Self::CutFromShard { .. } => "node cut off from a shard",
             Self::Archive { trouble, .. } => trouble.name(),
             Self::StallMirrors { .. } => "mirrors stalled",
+            Self::CutNewPort { .. } => "new port cut off",
         }
     }
 
@@ -358,6 +364,7 @@ impl Kind {
             | Self::Program { node, .. }
             | Self::CutFromShard { node, .. }
             | Self::StallMirrors { node, .. }
+            | Self::CutNewPort { node, .. }
             | Self::LoseNode { node }
             | Self::RemoveNode { node } => *node >= number,
             Self::Partition { a, b, .. } | Self::Delay { a, b, .. } | Self::Hold { a, b, .. } => (*a).max(*b) >= number,

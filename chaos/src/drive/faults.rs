@@ -394,6 +394,16 @@ impl Driver {
                     self.harm(sim, Kind::Partition { a: node, b: holder, for_ms }, now);
                 }
             }
+            Kind::CutNewPort { node, for_ms } => {
+                if self.is_in_a_layout(node) {
+                    return self.harm(sim, Kind::Split { nodes: vec![node], for_ms }, now);
+                }
+                let again = crate::fault::Fault { at_ms: now + 50, kind };
+                if again.at_ms < self.world.calm_at_ms() {
+                    self.faults.insert(self.faults.partition_point(|it| it.at_ms <= again.at_ms), again);
+                }
+                return false;
+            }
             Kind::StallMirrors { node, for_ms } => {
                 self.nodes.get(&node).into_iter().for_each(|host| host.disk.stall_mirrors(true));
                 self.heal_at(now + for_ms, Heal::Mirrors(node));

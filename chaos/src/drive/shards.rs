@@ -25,6 +25,12 @@ impl Driver {
         self.nodes.get(&node)?.slot.inside().groups.clone()
     }
 
+    /// Whether some node's layout has this port.
+    pub(super) fn is_in_a_layout(&self, port: u64) -> bool {
+        let mut layouts = self.nodes.keys().filter_map(|node| self.groups_of(*node)?.layout().ok()?);
+        layouts.any(|layout| layout.ports.keys().any(|node| node.0 == port))
+    }
+
     /// The voters of each group, by its most advanced copy.
     pub(super) fn voters(&self) -> Voters {
         let mut copies = Vec::new();

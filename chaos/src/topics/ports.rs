@@ -19,6 +19,7 @@ pub const TOPIC: Topic = Topic {
         "a traveller crossed at two islands",
         "a lane showed a crossing of another port",
         "an added port was an island",
+        "fault: new port cut off",
         "late hits were listed at two ports",
         "two ports were islands at once",
     ],
@@ -41,7 +42,8 @@ fn draw(world: &mut World, rng: &mut Rng) {
     }
     let return_ms = world.settle_ms + world.faulty_ms + 5_000;
     for node in world.islands() {
-        let for_ms = rng.between(4_000, 9_000);
+        // An added port needs time to become ready.
+        let for_ms = rng.between(4_000, if node > world.nodes { 5_000 } else { 9_000 });
         cut_off(world, rng, node, (return_ms - for_ms, for_ms));
     }
 }
@@ -86,11 +88,15 @@ fn add_port_later(world: &mut World, rng: &mut Rng) {
         Some(_) => Kind::Rebalance { add: vec![node], drain: Vec::new() },
         None => Kind::AddNode { node, learner: true },
     };
-    let at_ms = world.settle_ms + rng.between(6_000, 12_000);
+    let at_ms = world.settle_ms + rng.between(3_000, 9_000);
     world.faults.push(Fault { at_ms, kind });
-    if rng.percent(40) {
-        let kind = Kind::Split { nodes: vec![node], for_ms: rng.between(2_000, 4_000) };
-        world.faults.push(Fault { at_ms: at_ms + rng.between(100, 900), kind });
+    if rng.percent(50) {
+        let for_ms = rng.between(2_500, 4_000);
+        let kind = match world.sharded {
+            Some(_) => Kind::CutNewPort { node, for_ms },
+            None => Kind::Split { nodes: vec![node], for_ms },
+        };
+        world.faults.push(Fault { at_ms: at_ms + rng.between(1, 100), kind });
     }
 }
 

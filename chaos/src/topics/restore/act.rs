@@ -29,10 +29,13 @@ use crate::{event, host};
 const STREAM: u64 = 4_001;
 /// Above every id of the lost cluster.
 const FIRST_MEMBER: u64 = 101;
-/// The travellers of each of the four phases: before the restore, two rounds of faults, and afterwards.
+/// The travellers before the restore, and before each fault. The rest come afterwards.
 const BATCH: usize = TRAVELLERS.len() / 4;
 /// The share of the worlds whose audit key is rotated after the last backup.
 const KEY_LOST_PERCENT: u64 = 75;
+/// Of those whose port is stopped in order for its `--join`, and of those with two faults. Both take long.
+const ORDERLY_PERCENT: u64 = 20;
+const SECOND_FAULT_PERCENT: u64 = 35;
 
 /// The time for a step while nothing is wrong.
 const SOON: Duration = Duration::from_secs(15);
@@ -59,19 +62,21 @@ pub async fn play(stage: Stage) -> Step {
     oracle::all_acknowledged(&lane.encounters, BATCH)?;
 
     let plan = restore(&stage, backups, &members).await?;
+    let contact = FIRST_MEMBER + rng.below(members.len() as u64);
+    stage.set_up(port, move |config, _| config.start = Start::Join(host::address(contact))).await;
+    let restart = if rng.percent(ORDERLY_PERCENT) { Kind::Bounce { node: port } } else { crash(port, &mut rng) };
+    stage.fault(restart).await;
+    // The port needs seconds to find the new cluster, so these come before its upload.
     let (agent, mut lookouts) = (stage.client(AGENT, members.clone(), CALL_DEADLINE)?, Lookouts::new());
     enter_lookouts(&agent, 0, &mut lookouts).await?;
 
-    let contact = FIRST_MEMBER + rng.below(members.len() as u64);
-    stage.set_up(port, move |config, _| config.start = Start::Join(host::address(contact))).await;
-    let (listed_ms, is_orderly) = (trace.now_ms(), rng.percent(50));
-    stage.fault(if is_orderly { Kind::Bounce { node: port } } else { crash(port, &mut rng) }).await;
-    for round in 1..=2 {
+    let (listed_ms, rounds) = (trace.now_ms(), if rng.percent(SECOND_FAULT_PERCENT) { 2 } else { 1 });
+    for round in 1..=rounds {
         let taken = Upload::of(&stage, port, &members).await.taken;
         let harm = harm_the_next_upload(&stage, (port, contact), (&members, taken), &mut rng);
         join(lane.work(round * BATCH..(round + 1) * BATCH), harm).await.1?;
     }
-    lane.work(3 * BATCH..TRAVELLERS.len()).await;
+    lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
     let encounters = lane.encounters;
     oracle::marked_as_old(&encounters, lost_ms)?;
     if encounters.iter().any(|it| it.asked_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it)) {
@@ -269,7 +274,7 @@ async fn has_the_backups(stage: &Stage, members: &[u64], plan: &Plan) -> Step {
 
 async fn has_late_hits(chief: &Client, encounters: &[Encounter], lookouts: &Lookouts) -> Step {
     // The newest come first, and the first act's are older.
-    let request = v1::LateHitsRequest { page_size: 4 * TRAVELLERS.len() as u32, ..Default::default() };
+    let request = v1::LateHitsRequest { page_size: 100, ..Default::default() };
     oracle::screened_again(&chief.late_hits(request).await.map_err(said)?.answers, encounters, lookouts)
 }
 

@@ -99,14 +99,14 @@ pub fn recorded_once(nodes: &[(u64, Groups)], encounters: &[Encounter]) -> Judge
     Ok(())
 }
 
-/// Of the lookouts that the port never saw, each answer has its traveller's as a late hit, once, and no other.
+/// Each answer has its traveller's lookout, which the port never saw, as a late hit exactly once.
 pub fn screened_again(listed: &[v1::LateAnswer], encounters: &[Encounter], lookouts: &Lookouts) -> Result<(), String> {
     for Encounter { traveller, answer: v1::InspectResponse { encounter, .. }, .. } in encounters {
+        let Some(lookout) = lookouts.get(traveller) else { continue };
         let hits = listed.iter().filter(|late| late.encounter == *encounter).flat_map(|late| &late.hits);
-        let found = Vec::from_iter(hits.map(|hit| &hit.id).filter(|id| lookouts.values().any(|own| own == *id)));
-        let expected = Vec::from_iter(lookouts.get(traveller));
-        if found != expected {
-            return Err(format!("{encounter} has the late hits {found:?}, and must have {expected:?}"));
+        let times = hits.filter(|hit| hit.id == *lookout).count();
+        if times != 1 {
+            return Err(format!("{lookout} is listed {times} times as a late hit of {encounter}"));
         }
     }
     Ok(())

@@ -10,7 +10,7 @@ use model::cluster::recovery::{Plan, SignedPlan};
 use super::ground::{self, Target, groups_of};
 use super::load::Load;
 use super::oracle::{self, Story};
-use super::{ALL_LOST, CARRIED, FROM_BACKUP, FROM_SURVIVOR, LEASE, Loss, RETURNED, STREAM, location};
+use super::{ALL_LOST, CARRIED, FROM_BACKUP, FROM_SURVIVOR, Loss, RETURNED, STREAM, location};
 use crate::disk::Left;
 use crate::drive::Stage;
 use crate::event;
@@ -88,8 +88,10 @@ pub(super) async fn play(stage: Stage) -> Result<(), String> {
     let mut faults = vec![(begun_ms, lost_ms)];
     faults.extend(crash_ms.map(|at_ms| (at_ms, at_ms + DOWN_MS)));
     if loss.is_cut_off {
-        // The old replicas get time to acknowledge a write that they must not.
-        pause(LEASE.as_millis() as u64 / 2).await;
+        // The old replicas get the chance to acknowledge a write that they must not.
+        while !load.has_tried_stranded(done_ms) {
+            pause(100).await;
+        }
         faults.push((trace.now_ms(), trace.now_ms()));
         stage.heal().await;
         pause(2_000).await;

@@ -57,6 +57,8 @@ pub(super) struct Served {
 pub(super) struct Book {
     pub written: Vec<Written>,
     pub served: Vec<Served>,
+    /// When the stranded writer began the last subject record that it was told anything about.
+    stranded_ms: u64,
     /// The wanted travellers who got GO: the lookout, when, and from whom.
     pub cleared: Vec<(Written, u64, String)>,
 }
@@ -102,6 +104,11 @@ impl Load {
     pub fn has_written(&self, is_lookout: bool, since_ms: u64) -> bool {
         let is_it = |it: &Written| it.is_in_target && it.is_lookout == is_lookout && it.begun_ms >= since_ms;
         self.desk.book().written.iter().any(is_it)
+    }
+
+    /// Whether the lost nodes were asked for a subject record after a moment, whatever came of it.
+    pub fn has_tried_stranded(&self, since_ms: u64) -> bool {
+        self.desk.book().stranded_ms >= since_ms
     }
 
     pub fn stop(self) -> Book {
@@ -153,6 +160,9 @@ impl Desk {
             if failure.is_none() {
                 let acknowledged_ms = ended_ms;
                 book.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
+            }
+            if writer == Writer::Stranded && !is_lookout {
+                book.stranded_ms = begun_ms;
             }
             if writer == Writer::Rest {
                 book.served.push(Served { is_lane: false, begun_ms, ended_ms, failure });

@@ -31,7 +31,6 @@ pub const TOPIC: Topic = Topic {
         "vetting: a known match was not reported",
         "vetting: a withdrawn hit",
         "vetting: a match was reported again",
-        "vetting: a subscription was interrupted",
         "vetting: a cancelled subscription was gone",
     ],
     bugs: &[

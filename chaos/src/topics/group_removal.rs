@@ -48,13 +48,13 @@ fn draw(world: &mut World, rng: &mut Rng) {
     let mut kinds = vec![Kind::RemoveGroup { group: group as u16, to: to as u16 }];
     let on = |cue, fault| Kind::On { cue, fault: Box::new(fault) };
     // It returns with old routes, and the removal that waited for it follows at once.
-    kinds.extend(away(world, (8_000, 16_000), rng).map(|fault| on(Cue::SlotsMoving, fault)));
+    kinds.extend(away(world, (16_000, 24_000), rng).map(|fault| on(Cue::SlotsMoving, fault)));
     // It learns of the removal when the others have deleted the group.
     kinds.extend(away(world, (1_000, 5_000), rng).map(|fault| on(Cue::GroupRemoved, fault)));
     if world.sharded.is_some() && rng.percent(60) {
         let port = world.sharded.as_ref().and_then(|sharding| sharding.port).filter(|_| rng.percent(60));
         let node = port.unwrap_or_else(|| rng.between(1, world.nodes));
-        let stall = Kind::StallMirrors { node, for_ms: rng.between(12_000, 22_000) };
+        let stall = Kind::StallMirrors { node, for_ms: rng.between(20_000, 30_000) };
         kinds.extend((!is_spared(world, node)).then(|| on(Cue::SlotsMoving, stall)));
     }
     world.faults.extend(kinds.into_iter().map(|kind| Fault { at_ms, kind }));

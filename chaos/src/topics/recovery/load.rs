@@ -40,7 +40,7 @@ pub(super) enum Writer {
     Target,
     /// Writes to the other groups, through the same nodes.
     Rest,
-    /// Writes to the lost group, through the lost nodes.
+    /// Writes subject records to the lost group, through the lost nodes.
     Stranded,
 }
 
@@ -150,8 +150,8 @@ impl Desk {
             pause(rng.between(100, if is_in_target { 400 } else { 1_500 })).await;
             // None if the other groups have no slots.
             let Some(request) = (0..4_096).map(|_| client.new_request_id()).find(fits) else { return };
-            // A stranded lookout only waits for the directory.
-            let is_lookout = number.is_multiple_of(if writer == Writer::Stranded { 6 } else { 2 });
+            // After one stranded lookout, every later record would wait for its watch mark, and no lease would be needed.
+            let is_lookout = writer != Writer::Stranded && number.is_multiple_of(2);
             let (id, name, begun_ms) = (RecordId::of_request(request), name(&mut rng), self.trace.now_ms());
             let told = create(&client, request.to_string(), &name, is_lookout).await;
             let (ended_ms, failure) = (self.trace.now_ms(), told.err().map(|error| error.to_string()));
@@ -161,7 +161,7 @@ impl Desk {
                 let acknowledged_ms = ended_ms;
                 book.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
             }
-            if writer == Writer::Stranded && !is_lookout {
+            if writer == Writer::Stranded {
                 book.stranded_ms = begun_ms;
             }
             if writer == Writer::Rest {

@@ -30,7 +30,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 fn unready(case: &Case<'_>) -> Findings {
     let ports = PORT_CHIEFS.into_iter().zip(case.run.world.islands());
-    let started = ports.filter(|(_, node)| case.run.closed && case.run.stood.contains_key(node));
+    let started = ports.filter(|(_, node)| case.run.stood.contains_key(node));
     let is_ready = |it: &Operation| matches!(&it.call, Call::Operate { what } if what == READY);
     let never = started.filter(|(chief, _)| !case.operations.iter().any(|it| it.user == *chief && is_ready(it)));
     never.map(|(_, node)| (case.run.trace.now_ms(), format!("the port on node {node} never became ready"))).collect()

@@ -1,6 +1,7 @@
 //! Faults that begin at a step of a readmission or of a group's removal, whenever that comes.
 
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::slots::SlotSet;
 use serde::{Deserialize, Serialize};
 
 use super::Driver;
@@ -21,6 +22,8 @@ pub enum Cue {
     Readmitted,
     /// Slots move while a group is to be removed.
     SlotsMoving,
+    /// Other groups have adopted all its slots.
+    Emptied,
     /// Some replica of the directory has applied the removal.
     GroupRemoved,
 }
@@ -55,6 +58,10 @@ impl Driver {
             }
             Cue::Readmitted => reset.is_some() && !self.orders.changes_pending(),
             Cue::SlotsMoving => self.removing.is_some() && self.is_moving(),
+            Cue::Emptied => self.removing.is_some_and(|group| {
+                let (seen, founded) = (self.sight.seen(), self.world.records_groups);
+                !seen.adoptions.is_empty() && SlotSet::all().iter().all(|slot| seen.owner(slot, founded) != group)
+            }),
             Cue::GroupRemoved => self.removing.is_some_and(|group| self.sight.seen().removed.contains_key(&group)),
         }
     }

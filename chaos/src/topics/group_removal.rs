@@ -47,8 +47,10 @@ fn draw(world: &mut World, rng: &mut Rng) {
     let at_ms = (world.settle_ms + rng.below(3_000)).max(added_ms.map_or(0, |added_ms| added_ms + 2));
     let mut kinds = vec![Kind::RemoveGroup { group: group as u16, to: to as u16 }];
     let on = |cue, fault| Kind::On { cue, fault: Box::new(fault) };
-    // It returns with old routes, and the removal that waited for it follows at once.
-    kinds.extend(away(world, (16_000, 24_000), rng).map(|fault| on(Cue::SlotsMoving, fault)));
+    // It returns with old routes.
+    let during_the_move = away(world, (16_000, 24_000), rng);
+    let has_outage = during_the_move.is_some();
+    kinds.extend(during_the_move.map(|fault| on(Cue::SlotsMoving, fault)));
     // It learns of the removal when the others have deleted the group.
     kinds.extend(away(world, (1_000, 5_000), rng).map(|fault| on(Cue::GroupRemoved, fault)));
     if world.sharded.is_some() && rng.percent(60) {
@@ -56,6 +58,10 @@ fn draw(world: &mut World, rng: &mut Rng) {
         let node = port.unwrap_or_else(|| rng.between(1, world.nodes));
         let stall = Kind::StallMirrors { node, for_ms: rng.between(20_000, 30_000) };
         kinds.extend((!is_spared(world, node)).then(|| on(Cue::SlotsMoving, stall)));
+    }
+    if !has_outage {
+        // The move ends some seconds after the last adoption, and the removal then waits for this node.
+        kinds.extend(away(world, (11_000, 14_000), rng).map(|fault| on(Cue::Emptied, fault)));
     }
     world.faults.extend(kinds.into_iter().map(|kind| Fault { at_ms, kind }));
 }

@@ -195,9 +195,13 @@ impl<'a> Planner<'a> {
         (is_stuck || !awaited.is_disjoint(self.dead)).then_some(Decision::Abandon(order.id))
     }
 
-    /// The group of the automatic move that is under way, if that can finish. One that is stuck holds up no rebuild.
+    fn current(&self) -> Option<&'a Move> {
+        self.situation.repair.current(self.situation.applied.as_ref())
+    }
+
+    /// The group that is being rebuilt, if that can finish. One that is stuck holds up no other.
     fn busy_group(&self) -> Option<GroupId> {
-        let last = self.situation.repair.current(self.situation.applied.as_ref())?;
+        let last = self.current().filter(|last| last.reason == Reason::Rebuild)?;
         let (wanted, voters) = (self.wanted.get(&last.group)?, self.voters(last.group));
         let is_well = |node: &NodeId| match self.situation.reports.get(node) {
             Some(report) => self.cluster.is_alive(*node) && !report.is_ailing,
@@ -226,11 +230,22 @@ impl<'a> Planner<'a> {
             } else if self.leader(group).is_none() {
                 format!("{group} has no leader")
             } else {
-                return Some(self.moving(Reason::Rebuild, group, before, after));
+                return Some(self.first(self.moving(Reason::Rebuild, group, before, after)));
             };
             reason.get_or_insert(wait);
         }
         reason.map(Decision::Wait)
+    }
+
+    /// Calls off a less urgent move that is still copying, so that one copy runs at a time.
+    fn first(&self, mut rebuild: Decision) -> Decision {
+        if let Decision::Move(next, placement) = &mut rebuild
+            && let Some(last) = self.current().filter(|last| last.reason != Reason::Rebuild && last.group != next.group)
+            && self.voters(last.group) == last.before
+        {
+            placement.voters.insert(last.group.number(), last.before.clone());
+        }
+        rebuild
     }
 
     /// A group's voters with as few dead ones as possible, and in a sharded cluster in the right number.

@@ -195,7 +195,7 @@ fn one_group_moves_at_a_time_and_a_dead_target_is_replaced() {
 }
 
 #[test]
-fn a_rebuild_waits_for_a_balance_until_its_target_is_dead() {
+fn a_rebuild_calls_off_a_balance_that_is_still_copying() {
     let mut it = sharded(&[0; 7], &[GIB; 7]);
     it.admit(8, 0);
     let Decision::Move(balance, placement) = decide(&it) else { panic!("{:?}", decide(&it)) };
@@ -203,13 +203,8 @@ fn a_rebuild_waits_for_a_balance_until_its_target_is_dead() {
     it.begin(balance.clone(), placement);
     let other = *(&nodes(1..=7) - &balance.before).first().expect("a node outside the group");
     it.kill(other.0);
-    assert!(it.waits_for("is next"), "{:?}", decide(&it));
-
-    let mut stuck = it.clone();
-    stuck.set_alive(8, false);
-    assert!(stuck.waits_for("is next"), "one missed probe starts nothing: {:?}", decide(&stuck));
-    stuck.kill(8);
-    assert!(matches!(decide(&stuck), Decision::Move(next, _) if next.reason == Reason::Rebuild));
+    let Decision::Move(next, placement) = decide(&it) else { panic!("{:?}", decide(&it)) };
+    assert_eq!((next.reason, &placement.voters[&balance.group.number()]), (Reason::Rebuild, &balance.before));
 
     it.settle();
     assert_eq!(it.repair.dead_voter(&it.cluster), None);

@@ -34,6 +34,10 @@ struct Done {
     carried: Option<Mark>,
 }
 
+fn require_current(group: &Group, recovery: &Recovery) -> Result<()> {
+    if group.log_start() == recovery.first { Ok(()) } else { Err(unfit("another recovery has replaced this one")) }
+}
+
 impl Recoverer {
     /// Returns once the group runs here, or another recovery has replaced this one.
     pub(super) async fn rebuild(&self, group: &Group, recovery: &Recovery) -> Result<()> {
@@ -67,6 +71,7 @@ impl Recoverer {
             sleep_until(done.fenced_at).await;
         }
         let others = self.cut_off_old_log(recovery).await?;
+        require_current(group, recovery)?;
 
         // Any copy will do that has what the plan promises, so no single node is needed.
         let survey = self.survey(group).await?;
@@ -93,6 +98,8 @@ impl Recoverer {
         }
 
         let (around, start) = (self.surroundings(id, holdings, others).await?, (id, recovery.first));
+        // A replaced recovery's log would look like the newest copy to its successor.
+        require_current(group, recovery)?;
         reseed.start(recovery.ordered, move |view| resume(view, start, &around)).await?;
         self.note(id, format!("the group was rebuilt from entry {}, and starts again at {}", own.index, start.1));
         Ok(())

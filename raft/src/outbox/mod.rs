@@ -197,9 +197,12 @@ async fn acknowledge(group: Group, each: AcknowledgeEach, metrics: GroupMetrics)
         true => Command::AcknowledgeEach(each),
         false => Command::Acknowledge(each.by_cursors()),
     };
-    let error = match group.propose(&of_the_cluster(command), DELIVERY_DEADLINE).await {
-        Ok(Outcome::Done(())) => return Done::Acknowledgement(count),
-        Ok(other) => GroupError::Refused { group: group.id(), reason: format!("its outcome is {}", other.name()) },
+    // Only the leader delivers, and it needs no lease to forget what others have taken.
+    let proposed = timeout(DELIVERY_DEADLINE, group.propose_here(of_the_cluster(command))).await;
+    let late = || GroupError::Unknown { group: group.id(), reason: "it was not committed in time".into() };
+    let error = match proposed.unwrap_or_else(|_| Err(late())) {
+        Ok((Outcome::Done(()), _)) => return Done::Acknowledgement(count),
+        Ok((other, _)) => GroupError::Refused { group: group.id(), reason: format!("its outcome is {}", other.name()) },
         Err(error) => error,
     };
     back_off(&group, &metrics, error).await;

@@ -14,12 +14,19 @@ pub(crate) const ASK: &str = "ask your control officer";
 impl Globals {
     /// Whether the client's user is known to have a function. For calls that a command can do without.
     pub(crate) async fn may_use(&self, client: &Client, function: Function) -> bool {
-        self.is_duty(client, function)
-            || match client.who_am_i().await {
-                Ok(who) => has(&who.functions, function),
-                // Without TLS, everybody has every function.
-                Err(error) => error.code == "no-gate",
-            }
+        self.has_function(client, function).await.unwrap_or(false)
+    }
+
+    pub(crate) async fn has_function(&self, client: &Client, function: Function) -> Result<bool, ClientError> {
+        if self.is_duty(client, function) {
+            return Ok(true);
+        }
+        match client.who_am_i().await {
+            Ok(who) => Ok(has(&who.functions, function)),
+            // Without TLS, everybody has every function.
+            Err(error) if error.code == "no-gate" => Ok(true),
+            Err(error) => Err(error),
+        }
     }
 
     /// Fails if the user has the command's own function and lacks `helper`. The cluster refuses and audits anybody else.

@@ -23,7 +23,8 @@ pub struct Turns {
 }
 
 impl Turns {
-    /// Makes the call in its turn. If an earlier one was refused, it is not made and gets the same error.
+    /// Makes the call in its turn. If an earlier one was refused, it is not made and gets the same error, although
+    /// that node may only be out of date: a second refusal would count against the user too.
     pub async fn take<T>(&self, call: impl Future<Output = Result<T, ClientError>>) -> Result<T, ClientError> {
         let mut call = pin!(async {
             let answer = call.await;

@@ -208,7 +208,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         only(&all)?;
     }
     let sees_members = match &source {
-        Source::Cluster(client) => globals.may_use(client, Function::ClusterStatus).await,
+        Source::Cluster(client) => globals.has_function(client, Function::ClusterStatus).await?,
         Source::Export(_) | Source::StoppedNode(_) => true,
     };
     if !sees_members {

@@ -9,6 +9,7 @@ use client::v1::change_user_request::Change as Wanted;
 use client::v1::grant::What;
 use client::v1::standing_fact::Fact;
 use client::{convert, v1};
+use model::access::function::Function;
 use model::access::people::Ceremony;
 use model::base::ids::to_hex;
 use model::base::time::Entropy;

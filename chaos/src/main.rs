@@ -277,6 +277,9 @@ fn many(
     let mut failed = Vec::new();
     let all = || only.seeds(first_seed, seeds.unwrap_or(u64::MAX));
     let known: Vec<u64> = all().take_while(|seed| seeds.is_some() || ledger.passed(*seed).is_some()).collect();
+    if seeds.is_some() && known.is_empty() {
+        return Err("no world fits this selection".into());
+    }
     for seed in known.iter().filter(|seed| ledger.passed(**seed).is_some()) {
         ledger.passed(*seed).into_iter().for_each(|outcome| totals.add(outcome));
     }

@@ -41,6 +41,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         found.push((operation.begun_ms, format!("{} {number} of {} {what}", operation.call.name(), operation.user)));
     }
     // Whatever goes wrong, a client is told something within its deadline and the margin of its last attempt.
+    // Imports and feeds of documents are streams of several steps, and have no one deadline.
     for (number, operation) in case.operations.iter().enumerate() {
         let timed = !matches!(operation.call, Call::Operate { .. } | Call::Import { .. } | Call::DocumentFeed { .. });
         let latest = operation.begun_ms + operation.deadline_ms * 11 / 10 + 500;

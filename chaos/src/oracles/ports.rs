@@ -5,13 +5,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::v1;
-use model::base::ids::to_hex;
+use model::base::ids::{GroupId, to_hex};
 use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
 use model::records::crossing::Crossing;
 use model::records::record::RecordKind;
 
 use super::complete::{known_before_ms, of_regulars};
 use super::{Case, Findings};
+use crate::fault::Kind;
 use crate::history::{Answer, Call, Operation};
 use crate::people::{PORT_CHIEFS, station_of};
 use crate::workload::port::READY;
@@ -37,9 +38,11 @@ fn unready(case: &Case<'_>) -> Findings {
 }
 
 /// Compares the plan that added a port with the one before it, and with the voters at the end if it was the last. A cluster
-/// that repairs itself changes plans too, so it is left out.
+/// that repairs itself changes plans too, so it is left out. So is the directory if `add-node` gives it a voter.
 fn moved_by_a_port(case: &Case<'_>) -> Findings {
     let (run, mut found) = (case.run, Findings::new());
+    let adds_voter = run.world.faults.iter().any(|fault| matches!(fault.kind, Kind::AddNode { learner: false, .. }));
+    let left_out = adds_voter.then(|| GroupId::Directory.to_string());
     let reached = Vec::from_iter(case.operations.iter().filter_map(|it| match (&it.call, it.answer()) {
         (Call::Rebalanced { add }, Some(Answer::Placed(plan))) => Some((it.begun_ms, add, &plan.groups)),
         _ => None,
@@ -50,7 +53,8 @@ fn moved_by_a_port(case: &Case<'_>) -> Findings {
         }
         run.trace.mark("a port was added without a move");
         // A group that is still being split off has not got all its voters.
-        for v1::PlacedGroup { group, wanted, .. } in before.iter().filter(|it| it.wanted.len() >= 3) {
+        let compared = before.iter().filter(|it| it.wanted.len() >= 3 && left_out.as_ref() != Some(&it.group));
+        for v1::PlacedGroup { group, wanted, .. } in compared {
             let mut voters = Vec::from_iter(after.iter().filter(|it| it.group == *group).map(|it| it.wanted.clone()));
             let is_last = run.closed && at + 2 == reached.len();
             let at_the_end = run.stands.iter().filter(|it| is_last && it.group.to_string() == *group);

@@ -240,8 +240,8 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
         }
         Order::Move { to, slots } => {
             let (to, slots) = (GroupId::Records(*to).to_string(), slots.clone());
-            // A move takes at most an eighth of a node's time. Where each step is slow, the small parts of the default rate
-            // would outlast the run.
+            // A move takes at most an eighth of a node's time. Where each step is slow, or fetches its rows from another
+            // region, the small parts of the default rate would outlast the run.
             let is_far = office.world.sharded.is_some() && office.world.regions > 1;
             let rate = if office.world.work_ms > 5 || is_far { 32_768 } else { 0 };
             client.move_slots(v1::MoveSlotsRequest { to, slots, rate, ..Default::default() }).await.map(drop)

@@ -1,5 +1,10 @@
 //! Standing vetting through the API.
 
+use std::time::Duration;
+
+use model::base::ids::{RecordId, RequestId};
+use raft::storage::Engine;
+
 use super::entries::stored;
 use super::retention::{eventually, travel_to};
 use super::*;
@@ -111,6 +116,51 @@ fn a_subscriber_receives_each_new_visible_hit_once() {
     ann.call("Subscriptions/Cancel", json!({"subscription": id}));
     assert_eq!(notices(), json!([]));
     eventually(|| stored(&cluster).is_empty().then_some(()));
+}
+
+/// Whether some node has written a request to its log, synced or not.
+fn is_logged(cluster: &Cluster, request: RequestId) -> bool {
+    let mut is_logged = false;
+    for node in 1..=3 {
+        let mut visit = |_: &[u8], value: &[u8]| {
+            is_logged |= value.windows(request.0.len()).any(|bytes| bytes == request.0);
+            true
+        };
+        cluster.disk(node).log().unwrap().scan(&[], &[0xff; 64], &mut visit).unwrap();
+    }
+    is_logged
+}
+
+#[test]
+fn a_match_that_returns_while_its_hit_is_read_is_not_withdrawn() {
+    let cluster = Cluster::start();
+    let ann = User::of(&cluster, "ann", "CBP");
+    let id = subscribe(&ann);
+    // The lookout shares the subscription's slot, so that one log orders their changes.
+    let slot = eventually(|| stored(&cluster).pop()).id.collection.slot();
+    let created = std::iter::repeat_with(new_id).find(|it| RecordId::of_request(*it).slot() == slot).unwrap();
+    let request = json!({"request_id": created.to_string(), "lookout": wanted(CREW[0], "refer")});
+    let lookout = ann.call("Lookouts/Create", request)["id"].take();
+    unread(&ann, &id, 1);
+    let rename = |request: RequestId, version: u64, name: &str| {
+        let (request, body) = (request.to_string(), wanted(name, "refer"));
+        let update = json!({"request_id": request, "id": lookout, "expected_version": version, "lookout": body});
+        ann.call("Lookouts/Update", update);
+    };
+    rename(new_id(), 1, "Mia Solano");
+
+    let back = new_id();
+    (1..=3).for_each(|node| cluster.disk(node).shut());
+    let page = std::thread::scope(|scope| {
+        scope.spawn(|| rename(back, 2, CREW[0]));
+        eventually(|| is_logged(&cluster, back).then_some(()));
+        let read = scope.spawn(|| ann.call("Subscriptions/Hits", json!({"subscription": id})));
+        // Time for the read to find the hit withdrawn. Its write, which forgets the match, waits behind the update.
+        std::thread::sleep(Duration::from_millis(300));
+        (1..=3).for_each(|node| cluster.disk(node).open());
+        read.join().unwrap()
+    });
+    assert_eq!(page["hits"][0]["lookout"]["version"], 3, "{page}");
 }
 
 #[test]

@@ -90,6 +90,8 @@ fn add_port_later(world: &mut World, rng: &mut Rng) {
     };
     let at_ms = world.settle_ms + rng.between(3_000, 9_000);
     world.faults.push(Fault { at_ms, kind });
+    // The operator's later orders wait for this one.
+    world.calm_ms += 10_000;
     if rng.percent(50) {
         let for_ms = rng.between(2_500, 4_000);
         let kind = match world.sharded {

@@ -188,9 +188,9 @@ impl Lane<'_> {
         }
         let state = told.document.as_ref()?.state.as_str();
         let is_due = !is_report(state) && (event.is_decided_alone() || state == UNCHECKED);
-        let mut from_then = since(self.ended_ms().min(event.applied_ms))..=versions.len();
+        let mut from_then = since(event.applied_ms)..=versions.len();
         let is_missed = case.run.closed && is_due && from_then.all(|count| is_report(state_after(versions, count)));
-        is_missed.then(|| format!("passed as {state} after its report, and was never found"))
+        is_missed.then(|| format!("passed as {state}, was reported before the later check, and was never found"))
     }
 }
 

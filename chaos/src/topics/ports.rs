@@ -26,7 +26,7 @@ pub const TOPIC: Topic = Topic {
     bugs: &[
         Bug { name: "late-hits-of-every-port", aims: &["Ports"] },
         Bug { name: "added-port-takes-replicas", aims: &["Ports"] },
-        Bug { name: "silent-new-port-forgotten", aims: &["Ports"] },
+        Bug { name: "silent-new-port-forgotten", aims: &["Ports", "Live"] },
     ],
 };
 

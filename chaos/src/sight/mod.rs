@@ -77,7 +77,11 @@ impl Sight {
 
     /// Takes away all that was seen. The disks go on showing their writes to this one.
     pub fn split_off(&self) -> Self {
-        Self { inner: Arc::new(Mutex::new(std::mem::take(&mut *self.seen()))), trace: self.trace.clone() }
+        let mut seen = self.seen();
+        let taken = std::mem::take(&mut *seen);
+        // The damage is still on the disks.
+        (seen.rotted, seen.rebuilt) = (taken.rotted.clone(), taken.rebuilt.clone());
+        Self { inner: Arc::new(Mutex::new(taken)), trace: self.trace.clone() }
     }
 
     /// A promise was broken.

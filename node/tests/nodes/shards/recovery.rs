@@ -390,20 +390,23 @@ fn two_groups_that_are_lost_together_are_recovered_together() {
 #[ignore = "long: scripts/test --full"]
 fn old_replicas_that_keep_their_quorum_acknowledge_nothing_after_the_recovery() {
     const LANE: usize = 7;
-    const STRANDED: [usize; 2] = [5, 6];
     let cluster = with_short_lease(Cluster::start()).grown(3, 1);
     set_apart(&cluster, &[LOST]);
     let late = create_late(&cluster, LANE);
-    expect_hit(&cluster, 4, json!({ "name": LATE }), &late.0);
-    cluster.partition(&STRANDED);
+    // A new leader would need the directory for its first write.
+    let leader = eventually(|| (4..=6).find(|node| cluster.group(*node, LOST).leads()));
+    let [follower, survivor] = [1, 2].map(|step| 4 + (leader - 4 + step) % 3);
+    let stranded = [leader, follower];
+    expect_hit(&cluster, survivor, json!({ "name": LATE }), &late.0);
+    cluster.partition(&stranded);
     // For all they know, the directory is only briefly down.
-    expect(&cluster, 5, "Subjects/Create", subject_creation(&cluster), |_| true);
+    expect(&cluster, leader, "Subjects/Create", subject_creation(&cluster), |_| true);
 
     let (text, _) = plan(&cluster, 1, LOST, &[]);
     let (operator, harmless) = (person(&cluster, 1, "operator"), of_the_cluster(Command::RaiseLevel(Level::NEWEST)));
     cluster.run(1, async |_| {
         apply(&cluster, &operator, &text).await;
-        for group in STRANDED.map(|node| cluster.group(node, LOST)) {
+        for group in stranded.map(|node| cluster.group(node, LOST)) {
             let refusals = [group.propose(&harmless, PAUSE).await.err(), group.linearize(PAUSE).await.err()];
             for refusal in refusals.map(|error| error.map(|error| error.to_string())) {
                 assert!(refusal.as_ref().is_some_and(|it| it.contains("not heard from the directory")), "{refusal:?}");
@@ -411,12 +414,12 @@ fn old_replicas_that_keep_their_quorum_acknowledge_nothing_after_the_recovery() 
             assert!(group.log_start() == 0 && group.watch_staleness().is_none_or(|age| age >= LEASE / 10));
         }
     });
-    assert!(STRANDED.iter().any(|node| cluster.group(*node, LOST).leads()), "{}", state(&cluster));
-    let refused = try_call(&cluster, 5, "Subjects/Create", subject_creation(&cluster));
+    assert!(stranded.iter().any(|node| cluster.group(*node, LOST).leads()), "{}", state(&cluster));
+    let refused = try_call(&cluster, leader, "Subjects/Create", subject_creation(&cluster));
     assert!(refused.is_err(), "{refused:?}");
 
     cluster.partition(&[]);
-    expect_harmless(&cluster, &STRANDED, LANE, &late.0);
+    expect_harmless(&cluster, &stranded, LANE, &late.0);
 }
 
 /// Waits until a survivor has applied its log up to an entry, and then heard the watch marks. It must still know that it may

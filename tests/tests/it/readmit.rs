@@ -165,9 +165,15 @@ fn a_port_and_a_holder_return_to_a_sharded_cluster_and_spooled_events_survive() 
     assert_eq!(cli.json(&["audit", "shown", "--receipt", receipt])["compared"], "same");
     assert_eq!(playground.group_at(2, "directory")["learners"], json!([]));
 
+    // The layout does not list a group that is added after the rebalance.
+    let region = cli.json(&["placement", "status"])["nodes"][0]["region"].take();
+    cli.json(&["placement", "add-audit-group", "audit-1", "--region", region.as_str().unwrap()]);
+    let has_three = || playground.group_at(2, "audit-1")["voters"] == json!([1, 2, 3]);
+    wait_for("audit-1 has started", Duration::from_secs(30), || has_three().then_some(()));
     playground.kill(3);
     damage(&playground, 3);
     readmit(&playground, 3);
+    assert!(has_three(), "{}", playground.group_at(2, "audit-1"));
     playground.stop_node(1);
     assert_finds(&playground, 3, &id);
 }

@@ -79,8 +79,10 @@ impl Readmission<'_> {
         }
         let mut held = all;
         if let Some(layout) = &layout {
-            // The reconciler refills the groups that the layout does not list.
-            held.retain(|group| layout.holds(node, group.id()) == Some(true));
+            // A group that was added after the last rebalance may be unlisted, and then stays on its founders.
+            let added = groups.get(GroupId::Directory)?.read(|state| state.added())?;
+            let is_founder = |group| added.get(&group).is_some_and(|founders| founders.contains_key(&node));
+            held.retain(|group| layout.holds(node, group.id()).unwrap_or_else(|| is_founder(group.id())));
         }
         for group in &held {
             self.change(group, Step::AddLearner(node, self.address.clone())).await?;

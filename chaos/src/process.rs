@@ -106,6 +106,13 @@ impl Process {
         }
     }
 
+    /// Advances a process that never drifts or pauses by several milliseconds, at the cost of one tick.
+    pub fn advance(&self, ms: u64) {
+        if let Some(runtime) = &self.runtime {
+            runtime.block_on(async { tokio::time::sleep(Duration::from_millis(ms)).await });
+        }
+    }
+
     /// Lets a millisecond pass.
     pub fn tick(&mut self, now_ms: u64) {
         let Some(runtime) = &self.runtime else { return };

@@ -495,13 +495,13 @@ impl Driver {
         if self.sight.seen().purges.len() > purged && self.is_moving() {
             self.trace.mark("a record was purged during a move");
         }
-        for client in &mut self.clients {
-            client.tick(now);
-        }
-        if now.is_multiple_of(network_step_ms(&self.world))
-            && let Err(error) = sim.step()
-        {
-            self.sight.violated("Simulation", error.to_string());
+        let step_ms = network_step_ms(&self.world);
+        if now.is_multiple_of(step_ms) {
+            // Clients reach nodes only through the network, so they need no finer steps.
+            self.clients.iter().for_each(|client| client.advance(step_ms));
+            if let Err(error) = sim.step() {
+                self.sight.violated("Simulation", error.to_string());
+            }
         }
         self.cut_transfers(sim, now);
         self.look_at_copies(now);

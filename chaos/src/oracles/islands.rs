@@ -108,7 +108,7 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
     let content = |id, version| case.seen.versions.get(&(id, version)).map(|seen| seen.record.header.content);
     let shown: BTreeSet<_> =
         event.payload.results.iter().map(|it| (it.id, content(RecordId(it.id), it.version))).collect();
-    let asked = operation.screenings();
+    let (asked, mut queries) = (operation.screenings(), BTreeMap::new());
     for ((id, version), seen) in &case.seen.versions {
         let header = &seen.record.header;
         let is_copied = event.payload.partial.is_none() || positions.contains_key(&seen.group);
@@ -122,18 +122,23 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
         let record = PreparedRecord::new(lookout, &tables);
         let list = header.source.as_ref().map(|source| &source.list);
         let (weighing, threshold) = policies.hold(list, &purpose);
-        let meets = |message: &client::v1::ScreenRequest| {
-            let Some(query) = query(message).map(|query| weighed(&query, weighing)) else { return false };
-            let prepared = PreparedQuery::new(&query, &tables);
-            let scored = Scorer::new(&query, &prepared, &tables).score(lookout, &record);
+        let mut meets = |number: usize, message: &client::v1::ScreenRequest| {
+            let prepare = || {
+                let query = weighed(&query(message)?, weighing);
+                Some((PreparedQuery::new(&query, &tables), query))
+            };
+            let Some((prepared, query)) = queries.entry((number, weighing)).or_insert_with(prepare) else {
+                return false;
+            };
+            let scored = Scorer::new(query, prepared, &tables).score(lookout, &record);
             match message.threshold {
                 None if policies.is_default(list, &purpose) => {
-                    is_default_hit(&prepared, (lookout, &record), &scored, &tables)
+                    is_default_hit(prepared, (lookout, &record), &scored, &tables)
                 }
                 asked => scored.score >= asked.map_or(threshold, Score::from_fraction).max(threshold),
             }
         };
-        if asked.iter().any(|(message, _)| meets(message)) {
+        if asked.iter().enumerate().any(|(number, (message, _))| meets(number, message)) {
             // Of a group that the answer was without, and said so, what came and went is not looked for.
             let at = case.seen.applied_first(seen.group, seen.index).filter(|_| is_copied);
             missed.insert((*id, *version), at.unwrap_or(u64::MAX));

@@ -486,3 +486,42 @@ fn the_uncommitted_entries_of_a_replaced_leader_do_not_reach_the_watch_mark() {
     cluster.run(1, async |_| join(apply(&cluster, &operator, &text), apply(&cluster, &operator, &other)).await);
     expect_carried(&cluster, 1, late);
 }
+
+/// Its log would look like the newest copy to the recovery that replaced it, which would then skip newer lookouts.
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_replaced_recovery_does_not_start_its_log() {
+    let mut cluster = with_short_lease(Cluster::start()).sharded();
+    let [survivor, second, third] = cluster.holders(LOST)[..] else { panic!("three holders") };
+    let late = create_late(&cluster, PORT);
+    cluster.cut_off(second);
+    cluster.cut_off(third);
+    let (operator, group) = (person(&cluster, survivor, "operator"), cluster.group(survivor, LOST));
+
+    // The first recovery waits for leases to expire, and the second is ordered meanwhile.
+    let (text, _) = plan(&cluster, survivor, LOST, &[]);
+    cluster.run(survivor, async |_| {
+        tokio::select! {
+            () = apply(&cluster, &operator, &text) => {}
+            () = until("it is ordered", async || group.log_start() > 0) => {}
+        }
+    });
+    let replaced = group.log_start();
+    let (text, _) = plan(&cluster, survivor, LOST, &[]);
+    let watch = async {
+        loop {
+            let applied = group.read(|state| state.position()).map_or(0, |at| at.index());
+            let start = group.log_start();
+            assert!(applied < replaced || (start > replaced && applied >= start), "{}", state(&cluster));
+            tokio::time::sleep(PAUSE).await;
+        }
+    };
+    cluster.run(survivor, async |_| {
+        tokio::select! {
+            () = apply(&cluster, &operator, &text) => {}
+            () = watch => {}
+        }
+    });
+    assert!(group.log_start() > replaced);
+    expect_carried(&cluster, survivor, late);
+}

@@ -47,6 +47,7 @@ pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, G
     };
     let mut observed = Observed { is_sharded: layout.is_some(), repair, ..Observed::default() };
     let (mut addresses, mut voters) = (groups.members()?, BTreeSet::new());
+    let added = directory.read(|state| state.added())?;
     for group in groups.iter().filter(|group| !exempt.contains(&group.id())) {
         let status = group.status();
         // A group that was just added has no members yet.
@@ -57,7 +58,10 @@ pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, G
             addresses.entry(node).or_insert(address);
             voters.insert(node);
         }
-        let planned = layout.as_ref().and_then(|layout| layout.holders.get(&group.id())).map_or(0, BTreeSet::len);
+        let planned = layout.as_ref().map_or(0, |layout| match layout.holders.get(&group.id()) {
+            Some(holders) => holders.len(),
+            None => added.get(&group.id()).map_or(0, BTreeMap::len),
+        });
         observed.groups.insert(group.id(), ObservedGroup { voters: status.voters, planned, leader: status.leader });
     }
     let mut sites = BTreeMap::from_iter(known.iter().map(|it| (it.node, site(&it.region, "", &it.port))));

@@ -85,11 +85,12 @@ fn change(versions: &mut Vec<StoredRecord>, draft: &Draft, action: u8, at: u64) 
 proptest! {
     #[test]
     fn history_rows_and_versions_follow_every_change(
-        steps in prop::collection::vec((0..12_u8, prop::collection::vec(0..2_u8, 1..4), 0..6_u8, 0..9_u64, any::<bool>()), 0..32),
+        steps in prop::collection::vec((0..12_u8, prop::collection::vec(0..2_u8, 1..4), 0..6_u8, 0..9_u64, 0..4_usize), 0..32),
     ) {
         let (mut rows, mut expected) = (MemoryRows::default(), BTreeMap::<RecordId, Vec<StoredRecord>>::new());
-        for (number, tokens, action, at, is_lean) in steps {
-            let (draft, level) = (crossing(number, &tokens), if is_lean { Level::LEAN } else { Level::INTERFACES });
+        for (number, tokens, action, at, level) in steps {
+            let level = [Level::INTERFACES, Level::LEAN, Level::REPAIR, Level::REPAIR][level];
+            let draft = crossing(number, &tokens);
             let versions = expected.entry(draft.id).or_default();
             if action == 5 {
                 // The slot leaves and comes back.
@@ -120,4 +121,19 @@ fn level_ten_stores_each_version_once_and_adds_a_row_for_a_repeated_token() {
         let count = |tag: &[u8]| rows.0.keys().filter(|key| key.starts_with(tag)).count();
         assert_eq!([RECORDS.tag, VERSIONS.tag, HISTORY.tag].map(count), counts);
     }
+}
+
+#[test]
+fn a_purge_rewrites_a_row_only_if_the_row_holds_the_crossing() {
+    let (mut rows, mut versions) = (MemoryRows::default(), vec![Vec::new(); 6]);
+    let mut apply = |rows: &mut MemoryRows, number: u8, action: u8| {
+        let writes = change(&mut versions[usize::from(number)], &crossing(number, &[0, 0]), action, number.into());
+        write(rows, Level::REPAIR, writes);
+        assert_rows_match_timelines(rows);
+        HISTORY.get(state(rows), &Token([0; 16])).expect("reads")
+    };
+    let full = (0..6).map(|number| apply(&mut rows, number, 0)).collect::<Vec<_>>().pop().flatten();
+    assert_eq!(apply(&mut rows, 0, 4), full);
+    let row = apply(&mut rows, 1, 4).expect("four are left");
+    assert_eq!((row.crossings.len(), row.has_older), (4, false));
 }

@@ -23,6 +23,7 @@ const KEPT: usize = 5;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryRow {
     pub crossings: Vec<StoredRecord>,
+    /// It may stay set after the older crossings were deleted.
     pub has_older: bool,
 }
 
@@ -113,18 +114,38 @@ impl State<'_> {
 #[derive(Default)]
 pub(super) struct Touched {
     ids: BTreeSet<RecordId>,
-    /// Their tokens, and whether each is to have a row.
-    tokens: BTreeMap<Token, bool>,
+    tokens: BTreeMap<Token, Change>,
+}
+
+/// What an entry does to a token's timeline.
+#[derive(Default)]
+struct Change {
+    /// Whether the token is to have a row.
+    is_wanted: bool,
+    /// Whether a crossing was stored, and not only deleted.
+    has_stored: bool,
 }
 
 impl Touched {
-    /// Notes a version that comes or goes. Tokens are opaque here, so a writer lists twice those that are to have a row.
+    /// Notes a version that is stored.
     pub(super) fn note(&mut self, header: &RecordHeader) {
+        self.add(header, true);
+    }
+
+    /// Notes a version that is deleted or replaced.
+    pub(super) fn note_gone(&mut self, header: &RecordHeader) {
+        self.add(header, false);
+    }
+
+    /// Tokens are opaque here, so a writer lists twice those that are to have a row.
+    fn add(&mut self, header: &RecordHeader, is_stored: bool) {
         if header.kind == RecordKind::Crossing {
             self.ids.insert(header.id);
             let tokens = header.indexed_tokens();
             for (index, token) in tokens.iter().enumerate() {
-                *self.tokens.entry(*token).or_default() |= tokens[..index].contains(token);
+                let change = self.tokens.entry(*token).or_default();
+                change.is_wanted |= tokens[..index].contains(token);
+                change.has_stored |= is_stored;
             }
         }
     }
@@ -134,10 +155,15 @@ impl Overlay<'_> {
     /// Updates the rows that an entry affects. Only a new row needs the level, so no caller can leave one stale.
     pub(super) fn refresh_history(&mut self, level: Level) -> Read<()> {
         let Touched { ids, tokens } = std::mem::take(&mut self.touched);
-        for (token, is_wanted) in tokens {
+        for (token, Change { is_wanted, has_stored }) in tokens {
             let state: &State<'_> = &*self;
             let old = HISTORY.get(state, &token).map_err(unreadable)?;
             let existed = old.is_some();
+            // A purge takes the oldest crossings, which most rows do not hold.
+            let is_hit = old.iter().flat_map(|row| &row.crossings).any(|record| ids.contains(&record.header.id));
+            if level >= Level::REPAIR && !has_stored && !is_hit {
+                continue;
+            }
             if existed || (is_wanted && level >= Level::LEAN) {
                 let mut unchanged = old.map(|row| row.crossings).unwrap_or_default();
                 unchanged.retain(|record| !ids.contains(&record.header.id));

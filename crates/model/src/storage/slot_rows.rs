@@ -113,7 +113,7 @@ impl Overlay<'_> {
     pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: (u64, &mut u32)) -> Read<()> {
         let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
         let Elsewhere { tokens, beside, change, header } = Elsewhere::of(&key, &value).map_err(unreadable)?;
-        header.iter().for_each(|header| self.touched.note(header));
+        header.iter().for_each(|header| self.touched.note_gone(header));
         self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
         self.tell_search(change.map(|change| Change { version: Change::GONE, ..change }), fed)
     }

@@ -28,7 +28,7 @@ impl Overlay<'_> {
             && let Some(bytes) = self.get(&key).map_err(unreadable)?
         {
             let before = StoredRecord::from_row(&key, &bytes).map_err(unreadable)?.header;
-            self.touched.note(&before);
+            self.touched.note_gone(&before);
             Filed::all_of(&before).try_for_each(|row| self.delete(EXPIRY, &row))?;
             self.changes
                 .insert(VERSIONS.key(&(dataset, id, before.version)), (before.version != version).then_some(bytes));

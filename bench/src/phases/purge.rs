@@ -70,7 +70,7 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
     let rate = args.rates.first().copied().unwrap_or(1);
     span("warm-up", &mut work, rate, rest(Duration::from_secs(args.warm_up))).await?;
     let before = span("before", &mut work, rate, rest(Duration::from_secs(args.seconds))).await?;
-    let mut during = span("preview and purge", &mut work, rate, purge).await?;
+    let mut during = span("purge", &mut work, rate, purge).await?;
     during.errors += during.purged.abs_diff(args.expired.into());
     Ok(vec![before, during, span("after, with compaction", &mut work, rate, rest(COMPACTION)).await?])
 }

@@ -31,7 +31,7 @@ pub struct Scope {
 pub struct Args {
     #[command(flatten)]
     scope: Scope,
-    /// Do not ask for confirmation; required without a terminal.
+    /// Skip the preview and the confirmation; required without a terminal.
     #[arg(long, short)]
     yes: bool,
     /// Time to wait before exiting with code 1; 0 does not wait. The purge continues either way.
@@ -79,12 +79,17 @@ pub async fn run(globals: &Globals, client: &Client, Args { scope, yes, wait, wh
     if !yes && !can_ask {
         return Err(CliError::flag("--yes", "is required without a terminal, because a purge cannot be undone"));
     }
-    let preview = preview(client, &scope, 0).await?;
-    note(preview.to_text());
-    if !yes {
+    let (on, schedule_version) = if yes {
+        // Only the day and the schedule are needed, and the first page names both.
+        let (on, classes) = (scope.on.clone().unwrap_or_default(), scope.classes.clone());
+        let page = preview_page(client, v1::PreviewPurgeRequest { on, classes, page_size: 1, ..Default::default() });
+        page.await.map(|page| (page.on, page.schedule_version))?
+    } else {
+        let preview = preview(client, &scope, 0).await?;
+        note(preview.to_text());
         confirm("Permanently delete what is due, including records that you cannot see?")?;
-    }
-    let Preview { on, schedule_version, .. } = preview;
+        (preview.on, preview.schedule_version)
+    };
     let (request_id, classes, reason) = (why.once.id(client), scope.classes, why.reason);
     let number =
         client.start_purge(v1::StartPurgeRequest { request_id, schedule_version, on, classes, reason }).await?.version;

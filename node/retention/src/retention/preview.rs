@@ -16,6 +16,7 @@ use node_core::records::survey_reads::Surveyed;
 use node_core::services::reading::audit_reference;
 use node_core::services::requests::page_size;
 use proto::v1 as message;
+use tokio::time::Instant;
 
 use crate::retention::visibility::Sight;
 use crate::retention::{Result, RetentionService};
@@ -75,6 +76,8 @@ impl RetentionService {
         let (size, from) = (page_size(request.page_size)?, self.preview_place(&request.page_token)?);
         let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
         let has_index = self.shards.directory(admitted, |state| state.level()).await? >= Level::REPAIR;
+        // On a busy node a full page would outlast the request, and so would every retry.
+        let ends = Instant::now() + admitted.left()? / 2;
         let page = self.run_survey(async move {
             let (mut records, mut results, mut counts) = (Vec::new(), Vec::new(), BTreeMap::<_, u64>::new());
             let from = match from {
@@ -111,7 +114,7 @@ impl RetentionService {
                         });
                     }
                 }
-                (next, left) = (end, left - rows.len());
+                (next, left) = (end, if Instant::now() < ends { left - rows.len() } else { 0 });
             }
             let counts = counts.into_iter().map(|((class, status), records)| message::RetentionCount {
                 class: class.to_string(),

@@ -1,35 +1,38 @@
-//! Kills one of five nodes, and times the rebuilding of its replicas while lanes work at three others.
+//! Kills the fullest of five nodes, and times the rebuilding of its replicas while lanes work at three others.
 
 use std::time::Duration;
 
 use client::{Client, v1};
 
-use super::GROUPS;
 use super::moves::judge;
 use super::results::{Limit, Scale};
-use super::setup::Setup;
+use super::setup::{Setup, rebalance, start_node};
 use super::traffic::Traffic;
 use crate::clients::administrator;
 use crate::cluster::NODES;
 use crate::error::BenchError;
 
 const WORK: &str = "repair";
-const CLUSTER_NODES: usize = 5;
+/// Six replicas on five nodes, so one node holds every record.
+const GROUPS: u16 = 2;
 const LOOK: Duration = Duration::from_millis(250);
 
 /// The time runs from the end of the grace period, which the nodes take from `PORTCULLIS_REPAIR_AFTER_SECONDS`.
 pub(super) async fn measure(setup: &Setup<'_>, results: &mut Scale) -> Result<(), BenchError> {
-    let (args, cluster) = (setup.args, setup.cluster(WORK, CLUSTER_NODES, GROUPS).await?);
+    let (args, mut cluster) = (setup.args, setup.cluster(WORK, NODES, GROUPS).await?);
     setup.load_history(&cluster, 0..args.scale.history).await?;
     setup.load_watch_set(&cluster).await?;
+    let added = [start_node(&mut cluster, &[]).await?, start_node(&mut cluster, &[]).await?];
+    rebalance(&cluster, &added).await?;
     let operator = administrator(&cluster)?;
     until(&operator, |now| now.state == "idle").await?;
-    let victim = cluster.nodes().last().ok_or_else(|| BenchError::Cluster("the ready file has no node".into()))?;
-    let share = operator.shares().await?.nodes.into_iter().find(|it| it.node == victim.id).unwrap_or_default();
-    let held = share.replicas.iter().filter(|group| group.starts_with("records-")).count();
-    let records = f64::from(args.scale.history) * held as f64 / f64::from(GROUPS);
+    let held = |replicas: &[String]| replicas.iter().filter(|group| group.starts_with("records-")).count();
+    let share = operator.shares().await?.nodes.into_iter().max_by_key(|it| held(&it.replicas)).unwrap_or_default();
+    let (victims, others): (Vec<_>, Vec<_>) = cluster.nodes().iter().cloned().partition(|it| it.id == share.node);
+    let victim = victims.first().ok_or_else(|| BenchError::Cluster("the ready file lacks a member".into()))?;
+    let records = f64::from(args.scale.history) * held(&share.replicas) as f64 / f64::from(GROUPS);
 
-    let mut traffic = Traffic::open(&cluster, &cluster.nodes()[..NODES], args).await?;
+    let mut traffic = Traffic::open(&cluster, &others[..NODES], args).await?;
     let before = traffic.send("before the repair", args.seconds * u64::from(args.scale.scale_rate)).await?;
     cluster.kill(victim);
     until(&operator, |now| now.dead.contains(&victim.id)).await?;

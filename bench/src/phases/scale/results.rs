@@ -71,7 +71,7 @@ impl Scale {
     pub(super) fn new(args: &Args) -> Self {
         let ScaleFlags { scale_rate, history, .. } = &args.scale;
         let settings = format!(
-            "{GROUPS} records groups (split: 1), border of {}, history of {history}, {scale_rate} inspections a second",
+            "{GROUPS} records groups (split: 1, repair: 2), border of {}, history of {history}, {scale_rate} inspections a second",
             args.border
         );
         Self { settings, ..Self::default() }

@@ -16,8 +16,10 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 /// Seeds that a bug may take to be caught.
 const SEEDS_MAX: u64 = 100;
+/// Timings of its recorded world that are tried before them.
+const TIMINGS_MAX: u64 = 12;
 
-/// Lines of `bug seed oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
+/// Lines of `bug trial oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
 const RECORDED: &str = include_str!("../bug-seeds.txt");
 
 /// A bug of the bank.
@@ -78,14 +80,56 @@ impl std::fmt::Display for Bug {
     }
 }
 
-/// The seed that last caught a bug.
-fn recorded_seed(bug: Bug) -> Option<u64> {
-    RECORDED.lines().find_map(|line| line.strip_prefix(bug.name())?.strip_prefix(' ')?.split(' ').next()?.parse().ok())
+/// A run in which to look for a bug, written `SEED` or `kept`, with `/TIMING` unless that is 0.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Trial {
+    /// None for the world that is kept for the bug.
+    seed: Option<u64>,
+    timing: u64,
+}
+
+impl Trial {
+    fn parse(text: &str) -> Option<Self> {
+        let (world, timing) = text.split_once('/').unwrap_or((text, "0"));
+        let seed = if world == "kept" { None } else { Some(world.parse().ok()?) };
+        Some(Self { seed, timing: timing.parse().ok()? })
+    }
+
+    /// The run without the bug.
+    fn job(self, bug: Bug) -> Result<Job> {
+        let world = match self {
+            Self { seed: Some(seed), timing: 0 } => return Ok(Job::seed(seed)),
+            Self { seed: Some(seed), .. } => World::of(seed),
+            Self { seed: None, .. } => serde_json::from_str(bug.kept_world().ok_or("the bug has no kept world")?)?,
+        };
+        let world = serde_json::to_string(&World { timing: self.timing, ..world })?;
+        Ok(Job { seed: self.timing, bug: None, world: Some(world) })
+    }
+
+    fn job_with(self, bug: Bug) -> Result<Job> {
+        Ok(Job { bug: Some(bug.to_string()), ..self.job(bug)? })
+    }
+}
+
+impl std::fmt::Display for Trial {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.seed.map_or("kept".into(), |seed| seed.to_string()))?;
+        if self.timing == 0 { Ok(()) } else { write!(f, "/{}", self.timing) }
+    }
+}
+
+/// A trial that caught a bug, with the oracle.
+type Catch = (Trial, String);
+
+/// The trial that last caught a bug.
+fn recorded(bug: Bug) -> Option<Trial> {
+    let listed = |line: &str| Trial::parse(line.strip_prefix(bug.name())?.strip_prefix(' ')?.split(' ').next()?);
+    RECORDED.lines().find_map(listed).or(bug.kept_world().map(|_| Trial { seed: None, timing: 0 }))
 }
 
 /// Replaces or adds a bug's line in a file of recorded seeds.
-fn record(file: &Path, bug: Bug, seed: u64, oracle: &str) -> std::io::Result<()> {
-    let (text, own) = (std::fs::read_to_string(file)?, format!("{bug} {seed} {oracle}"));
+fn record(file: &Path, bug: Bug, (trial, oracle): &Catch) -> std::io::Result<()> {
+    let (text, own) = (std::fs::read_to_string(file)?, format!("{bug} {trial} {oracle}"));
     let others = text.lines().filter(|line| line.split(' ').next() != Some(bug.name()));
     let mut lines: Vec<&str> = others.chain([own.as_str()]).collect();
     lines.sort_unstable();
@@ -97,29 +141,44 @@ fn catcher(bug: Bug, outcome: &Outcome) -> Option<String> {
     outcome.broken.iter().map(|it| it.promise.clone()).find(|it| bug.aims().contains(&it.as_str()))
 }
 
-/// Runs each bug at its recorded seed, in parallel. Returns seed and oracle of those that are still caught there.
-fn caught_as_recorded(bugs: &[Bug]) -> Result<BTreeMap<Bug, (u64, String)>> {
-    let job = |bug: &Bug| Some(Job { seed: recorded_seed(*bug)?, bug: Some(bug.to_string()), world: None });
+/// Runs each bug in its recorded trial, in parallel. Returns those that are still caught there.
+fn caught_as_recorded(bugs: &[Bug]) -> Result<BTreeMap<Bug, Catch>> {
+    let jobs = bugs.iter().filter_map(|bug| Some(recorded(*bug)?.job_with(*bug))).collect::<Result<Vec<_>>>()?;
     let mut caught = BTreeMap::new();
-    pool::run(bugs.iter().filter_map(job), |job, outcome| {
+    pool::run(jobs.into_iter(), |job, outcome| {
         let bug = job.bug.and_then(|name| find(&name).ok());
-        caught.extend(bug.and_then(|bug| Some((bug, (job.seed, catcher(bug, &outcome)?)))));
+        caught.extend(bug.and_then(|bug| Some((bug, (recorded(bug)?, catcher(bug, &outcome)?)))));
         true
     })?;
     Ok(caught)
 }
 
-/// The first seed that catches a bug, with the oracle. Alarms of other oracles go to `others`.
-fn search(bug: Bug, others: &mut Vec<String>) -> Result<Option<(u64, String)>> {
+/// The world that caught a bug before suits it, so other timings of that world come before other worlds. Alarms of
+/// other oracles go to `others`.
+fn search(bug: Bug, others: &mut Vec<String>) -> Result<Option<Catch>> {
+    let retimed = recorded(bug).into_iter().flat_map(|last| {
+        (1..=TIMINGS_MAX).filter(move |timing| *timing != last.timing).map(move |timing| Trial { timing, ..last })
+    });
+    if let Some(caught) = first_catch(bug, &Vec::from_iter(retimed), others)? {
+        return Ok(Some(caught));
+    }
+    let fresh = bug.seeds().into_iter().map(|seed| Trial { seed: Some(seed), timing: 0 });
+    first_catch(bug, &Vec::from_iter(fresh), others)
+}
+
+/// The trials differ in either seed or timing, in rising order.
+fn first_catch(bug: Bug, trials: &[Trial], others: &mut Vec<String>) -> Result<Option<Catch>> {
+    let jobs = trials.iter().map(|trial| trial.job_with(bug)).collect::<Result<Vec<_>>>()?;
+    let trial_of = BTreeMap::from_iter(jobs.iter().map(|job| job.seed).zip(trials.iter().copied()));
     let mut caught = None;
-    let jobs = bug.seeds().into_iter().map(|seed| Job { seed, bug: Some(bug.to_string()), world: None });
-    pool::run(jobs, |job, outcome| {
+    pool::run(jobs.into_iter(), |job, outcome| {
+        let trial = trial_of[&job.seed];
         let Some(oracle) = catcher(bug, &outcome) else {
-            others.extend(outcome.broken.first().map(|broken| format!("{} at seed {}", broken.promise, job.seed)));
+            others.extend(outcome.broken.first().map(|broken| format!("{} at {trial}", broken.promise)));
             return true;
         };
-        // A smaller seed may finish later and replace it.
-        caught = Some((job.seed, oracle));
+        // An earlier trial may finish later and replace it.
+        caught = Some((trial, oracle));
         false
     })?;
     Ok(caught)
@@ -223,16 +282,25 @@ pub fn find(name: &str) -> Result<Bug> {
     })
 }
 
-fn passes(ledger: &mut Ledger, seed: u64) -> Result<bool> {
-    if ledger.passed(seed).is_some() {
-        return Ok(true);
+/// Without its bug each trial must pass, or something else was caught.
+fn require_passes(caught: &BTreeMap<Bug, Catch>) -> Result<()> {
+    let (mut ledger, mut jobs, mut failure) = (Ledger::open()?, BTreeMap::new(), None);
+    for (bug, (trial, _)) in caught {
+        let job = trial.job(*bug)?;
+        if job.world.is_some() || ledger.passed(job.seed).is_none() {
+            jobs.insert((job.seed, job.world), format!("{trial}, which caught {bug},"));
+        }
     }
-    let mut passed = false;
-    pool::run(std::iter::once(Job::seed(seed)), |_, outcome| {
-        passed = outcome.passed() && ledger.note(&outcome).is_ok();
+    pool::run(jobs.keys().cloned().map(|(seed, world)| Job { seed, bug: None, world }), |job, outcome| {
+        if let Some(broken) = outcome.broken.first() {
+            let trial = &jobs[&(job.seed, job.world)];
+            failure = Some(format!("{trial} fails without any bug: {}: {}", broken.promise, broken.what));
+        } else if job.world.is_none() {
+            failure = failure.take().or(ledger.note(&outcome).err().map(|error| error.to_string()));
+        }
         true
     })?;
-    Ok(passed)
+    failure.map_or(Ok(()), |failure| Err(failure.into()))
 }
 
 /// The world in which a bug was once found, or one made for it, where few drawn ones come to it.
@@ -270,20 +338,6 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
     }
 }
 
-/// The oracle that catches a bug in a world which passes without it.
-fn caught_in(world: &str, bug: Bug) -> Result<Option<String>> {
-    let jobs = [Some(bug.name().to_string()), None].map(|bug| Job { seed: 0, bug, world: Some(world.to_string()) });
-    let (mut caught, mut passes) = (None, false);
-    pool::run(jobs.into_iter(), |job, outcome| {
-        match job.bug {
-            Some(_) => caught = catcher(bug, &outcome),
-            None => passes = outcome.passed(),
-        }
-        true
-    })?;
-    Ok(caught.filter(|_| passes))
-}
-
 /// Runs the bugs of these names, or all of them, or as many as are to be rotated; true if each was caught.
 pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     bank_recording(names, rotate, None)
@@ -304,39 +358,28 @@ pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Pat
         bugs = bugs.iter().cycle().skip(first).take(count.min(bugs.len())).copied().collect();
     }
     let mut out = std::io::stdout().lock();
-    let mut all = true;
-    let mut ledger = Ledger::open()?;
-    let mut recorded = caught_as_recorded(&bugs)?;
-    for bug in bugs {
-        if let Some(promise) = bug.kept_world().map(|world| caught_in(world, bug)).transpose()?.flatten() {
-            writeln!(out, "{bug}: caught by {promise} in the world that is kept for it")?;
-            continue;
-        }
-        let mut others = Vec::new();
-        let caught = match recorded.remove(&bug) {
-            None => search(bug, &mut others)?,
-            caught => caught,
-        };
-        match caught {
-            Some((seed, oracle)) => {
-                // Without the bug the seed must pass, or something else was caught.
-                if !passes(&mut ledger, seed)? {
-                    return Err(format!("seed {seed} fails without any bug").into());
-                }
-                let stale = if recorded_seed(bug) == Some(seed) { "" } else { ", which is not its recorded seed" };
-                writeln!(out, "{bug}: caught by {oracle} at seed {seed}{stale}")?;
-                if let Some(file) = file {
-                    record(file, bug, seed, &oracle).map_err(|error| format!("{}: {error}", file.display()))?;
-                }
-            }
-            None => {
-                all = false;
-                writeln!(out, "{bug}: NOT CAUGHT in {SEEDS_MAX} seeds; other alarms: {}", others.join(", "))?;
-            }
-        }
-        out.flush()?;
+    let mut caught = caught_as_recorded(&bugs)?;
+    for (bug, (trial, oracle)) in &caught {
+        writeln!(out, "{bug}: caught by {oracle} at {trial}")?;
     }
-    Ok(all)
+    let missed = Vec::from_iter(bugs.into_iter().filter(|bug| !caught.contains_key(bug)));
+    if !missed.is_empty() {
+        writeln!(out, "searching for {}", Vec::from_iter(missed.iter().map(|bug| bug.name())).join(" "))?;
+    }
+    for bug in &missed {
+        let mut others = Vec::new();
+        let Some(catch) = search(*bug, &mut others)? else {
+            writeln!(out, "{bug}: NOT CAUGHT in {SEEDS_MAX} seeds; other alarms: {}", others.join(", "))?;
+            continue;
+        };
+        writeln!(out, "{bug}: caught by {} at {}, which is not its recorded seed", catch.1, catch.0)?;
+        if let Some(file) = file {
+            record(file, *bug, &catch).map_err(|error| format!("{}: {error}", file.display()))?;
+        }
+        caught.insert(*bug, catch);
+    }
+    require_passes(&caught)?;
+    Ok(missed.iter().all(|bug| caught.contains_key(bug)))
 }
 
 #[cfg(test)]
@@ -345,11 +388,19 @@ mod tests {
 
     #[test]
     fn every_bug_has_a_recorded_seed_or_a_saved_world() {
-        let missing = Bug::all().filter(|bug| recorded_seed(*bug).is_none() && bug.kept_world().is_none());
+        let missing = Bug::all().filter(|bug| recorded(*bug).is_none());
         assert_eq!(
             missing.map(|bug| bug.name()).collect::<Vec<_>>(),
             [""; 0],
             "run `chaos bugs --record chaos/bug-seeds.txt`"
         );
+    }
+
+    #[test]
+    fn a_trial_is_read_as_it_is_written() {
+        for text in ["569", "569/3", "kept", "kept/12"] {
+            assert_eq!(Trial::parse(text).map(|trial| trial.to_string()).as_deref(), Some(text));
+        }
+        assert_eq!(["", "569/", "x/1"].map(Trial::parse), [None; 3]);
     }
 }

@@ -16,6 +16,9 @@ use crate::sharding::{self, Sharding};
 pub struct World {
     /// What the run's own draws (delays, questions, torn bytes) come from.
     pub seed: u64,
+    /// Another number gives the same world other network delays, disk times and torn writes.
+    #[serde(default)]
+    pub timing: u64,
     /// Nodes that the cluster begins with, all of them voters.
     pub nodes: u64,
     pub regions: u64,
@@ -150,6 +153,11 @@ const EVENING_MS: u64 = 5_000;
 const OTHER_FOUNDERS: u64 = 7;
 
 impl World {
+    /// The seed of the draws that [`Self::timing`] changes.
+    pub fn timing_seed(&self) -> u64 {
+        self.seed ^ (self.timing << 32)
+    }
+
     /// The world of a seed.
     pub fn of(seed: u64) -> Self {
         let mut rng = Rng::new(seed, 1);
@@ -158,6 +166,7 @@ impl World {
         let election_min = rng.between(300, 700);
         let mut world = Self {
             seed,
+            timing: 0,
             nodes,
             regions,
             records_groups: *rng.pick(&[1, 1, 2, 2, 3, 4]).unwrap_or(&1),

@@ -165,7 +165,7 @@ pub fn run(world: World, trace: Trace) -> Run {
     let world = Arc::new(world);
     let mut driver = Driver::new(world.clone(), trace);
     let mut sim = turmoil::Builder::new()
-        .rng_seed(mix(world.seed, 3))
+        .rng_seed(mix(world.timing_seed(), 3))
         .epoch(UNIX_EPOCH + Duration::from_millis(EPOCH_MS))
         .simulation_duration(Duration::from_secs(3_600))
         .tick_duration(Duration::from_millis(network_step_ms(&world)))
@@ -285,7 +285,7 @@ impl Driver {
             _ => None,
         });
         Self {
-            rng: Rng::new(world.seed, 4),
+            rng: Rng::new(world.timing_seed(), 4),
             faults: world.faults.iter().cloned().collect(),
             vaults: BTreeMap::new(),
             world,
@@ -380,7 +380,7 @@ impl Driver {
             process.set_drift_ppm(*drift);
             clock.jump_ms(*ahead);
         }
-        let disk = Disk::new(id, Rng::new(self.world.seed, 100 + id), self.world.sync_us, self.sight.clone());
+        let disk = Disk::new(id, Rng::new(self.world.timing_seed(), 100 + id), self.world.sync_us, self.sight.clone());
         let node = NodeHost {
             id,
             process,

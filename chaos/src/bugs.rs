@@ -34,7 +34,9 @@ impl Bug {
         let of_topics = topics::ALL.iter().flat_map(|topic| {
             topic.bugs.iter().map(|bug| Self::OfTopic { name: bug.name, topic: topic.name, aims: bug.aims })
         });
-        KnownBug::ALL.iter().copied().map(Self::Known).chain(of_topics)
+        // It only sets `enable_leader_restore`, with which openraft 0.10.2 starts a new term and no longer resumes the old.
+        let known = KnownBug::ALL.iter().copied().filter(|bug| *bug != KnownBug::LeaderRestored);
+        known.map(Self::Known).chain(of_topics)
     }
 
     fn name(self) -> &'static str {
@@ -198,7 +200,7 @@ fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::AppliedIndexOutsideTheBatch => &["SameState", "AppendOnlyAudit", "OutboxOnce", "ExactlyOnce"],
         Bug::AuditAfterRelease | Bug::ReceiptsMixedUp => &["NoUnauditedAnswer"],
         Bug::PayloadKeyShared | Bug::PayloadKeySharedBetweenBuckets => &["Sealed"],
-        Bug::BatchAcknowledgedBeforeQuorum => &["Raft", "AppendOnlyAudit", "NoUnauditedAnswer", "SameState"],
+        Bug::BatchAcknowledgedBeforeQuorum => &["Raft", "Running", "AppendOnlyAudit", "NoUnauditedAnswer", "SameState"],
         Bug::RequestIdsNotInSnapshot => &["SameState", "ExactlyOnce"],
         Bug::SnapshotPositionBeforeData => &["SameState", "AppendOnlyAudit", "Running"],
         Bug::LearnerCountedInQuorum => &["Raft", "Running", "Durable", "SameState", "Linearizable"],
@@ -310,7 +312,7 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
             Some(include_str!("../scenarios/a-leader-whose-disk-was-slow-called-its-copy-fresh.json"))
         }
         KnownBug::BatchAcknowledgedBeforeQuorum => {
-            Some(include_str!("../worlds/each-node-in-turn-is-alone-with-its-clients.json"))
+            Some(include_str!("../worlds/each-node-in-turn-outlives-the-others.json"))
         }
         KnownBug::LostDiskVotes => Some(include_str!("../scenarios/an-emptied-voter-elected-a-stale-leader.json")),
         KnownBug::LeaderWithoutQuorumKeepsBeating => {

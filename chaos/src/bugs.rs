@@ -271,7 +271,8 @@ fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::WatchMarkIgnored => &["Dated"],
         Bug::WatchNeedsEveryGroup => &["Withdrawn"],
         Bug::ReceiptNamesTheHomeLog => &["NoUnauditedAnswer"],
-        Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
+        Bug::TokensStayBehind => &["Complete", "NoMissedLookout", "TwoWorlds"],
+        Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
     }
 }
 
@@ -329,11 +330,12 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         KnownBug::PurgeTooEarly | KnownBug::PurgeIgnoresHold | KnownBug::RestoreResurrects => {
             Some(include_str!("../worlds/purges-race-holds-and-moves.json"))
         }
+        KnownBug::FloorNotChecked => Some(include_str!("../worlds/a-node-hears-of-revocations-late.json")),
         KnownBug::SkippedShard => Some(include_str!("../worlds/a-port-reaches-a-shard-only-through-mirrors.json")),
         KnownBug::WatchNeedsEveryGroup => {
             Some(include_str!("../worlds/lookouts-follow-manifests-through-a-split-and-a-lost-group.json"))
         }
-        KnownBug::StaleRoute | KnownBug::WatchMarkIgnored => {
+        KnownBug::StaleRoute | KnownBug::WatchMarkIgnored | KnownBug::TokensStayBehind => {
             Some(include_str!("../worlds/a-mirror-lags-through-a-move.json"))
         }
         _ => None,

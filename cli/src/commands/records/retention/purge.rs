@@ -82,7 +82,8 @@ pub async fn run(globals: &Globals, client: &Client, Args { scope, yes, wait, wh
     let (on, schedule_version) = if yes {
         // Only the day and the schedule are needed, and the first page names both.
         let (on, classes) = (scope.on.clone().unwrap_or_default(), scope.classes.clone());
-        let page = preview_page(client, v1::PreviewPurgeRequest { on, classes, page_size: 1, ..Default::default() });
+        let page =
+            preview_page(client, v1::PreviewPurgeRequest { on, classes, counts_only: true, ..Default::default() });
         page.await.map(|page| (page.on, page.schedule_version))?
     } else {
         let preview = preview(client, &scope, 0).await?;

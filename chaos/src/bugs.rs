@@ -319,7 +319,9 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         KnownBug::LeaderWithoutQuorumKeepsBeating => {
             Some(include_str!("../scenarios/a-leader-without-a-quorum-blocked-the-election.json"))
         }
-        KnownBug::SilentNodesRetried => Some(include_str!("../scenarios/a-client-retried-silent-nodes.json")),
+        KnownBug::SilentNodesRetried => {
+            Some(include_str!("../worlds/clients-return-to-the-node-before-three-silent-ones.json"))
+        }
         KnownBug::DeadConnectionKept => {
             Some(include_str!("../scenarios/operators-asked-again-and-again-over-a-dead-connection.json"))
         }

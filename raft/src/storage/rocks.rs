@@ -17,6 +17,7 @@ use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBRawIteratorWithThreadMode, FlushOptions, Options, ReadOptions,
     SliceTransform, WriteBatch, WriteBufferManager, WriteOptions,
 };
+use tokio::sync::Mutex;
 
 use super::digests::Digests;
 use super::files::{
@@ -83,6 +84,7 @@ pub struct RocksEngine {
     cache: Cache,
     buffers: WriteBufferManager,
     limits: Limits,
+    scrubbing: Arc<Mutex<()>>,
 }
 
 impl RocksEngine {
@@ -91,7 +93,7 @@ impl RocksEngine {
         make_dir(root)?;
         let cache = Cache::new_lru_cache(limits.cache_bytes);
         let buffers = WriteBufferManager::new_write_buffer_manager(limits.write_buffer_bytes, false);
-        Ok(Self { root: root.to_path_buf(), cache, buffers, limits })
+        Ok(Self { root: root.to_path_buf(), cache, buffers, limits, scrubbing: Arc::default() })
     }
 
     fn options(&self, write_buffer: usize) -> Result<Options> {
@@ -120,6 +122,8 @@ impl RocksEngine {
         options.set_max_write_buffer_number(3);
         options.set_max_open_files(self.limits.open_files);
         options.set_max_background_jobs(2);
+        // Otherwise a table reaches the disk all at once when it is closed, and the log's syncs wait behind it.
+        options.set_bytes_per_sync(1 << 20);
         options.set_keep_log_file_num(2);
         options.set_max_log_file_size(4 << 20);
         options.set_max_manifest_file_size(16 << 20);
@@ -227,6 +231,7 @@ impl Engine for RocksEngine {
             home,
             options,
             digests: Digests::default(),
+            scrubbing: self.scrubbing.clone(),
             open: RwLock::new(Open { db: Arc::new(db), number }),
         }))
     }
@@ -309,6 +314,8 @@ struct RocksState {
     home: PathBuf,
     options: Options,
     digests: Digests,
+    /// A purge ends in all groups together, and their compactions take turns at the node's disk.
+    scrubbing: Arc<Mutex<()>>,
     open: RwLock<Open>,
 }
 
@@ -463,7 +470,8 @@ fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
 fn compact_range(db: &DB, from: Option<&[u8]>, to: Option<&[u8]>) {
     let mut options = rocksdb::CompactOptions::default();
     options.set_exclusive_manual_compaction(false);
-    options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::Force);
+    // It rewrites the last level too, except for the files that it has just written.
+    options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::ForceOptimized);
     db.compact_range_opt(from, to, &options);
 }
 
@@ -535,8 +543,11 @@ impl Store for RocksState {
     }
 
     fn compact_prefixes(&self, prefixes: Vec<Vec<u8>>) -> BoxFuture<'_, Result<()>> {
-        let db = self.db();
-        blocking(move || compact_prefixes(&db, prefixes))
+        Box::pin(async move {
+            let _turn = self.scrubbing.lock().await;
+            let db = self.db();
+            blocking(move || compact_prefixes(&db, prefixes)).await
+        })
     }
 
     fn write(&self, batch: Batch) -> Result<()> {

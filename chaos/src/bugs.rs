@@ -379,12 +379,14 @@ pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Pat
             continue;
         };
         writeln!(out, "{bug}: caught by {} at {}, which is not its recorded seed", catch.1, catch.0)?;
-        if let Some(file) = file {
-            record(file, *bug, &catch).map_err(|error| format!("{}: {error}", file.display()))?;
-        }
         caught.insert(*bug, catch);
     }
     require_passes(&caught)?;
+    if let Some(file) = file {
+        for (bug, catch) in caught.iter().filter(|(bug, _)| missed.contains(bug)) {
+            record(file, *bug, catch).map_err(|error| format!("{}: {error}", file.display()))?;
+        }
+    }
     Ok(missed.iter().all(|bug| caught.contains_key(bug)))
 }
 

@@ -5,6 +5,8 @@
 pub mod file_errors;
 pub mod files;
 mod gateway;
+#[doc(hidden)]
+pub mod invitation;
 pub mod report_file;
 mod screens;
 mod server;

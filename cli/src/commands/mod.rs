@@ -22,8 +22,7 @@ use crate::context::Globals;
 /// Runs a command to its end.
 pub async fn run(cli: Cli) -> Result<(), CliError> {
     let Cli { context, identity, output, command } = cli;
-    let action = Action::Released(Box::new(command), AddedFlags::default());
-    run_invocation(Invocation { context, identity, output, action }).await
+    run_released(Globals { context, identity, output: Output::new(output) }, command, AddedFlags::default()).await
 }
 
 /// As [`run`], including the flags and subcommands that [`Cli`] cannot hold.
@@ -32,11 +31,7 @@ pub async fn run_invocation(Invocation { context, identity, output, action }: In
     let globals = Globals { context, identity, output: Output::new(output) };
     match action {
         Action::Released(command, flags) => run_released(globals, *command, flags).await,
-        Action::Correction(command) => records::crossing::correct::run(&globals, command).await,
-        Action::Status => cluster::status::run(&globals).await,
-        Action::Recover(command) => cluster::recover::run(&globals, command).await,
-        Action::Repair(command) => cluster::repair::run(&globals, command).await,
-        Action::Edit(command) => records::lookout::edits::run(&globals, command).await,
+        Action::Added(command) => command.run(globals).await,
     }
 }
 

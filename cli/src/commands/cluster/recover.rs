@@ -17,8 +17,6 @@ use model::command::recovery::refuse_kind;
 use crate::context::Globals;
 use crate::signing_key;
 
-pub(crate) const NAME: &str = "recover-group";
-
 /// The pause before a call is repeated.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -72,15 +70,14 @@ Examples:
 JSON of plan and approve: {"plan":{"group","reason","lost_nodes","source","watch","ledger","holders","may_be_lost",...},
                            "signatures"}"#;
 
-pub(crate) fn definition() -> clap::Command {
-    Command::augment_subcommands(clap::Command::new(NAME))
-        .about("Rebuild a records group that has lost its majority for good")
-        .after_help(HELP)
-        .subcommand_required(true)
-        .arg_required_else_help(true)
+#[derive(Debug, Subcommand)]
+pub(crate) enum TopLevel {
+    /// Rebuild a records group that has lost its majority for good.
+    #[command(subcommand, after_help = HELP)]
+    RecoverGroup(Command),
 }
 
-pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+pub(crate) async fn run(globals: &Globals, TopLevel::RecoverGroup(command): TopLevel) -> Result<(), CliError> {
     match command {
         Command::Plan { group, reason, from, reader, out } => {
             // Without that group, a node can neither admit the call nor audit its refusal.

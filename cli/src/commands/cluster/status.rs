@@ -12,8 +12,6 @@ use crate::context::Globals;
 use crate::messages;
 use crate::view::columns;
 
-pub(crate) const NAME: &str = "status";
-
 const HELP: &str = r#"One node probes all the others and judges; no quorum is needed. Each problem comes with the next step.
 `portcullis doctor` also examines each node's disk, clock and certificate.
 
@@ -22,11 +20,14 @@ JSON: {"state","node","connected","failures_tolerated","limiting_groups","critic
        "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},"repair":{"state","dead","moving"|null},
        "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...]}"#;
 
-pub(crate) fn definition() -> clap::Command {
-    clap::Command::new(NAME).about("Show how many failures the cluster can take, and what to fix").after_help(HELP)
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Show how many failures the cluster can take, and what to fix.
+    #[command(after_help = HELP)]
+    Status,
 }
 
-pub(crate) async fn run(globals: &Globals) -> Result<(), CliError> {
+pub(crate) async fn run(globals: &Globals, Command::Status: Command) -> Result<(), CliError> {
     let overview = match globals.client_for(Function::ClusterStatus)?.overview().await {
         Err(error) if error.is_unknown_call() => {
             return Err(CliError::Failed("the node's version lacks this command; use `portcullis doctor`".into()));

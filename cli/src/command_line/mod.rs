@@ -1,74 +1,19 @@
 //! Parses the command line. To the definitions in `args` it adds grouped help, `screen NAME`, and the flags and
 //! subcommands that the released types cannot hold.
 
+mod added;
+mod addition;
+mod help;
+
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::error::ErrorKind;
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, Subcommand};
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 use cli_base::output::Form;
 
 use crate::args::{Cli, Command};
-use crate::commands::cluster::recover;
-use crate::commands::cluster::repair;
-use crate::commands::cluster::status;
-use crate::commands::records::crossing::correct;
-use crate::commands::records::lookout::edits;
-
-/// Headings in `portcullis --help`, each with its commands in display order.
-const GROUPS: &[(&str, &[&str])] = &[
-    ("Getting started", &["playground", "vet", "generate", "replay", "completion"]),
-    ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
-    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
-    ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
-    ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
-    ("Supervisors", &["query", "report", "island"]),
-    ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
-    (
-        "Access administrators",
-        &[
-            "user",
-            "grant",
-            "certify",
-            "suspend",
-            "role",
-            "agency",
-            "agreement",
-            "api-key",
-            "interface",
-            "memorandum",
-            "policy",
-            "register",
-            "personnel",
-            "training",
-        ],
-    ),
-    ("Auditors and privacy officers", &["audit", "disclosure", "witness"]),
-    (
-        "Operators",
-        &[
-            "status",
-            "doctor",
-            "top",
-            "events",
-            "cluster",
-            "portal",
-            "gateway",
-            "placement",
-            "slots",
-            "backup",
-            "recover-group",
-            "upgrade",
-            "drill",
-            "founding",
-            "pki",
-            "root-key",
-        ],
-    ),
-];
-
-/// clap cannot group subcommands, so the grouped list is passed as `before_help`.
-const TEMPLATE: &str = "{about}\n\n{usage-heading} {usage}\n\n{before-help}Options:\n{options}{after-help}";
+use help::with_command_list;
 
 /// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
 const NAME_WORDS: &str = "name_words";
@@ -89,11 +34,7 @@ pub struct Invocation {
 #[derive(Debug)]
 pub(crate) enum Action {
     Released(Box<Command>, AddedFlags),
-    Correction(correct::Command),
-    Edit(edits::Command),
-    Recover(recover::Command),
-    Repair(repair::Command),
-    Status,
+    Added(addition::Parsed),
 }
 
 /// Flags that were added to released commands.
@@ -118,7 +59,8 @@ pub(crate) fn for_completion() -> clap::Command {
 fn with_additions(command: clap::Command) -> clap::Command {
     let switch =
         |name: &'static str, help: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
-    command.subcommands([status::definition(), recover::definition()]).mut_subcommands(|sub| match sub.get_name() {
+    let command = added::all().iter().fold(command, |command, addition| addition.add_to(command));
+    command.mut_subcommands(|sub| match sub.get_name() {
         "lane" => {
             let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
                         with a warning";
@@ -133,24 +75,7 @@ fn with_additions(command: clap::Command) -> clap::Command {
             let help = "Make the yente-compatible API give each result the ID of its source list as `id`";
             issue.arg(switch(SOURCE_IDS, help))
         }),
-        "crossing" => insert_after::<correct::Command>(sub, "get"),
-        "lookout" => insert_after::<edits::Command>(sub, "update"),
-        "placement" => insert_after::<repair::Command>(sub, "status"),
         _ => sub,
-    })
-}
-
-/// Adds the subcommands of `S`, which the help lists after the one named.
-fn insert_after<S: Subcommand>(parent: clap::Command, name: &str) -> clap::Command {
-    let names = |command: &clap::Command| Vec::from_iter(command.get_subcommands().map(|it| it.get_name().to_string()));
-    // Augmenting the parent itself would replace its description with that of `S`.
-    let added = S::augment_subcommands(clap::Command::new("added"));
-    let mut order = names(&parent);
-    let later = order.split_off(order.iter().position(|it| it == name).map_or(order.len(), |place| place + 1));
-    order.extend(names(&added).into_iter().chain(later));
-    parent.subcommands(added.get_subcommands().cloned()).mut_subcommands(|sub| {
-        let place = order.iter().take_while(|it| it.as_str() != sub.get_name()).count();
-        sub.display_order(place)
     })
 }
 
@@ -164,11 +89,6 @@ fn released_command() -> clap::Command {
     with_command_list(Cli::command().mut_subcommand("screen", |screen| screen.arg(name)))
 }
 
-fn with_command_list(command: clap::Command) -> clap::Command {
-    let list = command_list(&command);
-    command.before_help(list).help_template(TEMPLATE)
-}
-
 /// Parses arguments, starting with the program name. A flag or subcommand that [`Cli`] cannot hold is an error.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
     cli_from(&released_command().try_get_matches_from(arguments)?)
@@ -178,16 +98,9 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap:
 #[doc(hidden)]
 pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result<Invocation, clap::Error> {
     let matches = command().try_get_matches_from(arguments)?;
-    let action = if let Some(command) = added_subcommand(&matches, "crossing")? {
-        Action::Correction(command)
-    } else if let Some(command) = added_subcommand(&matches, "lookout")? {
-        Action::Edit(command)
-    } else if let Some(command) = added_subcommand(&matches, "placement")? {
-        Action::Repair(command)
-    } else if let Some(command) = added_subcommand(&matches, recover::NAME)? {
-        Action::Recover(command)
-    } else if matches.subcommand_name() == Some(status::NAME) {
-        Action::Status
+    let added = added::all().into_iter().find_map(|addition| addition.parse(&matches).transpose());
+    let action = if let Some(parsed) = added {
+        Action::Added(parsed?)
     } else {
         let is_set = |path: &[&str], flag: &str| {
             let leaf = path.iter().try_fold(&matches, |parent, name| parent.subcommand_matches(name));
@@ -205,11 +118,6 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         output: matches.get_one("output").copied().unwrap_or_default(),
         action,
     })
-}
-
-fn added_subcommand<S: Subcommand>(matches: &ArgMatches, parent: &str) -> Result<Option<S>, clap::Error> {
-    let parent = matches.subcommand_matches(parent);
-    parent.filter(|it| it.subcommand_name().is_some_and(S::has_subcommand)).map(S::from_arg_matches).transpose()
 }
 
 fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
@@ -235,30 +143,6 @@ fn positional_name(screen: &ArgMatches) -> Result<Option<String>, clap::Error> {
         }
     }
     Ok(Some(words.map(String::as_str).collect::<Vec<_>>().join(" ")))
-}
-
-fn ungrouped(command: &clap::Command) -> Vec<&str> {
-    let names = command.get_subcommands().map(clap::Command::get_name);
-    names.filter(|name| !GROUPS.iter().any(|(_, group)| group.contains(name))).collect()
-}
-
-fn command_list(command: &clap::Command) -> String {
-    let mut sections: Vec<String> =
-        GROUPS.iter().filter_map(|(heading, names)| section(command, heading, names)).collect();
-    sections.extend(section(command, "Other commands", &ungrouped(command)));
-    sections.join("\n\n")
-}
-
-fn section(command: &clap::Command, heading: &str, names: &[&str]) -> Option<String> {
-    let width = command.get_subcommands().map(|sub| sub.get_name().len()).max().unwrap_or(0);
-    let mut lines = Vec::new();
-    for name in names {
-        if let Some(sub) = command.find_subcommand(*name).filter(|sub| !sub.is_hide_set()) {
-            let about = sub.get_about().map(ToString::to_string).unwrap_or_default();
-            lines.push(format!("  {name:<width$}  {about}"));
-        }
-    }
-    (!lines.is_empty()).then(|| format!("{heading}:\n{}", lines.join("\n")))
 }
 
 #[cfg(test)]
@@ -293,34 +177,10 @@ mod tests {
     #[test]
     fn an_added_subcommand_takes_the_global_flags() {
         let it = invocation("portcullis --context C crossing history 00 --as U --output json");
-        assert!(matches!(it.action, Action::Correction(correct::Command::History { .. })));
+        assert!(matches!(&it.action, Action::Added(parsed) if parsed.name == "history"));
         assert_eq!((it.context, it.identity, it.output), (Some("C".into()), Some("U".into()), Form::Json));
-        assert!(matches!(invocation("portcullis lookout pending").action, Action::Edit(_)));
+        assert!(matches!(invocation("portcullis lookout pending").action, Action::Added(_)));
         assert!(matches!(invocation("portcullis lookout history 00").action, Action::Released(..)));
-    }
-
-    #[test]
-    fn every_command_is_in_one_group() {
-        let command = command();
-        assert_eq!(ungrouped(&command), Vec::<&str>::new(), "add these to GROUPS");
-        let list = command_list(&command);
-        for sub in command.get_subcommands().filter(|sub| !sub.is_hide_set()) {
-            assert_eq!(list.matches(&format!("\n  {} ", sub.get_name())).count(), 1, "{}", sub.get_name());
-        }
-    }
-
-    #[test]
-    fn help_shows_groups_descriptions_and_options() {
-        let help = command().render_help().to_string();
-        for part in ["Officers:\n  screen", "Manage user accounts", "--context", "Exit codes:"] {
-            assert!(help.contains(part), "{part}: {help}");
-        }
-    }
-
-    #[test]
-    fn an_ungrouped_command_is_still_listed() {
-        let command = clap::Command::new("test").subcommand(clap::Command::new("new").about("Description"));
-        assert_eq!(command_list(&command), "Other commands:\n  new  Description");
     }
 
     #[test]

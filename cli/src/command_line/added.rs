@@ -1,0 +1,17 @@
+//! The commands that the released types in `args` cannot hold.
+//!
+//! To add one, write a `#[derive(clap::Subcommand)]` enum and an `async fn run(&Globals, TheEnum)`, and add a line to
+//! [`all`]. A top-level command also needs a heading in `help::GROUPS`.
+
+use super::addition::{Addition, top_level, under};
+use crate::commands;
+
+pub(super) fn all() -> Vec<Addition> {
+    vec![
+        top_level(commands::cluster::status::run),
+        top_level(commands::cluster::recover::run),
+        under("crossing", "get", commands::records::crossing::correct::run),
+        under("lookout", "update", commands::records::lookout::edits::run),
+        under("placement", "status", commands::cluster::repair::run),
+    ]
+}

@@ -1,0 +1,118 @@
+//! The lists of commands in the top-level help.
+
+/// Headings in `portcullis --help-all`, each with its commands in display order.
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Getting started", &["init", "serve", "join", "playground", "vet", "generate", "replay", "completion", "version"]),
+    ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
+    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
+    ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
+    ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
+    ("Supervisors", &["query", "report", "island"]),
+    ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
+    (
+        "Access administrators",
+        &[
+            "user",
+            "approve",
+            "grant",
+            "certify",
+            "suspend",
+            "role",
+            "agency",
+            "agreement",
+            "api-key",
+            "interface",
+            "memorandum",
+            "policy",
+            "register",
+            "personnel",
+            "training",
+        ],
+    ),
+    ("Auditors and privacy officers", &["audit", "disclosure", "witness"]),
+    (
+        "Operators",
+        &[
+            "status",
+            "doctor",
+            "top",
+            "events",
+            "node",
+            "cluster",
+            "portal",
+            "gateway",
+            "placement",
+            "slots",
+            "backup",
+            "restore",
+            "recover-group",
+            "upgrade",
+            "drill",
+            "founding",
+            "pki",
+            "root-key",
+        ],
+    ),
+];
+
+/// clap cannot group subcommands, so the grouped list is passed as `before_help`.
+const TEMPLATE: &str = "{about}\n\n{usage-heading} {usage}\n\n{before-help}Options:\n{options}{after-help}";
+
+pub(super) fn with_command_list(command: clap::Command) -> clap::Command {
+    let list = command_list(&command);
+    command.before_help(list).help_template(TEMPLATE)
+}
+
+fn ungrouped(command: &clap::Command) -> Vec<&str> {
+    let names = command.get_subcommands().map(clap::Command::get_name);
+    names.filter(|name| !GROUPS.iter().any(|(_, group)| group.contains(name))).collect()
+}
+
+fn command_list(command: &clap::Command) -> String {
+    let mut sections: Vec<String> =
+        GROUPS.iter().filter_map(|(heading, names)| section(command, heading, names)).collect();
+    sections.extend(section(command, "Other commands", &ungrouped(command)));
+    sections.join("\n\n")
+}
+
+fn section(command: &clap::Command, heading: &str, names: &[&str]) -> Option<String> {
+    let width = command.get_subcommands().map(|sub| sub.get_name().len()).max().unwrap_or(0);
+    let mut lines = Vec::new();
+    for name in names {
+        if let Some(sub) = command.find_subcommand(*name).filter(|sub| !sub.is_hide_set()) {
+            let about = sub.get_about().map(ToString::to_string).unwrap_or_default();
+            lines.push(format!("  {name:<width$}  {about}"));
+        }
+    }
+    (!lines.is_empty()).then(|| format!("{heading}:\n{}", lines.join("\n")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command_line::command;
+
+    #[test]
+    fn every_command_is_in_one_group() {
+        let command = command();
+        assert_eq!(ungrouped(&command), Vec::<&str>::new(), "add these to GROUPS");
+        let list = command_list(&command);
+        for sub in command.get_subcommands().filter(|sub| !sub.is_hide_set()) {
+            assert_eq!(list.matches(&format!("\n  {} ", sub.get_name())).count(), 1, "{}", sub.get_name());
+        }
+    }
+
+    #[test]
+    fn help_shows_groups_descriptions_and_options() {
+        let help = command().render_help().to_string();
+        for part in ["Officers:\n  screen", "Manage user accounts", "--context", "Exit codes:"] {
+            assert!(help.contains(part), "{part}: {help}");
+        }
+    }
+
+    #[test]
+    fn an_ungrouped_command_is_still_listed() {
+        let command = clap::Command::new("test").subcommand(clap::Command::new("new").about("Description"));
+        assert_eq!(command_list(&command), "Other commands:\n  new  Description");
+    }
+}

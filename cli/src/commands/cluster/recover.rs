@@ -171,11 +171,11 @@ fn show(globals: &Globals, signed: &SignedPlan, note: &Note, path: &Path) -> Res
 }
 
 fn next_step(signers: &[&str], path: &Path) -> String {
-    let approve = format!("run `portcullis {NAME} approve {} --accept-the-loss`", path.display());
+    let approve = format!("run `portcullis recover-group approve {} --accept-the-loss`", path.display());
     match signers {
         [] => format!("Nobody has signed yet. Two people must each {approve}."),
         [first] => format!("Signed by {first}. A second person must {approve}."),
-        _ => format!("Signed by {}. Run `portcullis {NAME} apply {}`.", signers.join(", "), path.display()),
+        _ => format!("Signed by {}. Run `portcullis recover-group apply {}`.", signers.join(", "), path.display()),
     }
 }
 

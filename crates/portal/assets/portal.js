@@ -80,6 +80,13 @@ if (leave instanceof HTMLAnchorElement) {
   location.replace(leave.href);
 }
 
+const arrival = document.querySelector("a[data-arrival]");
+if (arrival instanceof HTMLAnchorElement && location.hash) {
+  // A link that differs from this page only in its fragment would load nothing.
+  arrival.search += arrival.search ? "&opened" : "?opened";
+  arrival.hash = location.hash;
+}
+
 const restored = document.querySelector("[data-restore]");
 if (restored instanceof HTMLInputElement) {
   restored.value = sessionStorage.getItem("next") ?? "";

@@ -56,6 +56,7 @@ fn claimed(cx: &Cx, [user, agency, station]: [&str; 3], method: Method) -> Sessi
         handle: String::new(),
         method,
         functions: Vec::new(),
+        datasets: None,
         seen: cx.now(),
         locked: false,
     }
@@ -100,13 +101,16 @@ async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value
     let mut session = Session { handle, ..session };
     // With the full deadline: a session whose functions are unknown would be refused every page.
     let account = cx.call_as(Ok(session.clone()), sessions::WHO_AM_I.path, json!({})).await?;
-    session.functions = functions(&account)?;
+    note_access(&mut session, &account)?;
     *cx.visitor() = cx.portal.new_visitor(Some(session));
     Ok(())
 }
 
-fn functions(account: &Value) -> Result<Vec<String>, Error> {
-    serde_json::from_value(account["functions"].clone()).map_err(Error::internal)
+/// Copies the account's functions and datasets to the session.
+fn note_access(session: &mut Session, account: &Value) -> Result<(), Error> {
+    session.functions = serde_json::from_value(account["functions"].clone()).map_err(Error::internal)?;
+    session.datasets = serde_json::from_value(account["datasets"].clone()).map_err(Error::internal)?;
+    Ok(())
 }
 
 /// Makes a call; None if the cluster is out of reach.
@@ -121,18 +125,23 @@ async fn unless_offline(call: impl Future<Output = Result<Value, Error>>) -> Res
 pub async fn refresh(cx: &Cx) -> Result<Option<Value>, Error> {
     let account = unless_offline(cx.call(sessions::WHO_AM_I, json!({}))).await?;
     if let Some((session, account)) = cx.visitor().session.as_mut().zip(account.as_ref()) {
-        session.functions = functions(account)?;
+        note_access(session, account)?;
     }
     Ok(account)
 }
 
-async fn enrol(cx: Cx) -> Reply {
+/// Uses the form's enrolment secret. The answer has the authenticator's key.
+async fn set_first_password(cx: &Cx) -> Result<Value, Error> {
     let form = cx.form();
+    if form.raw("new_password") != form.raw("repeated") {
+        return Err(Error::invalid("repeated", "differs from the new password"));
+    }
     let request = json!({ "enrolment": form.get("enrolment"), "new_password": form.raw("new_password") });
-    let set = match form.raw("new_password") == form.raw("repeated") {
-        true => cx.call_as(Ok(typed(&cx)), sessions::SET_PASSWORD.path, request).await,
-        false => Err(Error::invalid("repeated", "differs from the new password")),
-    };
+    cx.call_as(Ok(typed(cx)), sessions::SET_PASSWORD.path, request).await
+}
+
+async fn enrol(cx: Cx) -> Reply {
+    let set = set_first_password(&cx).await;
     set.and_then(|set| cx.page(ENROL, set)).or_else(|error| cx.page_with_error(ENROL, json!({}), error))
 }
 

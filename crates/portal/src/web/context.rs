@@ -114,9 +114,14 @@ impl Cx {
         let mut lists = BTreeMap::<&str, Vec<&str>>::new();
         self.form().fields.iter().for_each(|(name, value)| lists.entry(name).or_default().push(value));
         let form: BTreeMap<_, _> = lists.iter().map(|(name, values)| (name, values.first())).collect();
-        let user = self.session().ok().map(|Session { user, agency, station, method, functions, locked, .. }| {
-            json!({ "name": user, "agency": agency, "station": station, "method": method, "functions": functions, "locked": locked })
-        });
+        let user = self.session().ok().map(
+            |Session { user, agency, station, method, functions, datasets, locked, .. }| {
+                json!({
+                    "name": user, "agency": agency, "station": station, "method": method, "functions": functions,
+                    "datasets": datasets, "locked": locked,
+                })
+            },
+        );
         let (csrf, flash) = {
             let mut visitor = self.visitor();
             (visitor.csrf.clone(), visitor.flash.take())

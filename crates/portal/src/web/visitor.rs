@@ -41,6 +41,9 @@ pub struct Session {
     pub method: Method,
     /// Decides only what is offered; nodes decide what is allowed. Kept here so that a lane works offline.
     pub functions: Vec<String>,
+    /// None in the cookie of an earlier release.
+    #[serde(default)]
+    pub datasets: Option<Vec<String>>,
     pub seen: UnixMillis,
     pub locked: bool,
 }

@@ -43,6 +43,7 @@ mod overview;
 mod people;
 mod preview;
 mod primary;
+mod proposals;
 mod receipt;
 mod recovery;
 mod reference;

@@ -133,6 +133,13 @@ signable! {
     PutInterfaceRequest(it) => {
         Some(Act::put_interface(&proto::convert::interfaces::declaration_put(it)?, it.expected_version))
     };
+    ProposeRequest(it) => Act::propose(&proto::convert::proposals::bundle_from(it)?);
+    ApproveProposalRequest(it) => {
+        let (proposal, text) = proto::convert::proposals::approval_from(it)?;
+        Some(Act::approve_proposal(proposal, &text))
+    };
+    RejectProposalRequest(_it) => None;
+    WithdrawProposalRequest(_it) => None;
     DisableInterfaceRequest(_it) => None;
     RevokeApiKeyRequest(_it) => None;
     SetTermRequest(it) => Act::retention(&term_order(it)?);

@@ -5,7 +5,7 @@ mod extension;
 #[cfg(test)]
 mod governance_test;
 pub(super) mod personnel;
-mod register;
+pub(super) mod register;
 mod training;
 
 use serde::{Deserialize, Serialize};

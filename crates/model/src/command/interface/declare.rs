@@ -14,7 +14,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, actor, content, directory, facts, known, unfit, version};
+use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, facts, known, unfit, version};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::storage::tables::{INTERFACE_VERSIONS, INTERFACES};
@@ -40,39 +40,44 @@ pub fn put(view: &dyn View, context: Context, envelope: &Envelope, command: &Put
     let (new, expected) = (&*command.declaration, command.expected_version);
     let request = (Interface::object(&new.name), content(&(new, expected))?);
     directory(view, context, envelope, request, &command.event, || {
-        let by = manager(view, context, envelope)?;
-        new.validate()?;
-        let before = INTERFACES.read(view, &new.name)?;
-        version(before.as_ref().map_or(0, |it| it.version), expected)?;
-        let (current, proposed) = match before {
-            Some(before) => (before.declaration, before.proposed),
-            None => {
-                bounded("interfaces", INTERFACES.scan(view.state()).count(INTERFACES_MAX)? + 1, INTERFACES_MAX)?;
-                (Declaration { enabled: false, ..new.clone() }, None)
-            }
-        };
-        if current.partner != new.partner && was_enabled(view, &new.name)? {
-            let reason = "cannot change once the interface has been enabled; declare another interface";
-            return Err(Invalid::new("partner", reason.into()).into());
-        }
-        let next = Interface { declaration: new.clone(), proposed: None, updated: by.clone(), version: expected + 1 };
-        if !new.enabled || *new == current {
-            return store(&next, if expected == 0 { ChangeKind::Created } else { ChangeKind::Updated });
-        }
-        check_usable(view, new)?;
-        match proposed {
-            Some((same, first)) if same == *new && still_counts(view, &first, by.at)? => {
-                if first.by == by.by {
-                    return Err(unfit(RefusalCode::SecondPerson, "another person must confirm this"));
-                }
-                store(&next, ChangeKind::Approved)
-            }
-            _ => store(
-                &Interface { declaration: current, proposed: Some((new.clone(), by)), ..next },
-                ChangeKind::Submitted,
-            ),
-        }
+        put_as(view, &actor(view, context, envelope, Function::InterfaceManage)?, new, expected)
     })
+}
+
+/// As [`put`], for a person who may use `interface-manage`.
+pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declaration, expected: u64) -> Step<Done> {
+    actor.is_of_operator()?;
+    let by = actor.stamp();
+    new.validate()?;
+    let before = INTERFACES.read(view, &new.name)?;
+    version(before.as_ref().map_or(0, |it| it.version), expected)?;
+    let (current, proposed) = match before {
+        Some(before) => (before.declaration, before.proposed),
+        None => {
+            bounded("interfaces", INTERFACES.scan(view.state()).count(INTERFACES_MAX)? + 1, INTERFACES_MAX)?;
+            (Declaration { enabled: false, ..new.clone() }, None)
+        }
+    };
+    if current.partner != new.partner && was_enabled(view, &new.name)? {
+        let reason = "cannot change once the interface has been enabled; declare another interface";
+        return Err(Invalid::new("partner", reason.into()).into());
+    }
+    let next = Interface { declaration: new.clone(), proposed: None, updated: by.clone(), version: expected + 1 };
+    if !new.enabled || *new == current {
+        return store(&next, if expected == 0 { ChangeKind::Created } else { ChangeKind::Updated });
+    }
+    check_usable(view, new)?;
+    match proposed {
+        Some((same, first)) if same == *new && still_counts(view, &first, by.at)? => {
+            if first.by == by.by {
+                return Err(unfit(RefusalCode::SecondPerson, "another person must confirm this"));
+            }
+            store(&next, ChangeKind::Approved)
+        }
+        _ => {
+            store(&Interface { declaration: current, proposed: Some((new.clone(), by)), ..next }, ChangeKind::Submitted)
+        }
+    }
 }
 
 /// Disables an interface and withdraws any proposal.

@@ -12,7 +12,7 @@ use crate::base::error::RefusalCode;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::ground::{Done, Step, actor, content, directory, known, unfit, version};
+use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, known, unfit, version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,15 +27,18 @@ pub struct PutAgency {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutAgency) -> Read<Effects> {
     let id = Party::Agency(command.agency.id.clone()).object();
     let digest = content(&(&command.agency, command.expected_version))?;
-    directory(view, context, envelope, (id, digest), &command.event, || change(view, context, envelope, command))
+    directory(view, context, envelope, (id, digest), &command.event, || {
+        let actor = actor(view, context, envelope, Function::AgencyAdministration)?;
+        put(view, &actor, &command.agency, command.expected_version)
+    })
 }
 
-fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &PutAgency) -> Step<Done> {
-    let actor = actor(view, context, envelope, Function::AgencyAdministration)?;
+/// Puts an agency as a person who may use `agency-administration`.
+pub(in crate::command) fn put(view: &dyn View, actor: &Actor, agency: &Agency, expected_version: u64) -> Step<Done> {
     actor.is_of_operator()?;
-    let before = view.agency(&command.agency.id)?;
-    version(before.as_ref().map_or(0, |agency| agency.version), command.expected_version)?;
-    let mut after = command.agency.clone();
+    let before = view.agency(&agency.id)?;
+    version(before.as_ref().map_or(0, |agency| agency.version), expected_version)?;
+    let mut after = agency.clone();
     after.validate()?;
     checks::fits_kind(&after, view.state().agency_kind(&after.id)?)?;
     after.operator = before.as_ref().is_some_and(|agency| agency.operator);
@@ -57,7 +60,7 @@ fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &PutA
             return Err(unfit(RefusalCode::WrongState, text));
         }
     }
-    after.version = command.expected_version + 1;
+    after.version = expected_version + 1;
     after.epoch = before.as_ref().map_or(0, |agency| agency.epoch);
     let mut floors = Vec::new();
     if before.is_some_and(|before| after.narrows(&before)) {

@@ -10,6 +10,7 @@ use crate::audit::event::EventDraft;
 use crate::base::error::RefusalCode;
 use crate::base::ids::{AgencyId, AgreementId, RecordId};
 use crate::base::limits::AGREEMENTS_MAX;
+use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
@@ -64,50 +65,74 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
     let digest = content(&(&command.terms, command.expected_version))?;
     let id = object(&command.agency, &command.agreement);
     directory(view, context, envelope, (id, digest), &command.event, || {
-        let actor = entitled(view, context, envelope, Function::AgreementDraft, &command.agency)?;
-        command.terms.validate()?;
-        checks::may_have_agreement(view, &command.agency)?;
-        let before = view.agreement(&command.agency, &command.agreement)?;
-        version(before.as_ref().map_or(0, |agreement| agreement.version), command.expected_version)?;
-        if before.is_none() && view.agreements(&command.agency)?.len() >= AGREEMENTS_MAX {
-            let text = format!("the agency has {AGREEMENTS_MAX} agreements, which is the most; redraft one");
-            return Err(unfit(RefusalCode::WrongState, text));
-        }
-        let after = Agreement {
-            id: command.agreement.clone(),
-            agency: command.agency.clone(),
-            terms: command.terms.clone(),
-            stage: AgreementStage::Drafted,
-            drafted: actor.stamp(),
-            reviewed: None,
-            approved: None,
-            ended: None,
-            annual_review: None,
-            version: command.expected_version + 1,
-        };
-        put(view, context, before.as_ref(), after)
+        let actor = actor(view, context, envelope, Function::AgreementDraft)?;
+        draft_as(view, &actor, (&command.agency, &command.agreement), &command.terms, command.expected_version)
     })
+}
+
+/// Drafts an agreement as a person who may use `agreement-draft`.
+pub(in crate::command) fn draft_as(
+    view: &dyn View,
+    actor: &Actor,
+    (agency, id): (&AgencyId, &AgreementId),
+    terms: &AgreementTerms,
+    expected_version: u64,
+) -> Step<Done> {
+    may_agree_with(view, actor, agency)?;
+    terms.validate()?;
+    checks::may_have_agreement(view, agency)?;
+    let before = view.agreement(agency, id)?;
+    version(before.as_ref().map_or(0, |agreement| agreement.version), expected_version)?;
+    if before.is_none() && view.agreements(agency)?.len() >= AGREEMENTS_MAX {
+        let text = format!("the agency has {AGREEMENTS_MAX} agreements, which is the most; redraft one");
+        return Err(unfit(RefusalCode::WrongState, text));
+    }
+    let after = Agreement {
+        id: id.clone(),
+        agency: agency.clone(),
+        terms: terms.clone(),
+        stage: AgreementStage::Drafted,
+        drafted: actor.stamp(),
+        reviewed: None,
+        approved: None,
+        ended: None,
+        annual_review: None,
+        version: expected_version + 1,
+    };
+    put(view, actor.now, before.as_ref(), after)
 }
 
 pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: &AdvanceAgreement) -> Read<Effects> {
     let digest = content(&(command.step, command.expected_version))?;
     let id = object(&command.agency, &command.agreement);
     directory(view, context, envelope, (id, digest), &command.event, || {
-        let actor = entitled(view, context, envelope, command.step.function(), &command.agency)?;
-        let before = view.agreement(&command.agency, &command.agreement)?;
-        let before = before.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such agreement"))?;
-        version(before.version, command.expected_version)?;
-        let after = step(&actor, &before, command.step)?;
-        let ended = after.stage == AgreementStage::Ended;
-        if !ended {
-            checks::may_advance(view, &command.agency, &command.agreement)?;
-        }
-        let mut done = put(view, context, Some(&before), after)?;
-        if ended {
-            done.changed.change = Some(ChangeKind::Removed);
-        }
-        Ok(done)
+        let actor = actor(view, context, envelope, command.step.function())?;
+        advance_as(view, &actor, (&command.agency, &command.agreement), command.step, command.expected_version)
     })
+}
+
+/// Takes a step of an agreement as a person who may use the step's function.
+pub(in crate::command) fn advance_as(
+    view: &dyn View,
+    actor: &Actor,
+    (agency, id): (&AgencyId, &AgreementId),
+    next: AgreementStep,
+    expected_version: u64,
+) -> Step<Done> {
+    may_agree_with(view, actor, agency)?;
+    let before = view.agreement(agency, id)?;
+    let before = before.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such agreement"))?;
+    version(before.version, expected_version)?;
+    let after = step(actor, &before, next)?;
+    let ended = after.stage == AgreementStage::Ended;
+    if !ended {
+        checks::may_advance(view, agency, id)?;
+    }
+    let mut done = put(view, actor.now, Some(&before), after)?;
+    if ended {
+        done.changed.change = Some(ChangeKind::Removed);
+    }
+    Ok(done)
 }
 
 fn object(agency: &AgencyId, id: &AgreementId) -> RecordId {
@@ -115,20 +140,13 @@ fn object(agency: &AgencyId, id: &AgreementId) -> RecordId {
     RecordId::of_object("agreement", &format!("{agency} {id}"))
 }
 
-fn entitled(
-    view: &dyn View,
-    context: Context,
-    envelope: &Envelope,
-    function: Function,
-    gains: &AgencyId,
-) -> Step<Actor> {
-    let actor = actor(view, context, envelope, function)?;
+fn may_agree_with(view: &dyn View, actor: &Actor, gains: &AgencyId) -> Step<()> {
     actor.is_of_operator()?;
     if agency(view, gains)?.id == actor.agency.id {
         let text = "the agency that runs the system makes no agreement with itself";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, text));
     }
-    Ok(actor)
+    Ok(())
 }
 
 /// The agreement after a step, or why this person cannot take it now.
@@ -164,8 +182,8 @@ fn step(actor: &Actor, before: &Agreement, step: AgreementStep) -> Step<Agreemen
 
 /// An agreement that was in force and is not any more, or not with these terms, takes something away from the whole
 /// agency.
-fn put(view: &dyn View, context: Context, before: Option<&Agreement>, after: Agreement) -> Step<Done> {
-    let narrowed = before.is_some_and(|before| before.in_force(context.time)) && !after.in_force(context.time);
+fn put(view: &dyn View, now: UnixMillis, before: Option<&Agreement>, after: Agreement) -> Step<Done> {
+    let narrowed = before.is_some_and(|before| before.in_force(now)) && !after.in_force(now);
     let (agency, id, version) = (after.agency.clone(), object(&after.agency, &after.id), after.version);
     let mut done = Done::new(Write::PutAgreement(after), id, version);
     if narrowed {

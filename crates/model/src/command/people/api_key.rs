@@ -10,7 +10,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{RecordId, to_hex};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, actor, content, directory, raise_agency, unfit};
+use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, raise_agency, unfit};
 use crate::crypto::merkle::Hash;
 use crate::storage::tables::API_KEYS;
 use crate::storage::view::{Effects, Read, View};
@@ -32,25 +32,29 @@ fn object(digest: &Hash) -> RecordId {
 }
 
 pub fn issue(view: &dyn View, context: Context, envelope: &Envelope, command: &IssueApiKey) -> Read<Effects> {
-    let (terms, now) = (&command.terms, context.time);
-    let id = object(&terms.digest);
-    directory(view, context, envelope, (id, content(terms)?), &command.event, || {
-        let actor = actor(view, context, envelope, Function::AgreementApprove)?;
-        actor.is_of_operator()?;
-        if terms.expires <= now || terms.expires > now.years_later(2) {
-            return Err(Invalid::new("expires", "must be within the next two years".into()).into());
-        }
-        let name = terms.certificate(view.cluster()?.map(|info| info.cluster).unwrap_or_default());
-        if !links_of(view.agreements(&terms.agency)?, &terms.system, &name).iter().any(|link| link.in_force(now)) {
-            let reason = format!("no active ISA of {} lists it with the certificate {name}", terms.agency);
-            return Err(Invalid::new("system", reason).into());
-        }
-        if API_KEYS.read(view, &terms.digest)?.is_some() {
-            return Err(unfit(RefusalCode::WrongState, "this key was issued before; generate a new one"));
-        }
-        let key = ApiKey { terms: terms.clone(), issued: actor.stamp(), revoked: None };
-        Ok(Done::new(API_KEYS.put(&terms.digest, &key)?, id, 1))
+    let terms = &command.terms;
+    directory(view, context, envelope, (object(&terms.digest), content(terms)?), &command.event, || {
+        issue_as(view, &actor(view, context, envelope, Function::AgreementApprove)?, terms)
     })
+}
+
+/// Issues a key as a person who may use `agreement-approve`.
+pub(in crate::command) fn issue_as(view: &dyn View, actor: &Actor, terms: &KeyTerms) -> Step<Done> {
+    let (id, now) = (object(&terms.digest), actor.now);
+    actor.is_of_operator()?;
+    if terms.expires <= now || terms.expires > now.years_later(2) {
+        return Err(Invalid::new("expires", "must be within the next two years".into()).into());
+    }
+    let name = terms.certificate(view.cluster()?.map(|info| info.cluster).unwrap_or_default());
+    if !links_of(view.agreements(&terms.agency)?, &terms.system, &name).iter().any(|link| link.in_force(now)) {
+        let reason = format!("no active ISA of {} lists it with the certificate {name}", terms.agency);
+        return Err(Invalid::new("system", reason).into());
+    }
+    if API_KEYS.read(view, &terms.digest)?.is_some() {
+        return Err(unfit(RefusalCode::WrongState, "this key was issued before; generate a new one"));
+    }
+    let key = ApiKey { terms: terms.clone(), issued: actor.stamp(), revoked: None };
+    Ok(Done::new(API_KEYS.put(&terms.digest, &key)?, id, 1))
 }
 
 pub fn revoke(view: &dyn View, context: Context, envelope: &Envelope, command: &RevokeApiKey) -> Read<Effects> {

@@ -160,12 +160,21 @@ pub struct Actor {
 
 /// The caller, if he is active, in standing and holds the function at log time (R01-R07, R09-R12, R23).
 pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {
-    let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
+    entitled(view, account_of(view, envelope)?, function, context.time)
+}
+
+/// The caller's account, in any state.
+pub fn account_of(view: &dyn View, envelope: &Envelope) -> Step<Profile> {
     let caller = envelope.caller.as_ref();
     let caller = caller.ok_or_else(|| unfit(RefusalCode::Invalid, "a change of people and powers needs a caller"))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
-    let profile = profile.ok_or_else(|| refuse(Denial::Suspended, "the caller has no account at this agency"))?;
-    let now = context.time;
+    let text = "the caller has no account at this agency";
+    profile.ok_or_else(|| denied(RefusalCode::NotEntitled, Denial::Suspended, text))
+}
+
+/// As [`actor`], for the holder of any account.
+pub fn entitled(view: &dyn View, profile: Profile, function: Function, now: UnixMillis) -> Step<Actor> {
+    let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
     let (agency, principal) = facts(view, &profile, now)?;
     let open = standing::standing(&principal, now).and_then(|()| standing::function(&principal, function, now));
     open.map_err(|denial| refuse(denial, "the caller may not do this now"))?;

@@ -13,7 +13,7 @@ use crate::access::people::{Agency, Party};
 use crate::access::principal::Category;
 use crate::audit::event::EventDraft;
 use crate::base::error::RefusalCode;
-use crate::base::ids::{AgencyId, PortId, RecordId, Token, UserId};
+use crate::base::ids::{AgencyId, PortId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Done, Step, actor, agency, content, denied, directory, known, unfit};
@@ -48,12 +48,18 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let id = Party::User(command.draft.user.clone()).object();
     directory(view, context, envelope, (id, content(&command.draft)?), &command.event, || {
         let actor = actor(view, context, envelope, Function::UserRequest)?;
-        request(view, &actor, id, command)
+        request(view, &actor, &command.draft, &command.personal)
     })
 }
 
-fn request(view: &dyn View, actor: &Actor, id: RecordId, command: &RequestUser) -> Step<Done> {
-    let draft = &command.draft;
+/// Requests an account as a person who may use `user-request`.
+pub(in crate::command) fn request(
+    view: &dyn View,
+    actor: &Actor,
+    draft: &AccountDraft,
+    personal: &Sealed,
+) -> Step<Done> {
+    let id = Party::User(draft.user.clone()).object();
     let own = agency(view, &draft.agency)?;
     let supervisor = actor.agency.operator && actor.profile.category == Category::Supervisor;
     if !supervisor && !actor.is_national_for(&own) {
@@ -64,7 +70,7 @@ fn request(view: &dyn View, actor: &Actor, id: RecordId, command: &RequestUser) 
         return Err(unfit(RefusalCode::WrongState, "there is an account of this id; ids are never given again"));
     }
     superiors(view, &own, &draft.user, Some(&draft.control_officer), &draft.supervisors)?;
-    let profile = requested(actor, command);
+    let profile = requested(actor, draft, personal);
     profile.validate()?;
     let mut done = Done::new(Write::PutProfile(Box::new(profile)), id, 1);
     for name in &draft.certificates {
@@ -77,7 +83,7 @@ fn request(view: &dyn View, actor: &Actor, id: RecordId, command: &RequestUser) 
     Ok(done)
 }
 
-fn requested(actor: &Actor, command: &RequestUser) -> Profile {
+fn requested(actor: &Actor, draft: &AccountDraft, personal: &Sealed) -> Profile {
     // Without `..`: a new field must be decided on here.
     let AccountDraft {
         user,
@@ -89,7 +95,7 @@ fn requested(actor: &Actor, command: &RequestUser) -> Profile {
         datasets,
         certificates,
         content: _,
-    } = command.draft.clone();
+    } = draft.clone();
     Profile {
         user,
         agency,
@@ -107,7 +113,7 @@ fn requested(actor: &Actor, command: &RequestUser) -> Profile {
         assign: BTreeSet::new(),
         proposed_assign: None,
         certificates,
-        personal: command.personal.clone(),
+        personal: personal.clone(),
         requested: actor.stamp(),
         last_activity: actor.now,
         epoch: 0,

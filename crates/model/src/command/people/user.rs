@@ -13,7 +13,7 @@ use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::personnel::history_of;
-use crate::command::people::ground::{Step, actor, content, directory, put_profile, target};
+use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, put_profile, target};
 use crate::command::people::{credential, grants, standing, superiors, suspension};
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;
@@ -150,41 +150,46 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, command.change.function())?;
         let before = target(view, &command.user, command.expected_version)?;
-        let after: Step<Profile> = match &command.change {
-            UserChange::Approve(()) => standing::approve(view, &actor, &before),
-            UserChange::Standing(fact) => standing::record(&actor, &before, fact),
-            UserChange::Personal(personal) => standing::personal(&actor, &before, personal),
-            UserChange::Certify(()) => standing::certify(view, &actor, &before),
-            UserChange::Suspend(cause) => suspension::suspend(view, &actor, &before, *cause),
-            UserChange::Reinstate(()) => suspension::reinstate(&actor, &before),
-            UserChange::Close(()) => suspension::close(view, &actor, &before),
-            UserChange::Unlock(()) => credential::unlock(view, &actor, &before),
-            UserChange::Enrol(_) => credential::enrol(view, &actor, &before),
-            UserChange::SigningKey(key) => credential::signing_key(view, &actor, &before, key),
-            UserChange::Superiors(superiors) => superiors::set(view, &actor, &before, superiors),
-            UserChange::Stations(stations) => superiors::stations(&actor, &before, stations),
-            UserChange::Grant(grant) => grants::grant(view, &actor, &before, grant),
-            UserChange::Revoke(grant) => grants::revoke(view, &actor, &before, grant),
-            UserChange::OpenTransaction(assignment) => grants::open(view, &actor, &before, *assignment),
-            UserChange::CloseTransaction(assignment) => grants::close(view, &actor, &before, *assignment),
-            UserChange::Affirm(()) => grants::affirm(view, &actor, &before),
-            UserChange::Assign(assign) => grants::assign(view, &actor, &before, assign),
-        };
-        let after = after?;
-        let reinstated = after.is_active() && !before.is_active();
-        let closed = after.is_closed();
-        let mut done = put_profile(&before, after, context.time)?;
-        if reinstated {
-            // Else the first miss after it would suspend again.
-            done.writes.push(Write::PutScores(Scores::none(command.user.clone())));
-        }
-        done.writes.extend(credential::after(view, &before, &command.change, &actor)?);
-        if let UserChange::Standing(fact) = &command.change {
-            done.writes.extend(history_of(view, &actor, &before, fact)?);
-        }
-        if closed {
-            done.changed.change = Some(ChangeKind::Removed);
-        }
-        Ok(done)
+        apply(view, &actor, &before, &command.change)
     })
+}
+
+/// Changes an account as a person who may use the change's function.
+pub(in crate::command) fn apply(view: &dyn View, actor: &Actor, before: &Profile, change: &UserChange) -> Step<Done> {
+    let after: Step<Profile> = match change {
+        UserChange::Approve(()) => standing::approve(view, actor, before),
+        UserChange::Standing(fact) => standing::record(actor, before, fact),
+        UserChange::Personal(personal) => standing::personal(actor, before, personal),
+        UserChange::Certify(()) => standing::certify(view, actor, before),
+        UserChange::Suspend(cause) => suspension::suspend(view, actor, before, *cause),
+        UserChange::Reinstate(()) => suspension::reinstate(actor, before),
+        UserChange::Close(()) => suspension::close(view, actor, before),
+        UserChange::Unlock(()) => credential::unlock(view, actor, before),
+        UserChange::Enrol(_) => credential::enrol(view, actor, before),
+        UserChange::SigningKey(key) => credential::signing_key(view, actor, before, key),
+        UserChange::Superiors(superiors) => superiors::set(view, actor, before, superiors),
+        UserChange::Stations(stations) => superiors::stations(actor, before, stations),
+        UserChange::Grant(grant) => grants::grant(view, actor, before, grant),
+        UserChange::Revoke(grant) => grants::revoke(view, actor, before, grant),
+        UserChange::OpenTransaction(assignment) => grants::open(view, actor, before, *assignment),
+        UserChange::CloseTransaction(assignment) => grants::close(view, actor, before, *assignment),
+        UserChange::Affirm(()) => grants::affirm(view, actor, before),
+        UserChange::Assign(assign) => grants::assign(view, actor, before, assign),
+    };
+    let after = after?;
+    let reinstated = after.is_active() && !before.is_active();
+    let closed = after.is_closed();
+    let mut done = put_profile(before, after, actor.now)?;
+    if reinstated {
+        // Else the first miss after it would suspend again.
+        done.writes.push(Write::PutScores(Scores::none(before.user.clone())));
+    }
+    done.writes.extend(credential::after(view, before, change, actor)?);
+    if let UserChange::Standing(fact) = change {
+        done.writes.extend(history_of(view, actor, before, fact)?);
+    }
+    if closed {
+        done.changed.change = Some(ChangeKind::Removed);
+    }
+    Ok(done)
 }

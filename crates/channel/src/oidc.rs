@@ -1,5 +1,11 @@
 //! OpenID Connect providers: discovery, signing keys and token signatures. Calls block.
 
+mod accounts;
+#[doc(hidden)]
+pub mod assertion;
+#[doc(hidden)]
+pub mod file;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -7,12 +13,14 @@ use std::time::{Duration, Instant};
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use model::access::id_token::{Claims, Provider, TokenError, TokenVerifier};
+use model::access::single_sign_on::Verified;
 use model::base::time::UnixMillis;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use ureq::http::{Request, Response};
 
+use self::file::{Dialect, File};
 use crate::download::{agent, uses_tls};
 use crate::files::FileError;
 
@@ -49,6 +57,9 @@ pub struct Metadata {
     pub authorization_endpoint: String,
     pub token_endpoint: String,
     jwks_uri: String,
+    /// Absent if the provider offers no logout, or only an insecure one.
+    #[doc(hidden)]
+    pub end_session_endpoint: Option<String>,
     #[serde(skip)]
     keys: Vec<Jwk>,
 }
@@ -57,13 +68,31 @@ type Fetched = Result<Arc<Metadata>, TokenError>;
 
 /// The providers file, with a cache of what each provider publishes.
 #[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(try_from = "File")]
 pub struct Providers {
     providers: Vec<Provider>,
+    /// One for each provider.
+    dialects: Vec<Dialect>,
     /// The CAs of the providers' servers; the system's if absent.
     ca_file: Option<PathBuf>,
-    #[serde(skip)]
     cache: Vec<Mutex<Option<(Instant, Fetched)>>>,
+}
+
+impl TryFrom<File> for Providers {
+    type Error = String;
+
+    fn try_from(file: File) -> Result<Self, String> {
+        Self::of_file(file, Path::new(""))
+    }
+}
+
+fn read_text(path: &Path) -> Result<String, String> {
+    let bytes = crate::files::read(path).map_err(|error| match error {
+        FileError::File { reason, .. } => reason,
+        other => other.to_string(),
+    })?;
+    let text = std::str::from_utf8(&bytes).map_err(|_| "is not UTF-8; save it as UTF-8")?;
+    Ok(text.trim_start_matches('\u{feff}').into())
 }
 
 fn unavailable(reason: impl ToString) -> TokenError {
@@ -73,37 +102,41 @@ fn unavailable(reason: impl ToString) -> TokenError {
 impl Providers {
     /// Reads the providers file. No provider is contacted until someone signs in.
     pub fn read(path: &Path) -> Result<Self, ProvidersError> {
-        let refused = |reason: String| ProvidersError { path: path.into(), reason };
-        let bytes = crate::files::read(path).map_err(|error| match error {
-            FileError::File { reason, .. } => refused(reason),
-            other => refused(other.to_string()),
-        })?;
-        let text = std::str::from_utf8(&bytes).map_err(|_| refused("is not UTF-8; save it as UTF-8".into()))?;
-        let mut file: Self =
-            serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| refused(error.to_string()))?;
-        for (at, provider) in file.providers.iter().enumerate() {
-            uses_tls(&provider.issuer).map_err(|error| refused(format!("providers[{at}].issuer: {error}")))?;
-            model::base::ids::check_code("agency", &provider.agency)
-                .map_err(|error| refused(format!("providers[{at}].{error}")))?;
-            for (field, value) in [("name", &provider.name), ("client_id", &provider.client_id)] {
-                if value.is_empty() || value.trim() != value {
-                    return Err(refused(format!("providers[{at}].{field}: is empty, or starts or ends with a space")));
-                }
-            }
-            let is_same = |it: &Provider| {
-                it.name == provider.name || (it.issuer == provider.issuer && it.agency == provider.agency)
-            };
-            if file.providers[..at].iter().any(is_same) {
-                return Err(refused(format!("providers[{at}]: repeats an earlier name, or issuer and agency")));
-            }
-            file.cache.push(Mutex::default());
-        }
         let folder = path.parent().unwrap_or(Path::new(""));
-        file.ca_file = file.ca_file.map(|it| folder.join(it));
-        for secret in file.providers.iter_mut().filter_map(|it| it.client_secret_file.as_mut()) {
-            *secret = folder.join(&secret).display().to_string();
+        let providers = read_text(path).and_then(|text| Self::of_file(File::parse(&text)?, folder));
+        providers.map_err(|reason| ProvidersError { path: path.into(), reason })
+    }
+
+    fn of_file(file: File, folder: &Path) -> Result<Self, String> {
+        let ca_file = file.ca_file.as_ref().map(|it| folder.join(it));
+        let (providers, dialects) = file.providers(folder)?;
+        for (at, dialect) in dialects.iter().enumerate() {
+            if let Some(path) = &dialect.accounts_file {
+                accounts::read(path).map_err(|error| format!("providers[{at}].{error}"))?;
+            }
         }
-        Ok(file)
+        Ok(Self { cache: providers.iter().map(|_| Mutex::default()).collect(), providers, dialects, ca_file })
+    }
+
+    /// Checks the private keys, which only a portal needs.
+    #[doc(hidden)]
+    pub fn check_keys(&self) -> Result<(), String> {
+        for (at, dialect) in self.dialects.iter().enumerate() {
+            if let Some(path) = &dialect.private_key_file {
+                assertion::sign(path, "", "", "", UnixMillis(0)).map_err(|error| format!("providers[{at}].{error}"))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The provider with a name, and its index.
+    #[doc(hidden)]
+    pub fn named(&self, name: &str) -> Option<(usize, &Provider, &Dialect)> {
+        self.entries().find(|(_, provider, _)| provider.name == name)
+    }
+
+    fn entries(&self) -> impl Iterator<Item = (usize, &Provider, &Dialect)> {
+        self.providers.iter().zip(&self.dialects).enumerate().map(|(at, (provider, dialect))| (at, provider, dialect))
     }
 
     /// The providers, in the order of the file.
@@ -132,9 +165,14 @@ impl Providers {
         let mut metadata: Metadata =
             self.get(&format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/')))?;
         let urls = [&metadata.authorization_endpoint, &metadata.token_endpoint, &metadata.jwks_uri];
-        if metadata.issuer != issuer || urls.iter().any(|url| uses_tls(url).ok() != uses_tls(issuer).ok()) {
-            return Err(unavailable("its discovery document names another issuer or an insecure endpoint"));
+        let is_insecure = |url: &str| uses_tls(url).ok() != uses_tls(issuer).ok();
+        if metadata.issuer != issuer {
+            return Err(unavailable(format!("issuer: its discovery document names {:?} instead", metadata.issuer)));
         }
+        if urls.iter().any(|url| is_insecure(url)) {
+            return Err(unavailable("its discovery document names an insecure endpoint"));
+        }
+        metadata.end_session_endpoint.take_if(|url| is_insecure(url));
         // A provider may also publish kinds of key that are not used here.
         let set: Value = self.get(&metadata.jwks_uri)?;
         metadata.keys =
@@ -169,6 +207,33 @@ pub fn claimed_user(provider: &Provider, token: &str) -> Result<String, TokenErr
     Ok(claims_of(provider, &unverified(token)?).user)
 }
 
+/// A claim of a token, if it is text. Nothing is verified.
+#[doc(hidden)]
+pub fn unverified_claim(token: &str, claim: &str) -> Option<String> {
+    unverified(token).ok()?[claim].as_str().map(Into::into)
+}
+
+impl Dialect {
+    /// The account of the user whom the provider knows by an ID. The accounts file is read each time, so that a new line
+    /// needs no restart.
+    pub fn account(&self, id: &str) -> Result<Option<String>, TokenError> {
+        match &self.accounts_file {
+            Some(path) => Ok(accounts::read(path).map_err(unavailable)?.remove(id)),
+            None => Ok(Some(id.into())),
+        }
+    }
+}
+
+/// The values of a claim, which may be one or a list.
+fn values_of(claim: &Value) -> Vec<String> {
+    match claim {
+        Value::Null => Vec::new(),
+        Value::String(text) => vec![text.clone()],
+        Value::Array(all) => all.iter().flat_map(values_of).collect(),
+        other => vec![other.to_string()],
+    }
+}
+
 fn claims_of(provider: &Provider, claims: &Value) -> Claims {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let time = |name: &str| UnixMillis((claims[name].as_f64().unwrap_or_default() * 1000.0) as u64);
@@ -199,14 +264,20 @@ fn signed_by(keys: &[Jwk], token: &str) -> Option<Value> {
 
 impl TokenVerifier for Providers {
     fn verify(&self, agency: &str, token: &str) -> Result<(Provider, Claims), TokenError> {
+        self.verify_with_rules(agency, token).map(|it| (it.provider, it.claims))
+    }
+
+    fn verify_with_rules(&self, agency: &str, token: &str) -> Result<Verified, TokenError> {
         let claimed = unverified(token)?;
-        let mut providers = self.providers.iter().enumerate();
-        let (at, provider) =
-            providers.find(|(_, it)| it.agency == agency && claimed["iss"] == it.issuer).ok_or(TokenError::Issuer)?;
+        let found = self.entries().find(|(_, it, _)| it.agency == agency && claimed["iss"] == it.issuer);
+        let (at, provider, dialect) = found.ok_or(TokenError::Issuer)?;
         // The second round finds a key that the provider has just introduced.
         for age_max in [CACHE_AGE_MAX, REFETCH_PAUSE] {
-            if let Some(claims) = signed_by(&self.cached(at, age_max)?.keys, token) {
-                return Ok((provider.clone(), claims_of(provider, &claims)));
+            if let Some(signed) = signed_by(&self.cached(at, age_max)?.keys, token) {
+                let (mut claims, rules) = (claims_of(provider, &signed), dialect.rules.clone());
+                claims.user = dialect.account(&claims.user)?.ok_or(TokenError::Claim("user"))?;
+                let held = rules.required.keys().map(|claim| (claim.clone(), values_of(&signed[claim]))).collect();
+                return Ok(Verified { provider: provider.clone(), rules, claims, held });
             }
         }
         Err(TokenError::Signature)

@@ -4,12 +4,13 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use crate::access::session::{FACTOR_FRESH_MS, TOTAL_MAX_MS};
+use crate::access::single_sign_on::{ClaimValues, Rules, Verified};
 use crate::base::caller::Caller;
 use crate::base::ids::to_hex;
 use crate::base::time::UnixMillis;
 
-/// How far a provider's clock may run ahead.
-const SKEW_MS: u64 = 60_000;
+/// How far the clock of a provider or portal may differ.
+pub(crate) const SKEW_MS: u64 = 60_000;
 
 /// An identity provider, as its entry in the providers file.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -61,6 +62,13 @@ pub enum TokenError {
 pub trait TokenVerifier: Send + Sync + 'static {
     /// The agency's provider that signed a token, and the token's claims.
     fn verify(&self, agency: &str, token: &str) -> Result<(Provider, Claims), TokenError>;
+
+    /// The same, with the provider's further rules.
+    #[doc(hidden)]
+    fn verify_with_rules(&self, agency: &str, token: &str) -> Result<Verified, TokenError> {
+        let (provider, claims) = self.verify(agency, token)?;
+        Ok(Verified { provider, rules: Rules::default(), claims, held: ClaimValues::new() })
+    }
 }
 
 /// The nonce for a secret. A token is useless to whoever lacks the secret.

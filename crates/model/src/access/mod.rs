@@ -17,6 +17,8 @@ pub mod policy_bundle;
 pub mod principal;
 pub mod reference;
 pub mod session;
+#[doc(hidden)]
+pub mod single_sign_on;
 pub mod standing;
 #[cfg(test)]
 pub(crate) mod testing;

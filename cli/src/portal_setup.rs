@@ -53,6 +53,8 @@ impl Setup {
             samples.push(Sample { client: connect(config, secured(tls)?)?, description: description.into() });
         }
         let providers = providers.map(Providers::read).transpose();
+        let providers = providers.map_err(|error| CliError::flag("--oidc-providers", error))?.unwrap_or_default();
+        providers.check_keys().map_err(|error| CliError::flag("--oidc-providers", error))?;
         Ok(Settings {
             // Each request replaces this identity with its caller's.
             client: connect(Config::new(Vec::new(), "portal", "portal", "portal", "administration"), network)?,
@@ -61,9 +63,7 @@ impl Setup {
             cookie_key: cookie_key(&self.cookie_key)?,
             behind_proxy: false,
             idle_lock: Duration::from_secs(IDLE_LOCK_SECONDS),
-            providers: Arc::new(
-                providers.map_err(|error| CliError::flag("--oidc-providers", error))?.unwrap_or_default(),
-            ),
+            providers: Arc::new(providers),
             samples,
             audit_policy: self.audit_policy.as_deref().map(read).transpose()?,
             files: Arc::new(CliFiles),

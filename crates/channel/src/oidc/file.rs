@@ -83,10 +83,7 @@ struct Entry {
 impl File {
     pub(super) fn parse(text: &str) -> Result<Self, String> {
         let mut json = serde_json::Deserializer::from_str(text);
-        let file = serde_path_to_error::deserialize(&mut json).map_err(|error| match error.path().iter().next() {
-            Some(_) => error.to_string(),
-            None => error.inner().to_string(),
-        })?;
+        let file = serde_path_to_error::deserialize(&mut json).map_err(|error| error.to_string())?;
         json.end().map_err(|error| error.to_string())?;
         Ok(file)
     }

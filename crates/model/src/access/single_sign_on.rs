@@ -113,7 +113,7 @@ impl Challenge {
 pub enum SignInError {
     #[error(transparent)]
     Token(#[from] TokenError),
-    #[error("the ID token's {claim} claim is missing or not acceptable: it must hold one of {}", accepted.join(", "))]
+    #[error("the ID token's {claim} claim is missing or not acceptable: it must hold one of {}", .accepted.join(", "))]
     Required { claim: String, accepted: Vec<String> },
     #[error("the sign-in has expired, or the portal's clock differs from the node's: try again")]
     Expired,

@@ -10,6 +10,11 @@ use crate::web::{Cx, Error, Method, Reply};
 
 pub(super) const UNLOCK: &str = "sign_in/unlock.html";
 
+/// What the unlock page shows.
+pub(super) fn values(cx: &Cx, next: &str) -> Value {
+    json!({ "next": next, "unproven": oidc::is_unproven(cx) })
+}
+
 /// Refuses a locked session, locks an idle one, and otherwise notes the activity.
 pub async fn keep_active(cx: &Cx) -> Result<(), Error> {
     let (session, now) = (cx.session()?, cx.now());
@@ -53,7 +58,7 @@ pub(super) async fn unlock(cx: Cx) -> Reply {
         Method::Password => proved(&cx, cx.call(sessions::PROVE, factors(&cx)).await, next),
         Method::Sample => proved(&cx, cx.call(sessions::PROVE, json!({})).await, next),
     };
-    attempt.or_else(|error| cx.page_with_error(UNLOCK, json!({ "next": next }), error))
+    attempt.or_else(|error| cx.page_with_error(UNLOCK, values(&cx, next), error))
 }
 
 /// Continues after a re-authentication.

@@ -1,6 +1,7 @@
 //! Signing in and out, and setting a first password.
 
 mod lock;
+mod logout;
 mod oidc;
 mod resume;
 
@@ -148,7 +149,11 @@ async fn enrol(cx: Cx) -> Reply {
 async fn sign_out(cx: Cx) -> Reply {
     // If no node hears of it, the session ends after 15 idle minutes; its only handle is discarded here.
     drop(unless_offline(cx.call(sessions::LOG_OFF, json!({}))).await);
+    let provider = match cx.session().map(|session| session.method) {
+        Ok(Method::Provider(name)) => Some(name),
+        _ => None,
+    };
     *cx.visitor() = cx.portal.new_visitor(None);
     cx.visitor().signed_out = true;
-    cx.done("/sign-in", "You have signed out.")
+    logout::finish(&cx, provider.as_deref()).await
 }

@@ -7,7 +7,7 @@ use model::base::time::UnixMillis;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::lock::UNLOCK;
+use super::lock::{self, UNLOCK};
 use super::{CALLBACK, SIGN_IN, choices};
 use crate::web::{Cx, Error, Form, Reply};
 
@@ -44,7 +44,9 @@ pub fn interrupt(cx: &Cx, why: &Error) -> Reply {
         return sign_in_page(cx, &next);
     }
     cx.visitor().session.iter_mut().for_each(|session| session.locked |= matches!(why, Error::Locked));
-    Ok((StatusCode::UNAUTHORIZED, cx.page(UNLOCK, json!({ "next": next, "form": {} }))?).into_response())
+    let mut values = lock::values(cx, &next);
+    values["form"] = json!({});
+    Ok((StatusCode::UNAUTHORIZED, cx.page(UNLOCK, values)?).into_response())
 }
 
 pub(super) fn sign_in_page(cx: &Cx, next: &str) -> Reply {

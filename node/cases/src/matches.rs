@@ -1,7 +1,6 @@
 //! What a case does to the records that it names: it links them, overrides a false match, and reports a true one.
 
 use access::{Act, Object};
-use model::access::denial::Denial;
 use model::base::error::Invalid;
 use model::base::ids::{OverrideId, RecordId, RequestId};
 use model::command::notices::{Met, TellOwners};
@@ -83,7 +82,7 @@ impl CaseService {
             (request_id(&request.request_id)?, present("lookout", optional_id("lookout", &request.lookout)?)?);
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
         let function = worked_by(seen.header.kind);
-        let worker = self.gate.also_as(admitted, function).ok_or(ApiError::denied(Denial::Function))?;
+        let worker = self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         self.may_work(&worker, &seen, function)?;
         let (second, mut file) = (follow_up(own, lookout), seen.file());
         let (asked, id) = (

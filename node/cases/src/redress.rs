@@ -1,6 +1,5 @@
 //! What redress adds to a case: the hits and stops behind it, its letter, and its number at secondary inspection.
 
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::base::error::Invalid;
 use model::records::admission::passes;
@@ -55,7 +54,10 @@ impl CaseService {
     ) -> Reply<message::StopsResponse> {
         let SeenCase { header, case, .. } = self.case_to_read(admitted, &request.id).await?;
         let (Details::Redress(_), [person]) = (&case.details, &case.people[..]) else { return Err(ApiError::NoRecord) };
-        let reader = self.gate.also_as(admitted, Function::QueryHistory).ok_or(ApiError::denied(Denial::Function))?;
+        let reader = self
+            .gate
+            .also_as(admitted, Function::QueryHistory)
+            .ok_or_else(|| admitted.also_needs(Function::QueryHistory))?;
         let since = case.first(&[StepKind::Override, StepKind::Correction, StepKind::Decide]).map(|stamp| stamp.at);
         self.store.catch_up(None, admitted.left()?).await?;
         let mut walk =

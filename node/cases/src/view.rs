@@ -1,7 +1,6 @@
 //! Reads one case, and builds the message that its reader may see.
 
 use access::{Act, Object};
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload, Term};
@@ -33,8 +32,10 @@ impl CaseService {
             self.store.catch_up(None, admitted.left()?).await?;
             seen = self.case_reader.with_departure(admitted, seen).await?;
         } else {
-            let reader =
-                self.gate.also_as(admitted, Function::RecordHistory).ok_or(ApiError::denied(Denial::Function))?;
+            let reader = self
+                .gate
+                .also_as(admitted, Function::RecordHistory)
+                .ok_or_else(|| admitted.also_needs(Function::RecordHistory))?;
             let earlier = self.store.version(seen.header.dataset, seen.header.id, request.version).await?;
             seen = self.case_reader.see_case(&reader, &Rights::default(), earlier)?;
         }

@@ -101,7 +101,10 @@ impl AgreementService {
         let (agency, id) = (agency("agency", &request.agency)?, agreement("agreement", &request.agreement)?);
         let reader = self.people.reader(AGREEMENT_GET, admitted).await?;
         let found = self.shards.directory(admitted, |state| state.agreement(&agency, &id)).await?;
-        let found = found.filter(|_| reader.viewer().sees_own_of(&agency)).ok_or(ApiError::NoRecord)?;
+        let found = match reader.viewer().sees_own_of(&agency) {
+            true => found.ok_or(ApiError::Absent)?,
+            false => return Err(ApiError::NoRecord),
+        };
         let body = message::AgreementRecord { agreement: Some(agreement_to(&found, admitted.at)), audit: None };
         self.people.release_powers(AGREEMENT_GET, admitted, body, vec![of(&found)]).await
     }

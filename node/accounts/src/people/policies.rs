@@ -93,7 +93,7 @@ impl UserService {
                 .judge(move || built_in(&library))
                 .await?
                 .map_err(|error| ApiError::Internal(format!("built-in policies: {error}")))?,
-            (None, _) => return Err(ApiError::NoRecord),
+            (None, _) => return Err(ApiError::Absent),
         };
         let mut results = vec![audit_reference(object(), policies.version)];
         results.extend(proposed.as_ref().map(|proposed| audit_reference(proposed_object(), proposed.draft.version)));

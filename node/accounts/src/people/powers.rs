@@ -85,7 +85,7 @@ impl UserService {
     ) -> Result<Released<message::AgencyRecord>, ApiError> {
         let id = agency("agency", &request.agency)?;
         self.people.reader(AGENCY_GET, admitted).await?;
-        let found = self.shards.directory(admitted, |state| state.agency(&id)).await?.ok_or(ApiError::NoRecord)?;
+        let found = self.shards.directory(admitted, |state| state.agency(&id)).await?.ok_or(ApiError::Absent)?;
         let body = message::AgencyRecord { agency: Some(agency_to(&found)), audit: None };
         self.people.release_powers(AGENCY_GET, admitted, body, vec![of_agency(&found)]).await
     }
@@ -132,7 +132,7 @@ impl UserService {
             0 => state.role(&id),
             version => state.role_version(&id, version),
         };
-        let found = self.shards.directory(admitted, read).await?.ok_or(ApiError::NoRecord)?;
+        let found = self.shards.directory(admitted, read).await?.ok_or(ApiError::Absent)?;
         let body = message::RoleRecord { role: Some(role_to(&found)), audit: None };
         self.people.release_powers(ROLE_GET, admitted, body, vec![of_role(&found)]).await
     }

@@ -13,7 +13,7 @@ use model::access::session::{BANNER, Handle, IDLE_MAX_MS, LogOnPath, Session, TO
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::event::{EventKind, EventPayload, Verdict};
 use model::audit::merkle::Hash;
-use model::base::error::Invalid;
+use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::time::UnixMillis;
 use model::command::people::session::{BeginSession, EndSession};
@@ -21,7 +21,7 @@ use model::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSessi
 use model::command::{Command, Outcome};
 use model::crypto::password::Password;
 use node_core::audit::{Pipeline, Receipt, Released, Unreleased};
-use node_core::gate::{Admission, Admitted, Gate, Need};
+use node_core::gate::{Admission, Admitted, Gate, Need, remedy};
 use node_core::keys::passwords::{NewPassword, Passwords};
 use node_core::records::Records;
 use node_core::rpcs;
@@ -170,9 +170,21 @@ impl SessionService {
     ) -> Result<Released<message::LogOnResponse>, ApiError> {
         match self.writer.propose(GroupId::Directory, admitted, id, command).await? {
             Outcome::Changed(changed) => Ok(Released::session(&changed, body)),
+            // The caller has authenticated as the account's holder. The log's own text is replicated, so it stays.
+            Outcome::Refused(refusal)
+                if refusal.code == RefusalCode::NotEntitled && self.awaits_approval(admitted).await =>
+            {
+                Err(Refusal::new(refusal.code, remedy::not_approved(&admitted.caller.user)).into())
+            }
             Outcome::Refused(refusal) => Err(refusal.into()),
             other => Err(ApiError::Internal(format!("a log-on was answered with {}", other.name()))),
         }
+    }
+
+    async fn awaits_approval(&self, admitted: &Admitted) -> bool {
+        let Some(authority) = self.gate.authority() else { return false };
+        let (Ok(directory), Ok(left)) = (self.groups.get(GroupId::Directory), admitted.left()) else { return false };
+        directory.linearize(left / 2).await.is_ok() && authority.awaits_approval(&admitted.caller)
     }
 
     /// Records in the spools that a session begins or ends on an island.
@@ -371,7 +383,7 @@ impl SessionService {
             other => UserId::new(other)?,
         };
         if user != admitted.caller.user && !self.gate.may_use(admitted, Function::SessionEnd) {
-            return Err(ApiError::denied(model::access::denial::Denial::Function).naming(Function::SessionEnd));
+            return Err(admitted.also_needs(Function::SessionEnd));
         }
         let directory = self.groups.get(GroupId::Directory)?;
         directory.linearize(admitted.left()?).await?;

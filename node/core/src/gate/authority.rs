@@ -8,6 +8,7 @@ use access::{Act, Bundle, BundleError, Library, Object, Recipient, Request, Verd
 use model::access::api_key::KeyTerms;
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::access::people::profile::AccountState;
 use model::access::principal::Category;
 use model::access::session::{
     Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
@@ -31,6 +32,7 @@ use tokio::time::Instant;
 use super::alone::OfflineSessions;
 use super::known::{Callers, Known, Unknown};
 use super::need::Need;
+use super::remedy::{Attempt, not_approved};
 use super::second::{Second, SecondLooks};
 use super::seen::Seen;
 use crate::runtime::error::ApiError;
@@ -289,6 +291,7 @@ impl Authority {
         now: UnixMillis,
     ) -> Result<(), ApiError> {
         let Some(function) = authorised.function else { return Ok(()) };
+        let dataset = object.as_ref().map(|object| object.labels.dataset);
         let request = self.request(authorised, caller, (act, function), object, now);
         let verdict = authorised.known.verdicts.decide(&authorised.policies.1, request);
         let Verdict { allowed, codes, policies: _, errors } = &*verdict;
@@ -299,7 +302,25 @@ impl Authority {
                 "an access policy could not be evaluated; the request is refused"
             );
         }
-        if *allowed { Ok(()) } else { Err(self.denied(codes.clone()).naming(function)) }
+        if *allowed {
+            return Ok(());
+        }
+        let (mut error, is_system) = (self.denied(codes.clone()), matches!(authorised.proof, Proof::System { .. }));
+        if let ApiError::Denied { denial, detail, .. } = &mut error {
+            *detail = match *denial {
+                Denial::Suspended if !is_system && self.awaits_approval(caller) => Some(not_approved(&caller.user)),
+                denial => {
+                    Attempt { caller: &authorised.known.principal, is_system, function, dataset, now }.explain(denial)
+                }
+            };
+        }
+        Err(error)
+    }
+
+    /// Whether the caller's account is requested and not yet approved. Tell only a caller who has authenticated.
+    pub fn awaits_approval(&self, caller: &Caller) -> bool {
+        let account = self.directory.read(|state| state.profile(&caller.user)).ok().flatten();
+        account.is_some_and(|it| it.agency == caller.agency && matches!(it.state, AccountState::Requested(_)))
     }
 
     fn request(
@@ -352,7 +373,7 @@ impl Authority {
     fn denied(&self, codes: Vec<Denial>) -> ApiError {
         let denial = codes.first().copied().unwrap_or(Denial::Closed);
         self.metrics.denied.with_label_values(&[denial.code()]).inc();
-        ApiError::Denied { denial, codes, lacks: None }
+        ApiError::Denied { denial, codes, detail: None, counts: true }
     }
 
     fn unknown(&self, why: Unknown) -> ApiError {

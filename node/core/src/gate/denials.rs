@@ -1,7 +1,7 @@
 //! Reports denials that count against an account (R23) to the directory. All nodes thus share one count, and the entry
 //! that crosses the threshold suspends the account.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use model::access::denial::Denial;
@@ -14,12 +14,16 @@ use model::base::time::{Clock, Entropy, UnixMillis};
 use model::command::Command;
 use model::command::envelope::{Caller, Envelope};
 use model::command::people::denials::{Denied, RecordDenials};
+use model::keys::seal::Keyring;
 use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
 use raft::metrics::Registry;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
+use super::Admitted;
+use super::admission::lock;
+use super::status_refusals::{Count, StatusRefusals};
 use crate::audit::Pipeline;
 use crate::runtime::gather::gather;
 
@@ -51,8 +55,16 @@ impl DenialMetrics {
 /// The queue of denials. Clones share it.
 #[derive(Clone)]
 pub struct Denials {
-    queue: mpsc::Sender<Denied>,
+    queue: mpsc::Sender<Queued>,
+    status_refusals: Arc<Mutex<StatusRefusals>>,
     metrics: DenialMetrics,
+}
+
+/// A denial that waits to be reported.
+pub struct Queued {
+    denied: Denied,
+    /// The request id under which other nodes may report it too.
+    shared: Option<RequestId>,
 }
 
 /// What the reporting task needs.
@@ -84,46 +96,72 @@ pub fn counts_as(denial: Denial) -> Option<DenialKind> {
 
 impl Denials {
     /// Pass the returned receiver to [`Denials::keep`].
-    pub fn new(metrics: DenialMetrics) -> (Self, mpsc::Receiver<Denied>) {
+    pub fn new(metrics: DenialMetrics) -> (Self, mpsc::Receiver<Queued>) {
         let (queue, told) = mpsc::channel(DENIALS_QUEUE_MAX);
-        (Self { queue, metrics }, told)
+        (Self { queue, status_refusals: Arc::default(), metrics }, told)
     }
 
     /// Counts a denial against a caller.
     pub fn tell(&self, caller: &Caller, kind: DenialKind) {
-        match self.queue.try_send(Denied { user: caller.user.clone(), kind }) {
+        self.enqueue(caller, kind, None);
+    }
+
+    /// Counts a refused status call, unless its command has been counted here or at another node.
+    pub(crate) fn tell_once(&self, admitted: &Admitted, kind: DenialKind, ring: &Keyring) {
+        let caller = &admitted.caller;
+        let count = match &admitted.remote {
+            Some(remote) => lock(&self.status_refusals).add(&caller.user, &remote.address, admitted.at),
+            None => Count::Alone,
+        };
+        match count {
+            Count::Repeat => {}
+            Count::Alone => self.tell(caller, kind),
+            Count::Shared { period, number } => {
+                // Keyed, or the user could spend the id on a request of their own first.
+                let name = format!("refused status call {} {kind} {} {number}", caller.user, period.0);
+                self.enqueue(caller, kind, Some(RequestId::new(period, ring.content(name.as_bytes()).0)));
+            }
+        }
+    }
+
+    fn enqueue(&self, caller: &Caller, kind: DenialKind, shared: Option<RequestId>) {
+        match self.queue.try_send(Queued { denied: Denied { user: caller.user.clone(), kind }, shared }) {
             Ok(()) => self.metrics.waiting.inc(),
             Err(_) => self.metrics.lost.inc(),
         }
     }
 
     /// Reports denials until the node has served its last call, then flushes the queue.
-    pub async fn keep(self, mut told: mpsc::Receiver<Denied>, teller: DenialReporter, served: CancellationToken) {
+    pub async fn keep(self, mut told: mpsc::Receiver<Queued>, teller: DenialReporter, served: CancellationToken) {
         // Used only by an injected bug.
         let mut held: Vec<Denied> = Vec::new();
-        while let Some(mut batch) = gather(&mut told, LINGER, DENIALS_MAX, &served).await {
-            let count = batch.len();
-            self.metrics.waiting.sub(count as i64);
+        while let Some(queued) = gather(&mut told, LINGER, DENIALS_MAX, &served).await {
+            self.metrics.waiting.sub(queued.len() as i64);
+            let (shared, own): (Vec<Queued>, Vec<Queued>) = queued.into_iter().partition(|it| it.shared.is_some());
+            let mut batch = Vec::from_iter(own.into_iter().map(|it| it.denied));
             if planted(KnownBug::DenialsCountedPerNode) {
                 held.append(&mut batch);
                 let enough = |user: &UserId| held.iter().filter(|one| one.user == *user).count() >= 3;
                 let users: Vec<UserId> = held.iter().map(|one| one.user.clone()).filter(enough).collect();
                 batch = held.extract_if(.., |one| users.contains(&one.user)).collect();
-                if batch.is_empty() {
-                    continue;
-                }
             }
-            if !teller.tell(batch).await {
+            let count = batch.len();
+            if count > 0 && !teller.tell(batch, None).await {
                 self.metrics.lost.inc_by(count as u64);
+            }
+            for Queued { denied, shared } in shared {
+                if !teller.tell(vec![denied], shared).await {
+                    self.metrics.lost.inc();
+                }
             }
         }
     }
 }
 
 impl DenialReporter {
-    async fn tell(&self, denials: Vec<Denied>) -> bool {
+    async fn tell(&self, denials: Vec<Denied>, shared: Option<RequestId>) -> bool {
         let now = self.clock.now();
-        let request = RequestId::new(now, self.entropy.sixteen());
+        let request = shared.unwrap_or_else(|| RequestId::new(now, self.entropy.sixteen()));
         let header = EventHeader::new(EventKind::Denials, request, &self.caller, now);
         let event = match self.pipeline.draft(header, &EventPayload::default()) {
             Ok(event) => event,

@@ -13,9 +13,11 @@ mod known;
 mod need;
 mod permits;
 mod portal;
+pub mod remedy;
 mod second;
 mod seen;
 mod spending;
+mod status_refusals;
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -395,7 +397,12 @@ impl Admitted {
 
     /// Whether an island may answer: only for a port's own officers who have not opted out.
     pub fn takes_an_island(&self) -> bool {
-        !self.connected_only && !matches!(self.proof, Proof::System { .. })
+        !self.connected_only && !self.is_system()
+    }
+
+    /// Whether a system calls, which has no account even if one has the same name.
+    pub fn is_system(&self) -> bool {
+        matches!(self.proof, Proof::System { .. })
     }
 
     /// Whether the caller wants the local result without waiting for partners.

@@ -17,8 +17,8 @@ use model::audit::event::EventDraft;
 use model::base::ids::{AgencyId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{
-    BEYOND_BUDGET_RATE, DECISION_VALID_MS, RATES_MAX, SHOWN_AHEAD_SHARE, SHOWN_AHEAD_SHARE_LANE, SHOWN_BATCH_MAX,
-    SHOWN_MARKS_MAX, SHOWN_QUEUE_MAX,
+    BEYOND_BUDGET_RATE, DECISION_VALID_MS, PAGE_DEFAULT, RATES_MAX, SHOWN_AHEAD_SHARE, SHOWN_AHEAD_SHARE_LANE,
+    SHOWN_BATCH_MAX, SHOWN_MARKS_MAX, SHOWN_QUEUE_MAX,
 };
 use model::base::time::UnixMillis;
 use model::command::people::shown::{RecordShown, Told};
@@ -53,6 +53,8 @@ const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 /// Holders in the cache. Beyond this, all are reloaded, as they soon would be anyway.
 const KNOWN_MAX: usize = 1_024;
+/// Large pages leave one part in this many of a quota for other work.
+const RESERVED_SHARE: u32 = 5;
 
 #[derive(Clone)]
 pub struct SpendingMetrics {
@@ -213,6 +215,19 @@ impl Spending {
                 let spent = stands.allowance.is_spent(stands.own, stands.agency);
                 if spent { Err(self.spent(&stands, admitted.at)) } else { Ok(()) }
             }
+        }
+    }
+
+    /// Shortens a page that is larger than the default, so that reading a whole list cannot use up the caller's quota.
+    /// It looks at no record, so its refusal reveals none.
+    pub(crate) fn page_size(&self, admitted: &Admitted, wanted: usize) -> Result<usize, ApiError> {
+        let charged = Charged::of(admitted).filter(|charged| charged.way == Way::Desk && wanted > PAGE_DEFAULT);
+        let Some(charged) = charged else { return Ok(wanted) };
+        let QuotaUsage { allowance, own, .. } = self.stands(&charged, admitted.at)?;
+        let left = allowance.own.saturating_sub(own);
+        match left.saturating_sub(allowance.own / RESERVED_SHARE) {
+            0 => Err(ApiError::QuotaReserved { left }),
+            room => Ok(wanted.min(room as usize)),
         }
     }
 

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use model::access::denial::Denial;
-use model::access::function::Function;
 use model::access::id_token::TokenError;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::known_bugs::{KnownBug, planted};
@@ -66,13 +65,22 @@ pub enum ApiError {
     FactorsNeeded,
     #[error("this terminal is at {station}: set `port` in the context to that station")]
     OtherTerminal { station: String },
-    /// Access is denied. `codes` lists every rule that refuses; the caller sees the first, and any function that
-    /// they lack.
-    #[error("{} {}: {}{}", .denial.rule(), .denial.code(), .denial.text(), needed(*lacks))]
-    Denied { denial: Denial, codes: Vec<Denial>, lacks: Option<Function> },
+    /// Access is denied. `codes` lists every rule that refuses. The caller sees the first, with `detail` in place of its
+    /// usual text. Unless it `counts`, it scores no denial points.
+    #[error("{} {}: {}", .denial.rule(), .denial.code(), denial_text(*denial, detail))]
+    Denied { denial: Denial, codes: Vec<Denial>, detail: Option<String>, counts: bool },
     /// The caller's daily record quota is spent, or the agency's is and the caller has used more than their share.
     #[error("{} daily record quota is reached; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
     BudgetSpent { by_agency: bool, until: UnixMillis },
+    /// A large page would take the part of the daily quota that is kept for other work.
+    #[error(
+        "listing has stopped so that your other reads keep working: {left} records of your daily quota are left. Pages \
+         of the default size can still use them. `portcullis source list` counts a list's entries without using any"
+    )]
+    QuotaReserved { left: u32 },
+    /// An object is missing where the caller may list all of its kind, so the miss is no probing.
+    #[error("no record available")]
+    Absent,
     /// Missing, hidden and purged records are indistinguishable to the caller.
     #[error("no record available")]
     NoRecord,
@@ -101,22 +109,21 @@ fn whose(by_agency: bool) -> &'static str {
     if by_agency { "your agency's" } else { "your" }
 }
 
-fn needed(lacks: Option<Function>) -> String {
-    lacks.map(|function| format!(" (needed: {function})")).unwrap_or_default()
+fn denial_text(denial: Denial, detail: &Option<String>) -> &str {
+    detail.as_deref().unwrap_or(denial.text())
 }
 
 impl ApiError {
     /// A denial by one rule.
     pub fn denied(denial: Denial) -> Self {
-        Self::Denied { denial, codes: vec![denial], lacks: None }
+        Self::Denied { denial, codes: vec![denial], detail: None, counts: true }
     }
 
-    /// Names the request's function, if this is a denial for the lack of it.
-    pub fn naming(mut self, function: Function) -> Self {
-        if let Self::Denied { denial: Denial::Function | Denial::Transaction | Denial::Duty, lacks, .. } = &mut self {
-            *lacks = Some(function);
-        }
-        self
+    /// Refuses a caller who holds the call's functions, but is not among those for whom it is. A client cannot know
+    /// that beforehand, so it scores no denial points.
+    pub fn only_for(whom: &str) -> Self {
+        let (denial, detail) = (Denial::Function, Some(format!("this is only for {whom}")));
+        Self::Denied { denial, codes: vec![denial], detail, counts: false }
     }
 
     /// The stable code.
@@ -139,9 +146,9 @@ impl ApiError {
             Self::OtherTerminal { .. } => "other-terminal",
             Self::Denied { denial, .. } => denial.code(),
             Self::BudgetSpent { by_agency: true, .. } => AGENCY_BUDGET_SPENT,
-            Self::BudgetSpent { .. } => BUDGET_SPENT,
+            Self::BudgetSpent { .. } | Self::QuotaReserved { .. } => BUDGET_SPENT,
             Self::Hidden(denial) if planted(KnownBug::ErrorTellsOfHidden) => denial.code(),
-            Self::NoRecord | Self::Hidden(_) => RefusalCode::NoRecordAvailable.code(),
+            Self::Absent | Self::NoRecord | Self::Hidden(_) => RefusalCode::NoRecordAvailable.code(),
             Self::Group(GroupError::Unknown { .. }) => "outcome-unknown",
             Self::Group(GroupError::Busy { .. }) | Self::Audit(AuditError::Full) | Self::Overloaded { .. } => "busy",
             Self::SlowDown { .. } => "slow-down",
@@ -162,7 +169,7 @@ impl ApiError {
     pub fn audit_text(&self) -> String {
         let missed = |text: String| format!("{text:<MISSED_CHARS$}");
         match self {
-            Self::NoRecord => missed(self.to_string()),
+            Self::Absent | Self::NoRecord => missed(self.to_string()),
             Self::Hidden(denial) => {
                 missed(format!("the record is hidden from the caller: {denial} ({})", denial.rule()))
             }
@@ -181,6 +188,7 @@ impl ApiError {
             self,
             Self::Invalid(_)
                 | Self::Refused(_)
+                | Self::Absent
                 | Self::NoRecord
                 | Self::Hidden(_)
                 | Self::OtherIdentity { .. }
@@ -197,6 +205,7 @@ impl ApiError {
                 | Self::OtherTerminal { .. }
                 | Self::Denied { .. }
                 | Self::BudgetSpent { .. }
+                | Self::QuotaReserved { .. }
         )
     }
 
@@ -231,7 +240,7 @@ impl ApiError {
     fn grpc(&self) -> Code {
         match self {
             Self::Invalid(_) => Code::InvalidArgument,
-            Self::NoRecord | Self::Hidden(_) => Code::NotFound,
+            Self::Absent | Self::NoRecord | Self::Hidden(_) => Code::NotFound,
             Self::OtherIdentity { .. } | Self::OtherTerminal { .. } | Self::Denied { .. } => Code::PermissionDenied,
             Self::IdToken(TokenError::Unavailable(_)) => Code::Unavailable,
             Self::NotAUser
@@ -242,7 +251,9 @@ impl ApiError {
             | Self::StepUpNeeded
             | Self::FactorsNeeded
             | Self::NotAPerson => Code::Unauthenticated,
-            Self::NoGate | Self::BudgetSpent { .. } | Self::NotSigned(_) => Code::FailedPrecondition,
+            Self::NoGate | Self::BudgetSpent { .. } | Self::QuotaReserved { .. } | Self::NotSigned(_) => {
+                Code::FailedPrecondition
+            }
             Self::Refused(refusal) => match refusal.code {
                 RefusalCode::NoRecordAvailable => Code::NotFound,
                 RefusalCode::StaleVersion | RefusalCode::ImportSuperseded => Code::Aborted,
@@ -324,10 +335,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_denial_names_the_function_only_if_that_is_what_the_caller_lacks() {
-        let text = |denial| ApiError::denied(denial).naming(Function::ClusterStatus).public_text();
-        assert!(text(Denial::Function).ends_with("(needed: cluster-status)"), "{}", text(Denial::Function));
-        assert!(!text(Denial::Suspended).contains("cluster-status"));
+    fn an_absent_object_reads_as_any_missing_record() {
+        let told = |error: ApiError| (error.code(), error.grpc(), error.public_text(), error.audit_text());
+        assert_eq!(told(ApiError::Absent), told(ApiError::NoRecord));
     }
 
     #[test]

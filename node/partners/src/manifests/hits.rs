@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use access::Act;
 use model::access::admit::{Hidden, Seen};
-use model::access::denial::Denial;
+use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{ChangeKind, EventKind, EventPayload};
 use model::base::error::{Refusal, RefusalCode};
@@ -23,7 +23,7 @@ use node_core::gate::Admitted;
 use node_core::records::DATASET;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::cases::page::Page;
-use node_core::services::manifests::{Opened, Reachable, sees_results};
+use node_core::services::manifests::{Opened, Reachable, is_operator, sees_results};
 use node_core::services::requests::request_id;
 use node_core::services::screening::{hit_message, results};
 use node_core::services::search::input::Freshness;
@@ -119,6 +119,13 @@ fn decision_message(decision: &Decision) -> v1::BoardingDecision {
     }
 }
 
+fn no_lane_officer(admitted: &Admitted) -> ApiError {
+    match is_operator(admitted) {
+        true => admitted.also_needs(Function::PrimaryQuery),
+        false => ApiError::only_for("officers of the operating agency"),
+    }
+}
+
 impl ManifestService {
     pub(super) async fn list_flight_hits(
         &self,
@@ -127,7 +134,7 @@ impl ManifestService {
     ) -> Reply<v1::FlightHitsResponse> {
         self.manifests.require_manifests(admitted, Act::Read).await?;
         let mut page = PassengerPage::new(self, admitted, request.page_size)?;
-        page.officer.as_ref().ok_or(ApiError::denied(Denial::Function))?;
+        page.officer.as_ref().ok_or_else(|| no_lane_officer(admitted))?;
         let mut walk = self.manifests.walk_listing(admitted, Listing::Hits);
         walk.after = self.case_reader.timed_place(&request.page_token)?;
         self.store.catch_up(None, admitted.left()?).await?;
@@ -196,7 +203,7 @@ impl ManifestService {
         asked: v1::DecideBoardingRequest,
     ) -> Reply<v1::ChangeResponse> {
         self.manifests.require_manifests(admitted, Act::Update).await?;
-        self.manifests.as_lane_officer(admitted).ok_or(ApiError::denied(Denial::Function))?;
+        self.manifests.as_lane_officer(admitted).ok_or_else(|| no_lane_officer(admitted))?;
         let result =
             present("result", optional_code("result", &asked.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
         text("reason", &asked.reason, REASON_CHARS_MAX, false)?;

@@ -4,7 +4,6 @@
 use std::cmp::Reverse;
 
 use access::Act;
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
@@ -72,8 +71,11 @@ impl ManifestService {
 
     async fn open_quarantine(&self, admitted: &Admitted, to_change: bool) -> Result<()> {
         self.manifests.require_manifests(admitted, Act::Read).await?;
-        if !is_operator(admitted) || (to_change && self.gate.also_as(admitted, Function::ManifestSubmit).is_none()) {
-            return Err(ApiError::denied(Denial::Function));
+        if !is_operator(admitted) {
+            return Err(ApiError::only_for("the operating agency"));
+        }
+        if to_change && self.gate.also_as(admitted, Function::ManifestSubmit).is_none() {
+            return Err(admitted.also_needs(Function::ManifestSubmit));
         }
         self.entries.catch_up(quarantine_index(), admitted.left()?).await
     }

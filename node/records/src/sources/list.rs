@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::base::ids::{GroupId, ImportId};
 use model::base::time::UnixMillis;
@@ -40,7 +39,7 @@ impl SourceService {
         after: &str,
     ) -> Result<Released<message::ListSourcesResponse>, ApiError> {
         if self.gate.authority().is_some() && !READERS.iter().any(|function| self.gate.may_use(admitted, *function)) {
-            return Err(ApiError::denied(Denial::Function));
+            return Err(admitted.also_needs(Function::ListImport));
         }
         self.shards.current(admitted).await?;
         let mut states = self.untracked_sources(admitted, after).await?;

@@ -215,7 +215,7 @@ impl AuditService {
             None => group.query(&LogSlice { from: request.from, limit }).await?,
         };
         if receipt.is_some() && leaves.is_empty() {
-            return Err(ApiError::NoRecord);
+            return Err(ApiError::Absent);
         }
         let mut redaction = self.redactor.redaction(admitted);
         let mut events = Vec::new();

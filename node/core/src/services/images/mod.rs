@@ -107,7 +107,7 @@ impl ImageService {
         self.gate.may(&admitted, Act::Update, Object::of(&record.header))?;
         let is_gated_lookout = record.header.kind == RecordKind::Lookout && admitted.authorised.is_some();
         if is_gated_lookout && !self.gate.may_use(&admitted, Function::LookoutUpdate) {
-            return Err(ApiError::denied(Denial::Function));
+            return Err(admitted.also_needs(Function::LookoutUpdate));
         }
         Ok((admitted, record))
     }

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::{EventPayload, Verdict};
 use model::audit::found_by::FoundBy;
@@ -35,8 +34,11 @@ impl Dispositions {
         request: message::FlaggedCrossingsRequest,
     ) -> Reply<message::FlaggedCrossingsResponse> {
         // The advice can stem from a restricted lookout. It is told only to one whom this port's lanes would tell it.
-        if !self.supervises(admitted) || self.gate.also_as(admitted, Function::PrimaryQuery).is_none() {
-            return Err(ApiError::denied(Denial::Function));
+        for function in [Function::CaseApprove, Function::PrimaryQuery] {
+            self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
+        }
+        if !self.supervises(admitted) {
+            return Err(ApiError::only_for("accounts of the category supervisor"));
         }
         let (size, caller, logs) =
             (page_size(request.page_size)?, &admitted.caller, self.shards.current_logs(admitted).await?);

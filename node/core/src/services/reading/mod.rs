@@ -95,10 +95,11 @@ impl RecordReader {
         page_token: &str,
     ) -> Result<(Vec<Visible<StoredRecord>>, String), ApiError> {
         let after = self.page_position(page_token)?;
+        let size = self.requests.spending.page_size(admitted, walk.size)?;
         let parked = admitted.park();
         self.store.catch_up(None, admitted.left()?).await?;
         drop(parked);
-        let (records, next) = self.visible_page(after, walk, admitted).await?;
+        let (records, next) = self.visible_page(after, (walk, size), admitted).await?;
         Ok((records, next.map(|after| self.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
@@ -107,7 +108,7 @@ impl RecordReader {
     async fn visible_page(
         &self,
         mut after: Option<RecordId>,
-        walk: &Walk,
+        (walk, size): (&Walk, usize),
         admitted: &Admitted,
     ) -> Result<(Vec<Visible<StoredRecord>>, Option<RecordId>), ApiError> {
         let mut shown: Vec<Visible<StoredRecord>> = Vec::new();
@@ -119,7 +120,7 @@ impl RecordReader {
                 let length = record.sealed.ciphertext.len();
                 let opened = walk.shows(&record).then(|| admitted.visibility.admit(Hidden::new(record)));
                 let Some(Ok(record)) = opened else { continue };
-                if shown.len() >= walk.size || !shown.is_empty() && bytes + length > PAGE_BYTES_MAX {
+                if shown.len() >= size || !shown.is_empty() && bytes + length > PAGE_BYTES_MAX {
                     let last = shown.last().map(|last| last.get().header.id);
                     return Ok((shown, last));
                 }

@@ -224,7 +224,7 @@ impl Requests {
         let missed = matches!(error, ApiError::NoRecord | ApiError::Hidden(_));
         if self.gate.authority().is_some() {
             let kind = match &error {
-                ApiError::Denied { denial, .. } => counts_as(*denial),
+                ApiError::Denied { denial, counts, .. } => counts_as(*denial).filter(|_| *counts),
                 ApiError::Refused(refusal) if refusal.code == RefusalCode::NoRecordAvailable => {
                     Some(DenialKind::MissedId)
                 }
@@ -232,8 +232,12 @@ impl Requests {
             };
             // At a terminal anyone can claim any user name, which must not get that user suspended.
             let proven = !(admitted.at_terminal() && call.need == Need::Identity);
-            if let Some(kind) = kind.filter(|_| proven) {
-                self.denials.tell(&admitted.caller, kind);
+            // Commands poll these calls, and make them at every node.
+            let is_status = call.need == Need::Status || WITHOUT_EVENT.contains(&call.name);
+            match kind.filter(|_| proven && !admitted.is_system()) {
+                Some(kind) if is_status => self.denials.tell_once(admitted, kind, &self.records.keys().ring()),
+                Some(kind) => self.denials.tell(&admitted.caller, kind),
+                None => {}
             }
         }
         match recorded_as(&error) {

@@ -31,6 +31,7 @@ mod import;
 mod inquiries;
 mod interfaces;
 mod islands;
+mod joining;
 mod learned;
 mod links;
 mod lookouts;

@@ -7,6 +7,7 @@
 mod backups;
 mod cluster;
 pub mod discovery;
+mod joining;
 mod monitoring;
 mod offline;
 mod overview;

@@ -9,6 +9,7 @@ use tokio_util::task::TaskTracker;
 
 use crate::backups::BackupService;
 use crate::cluster::ClusterService;
+use crate::joining::{Admitter, JoiningService};
 use crate::monitoring::WatchService;
 use crate::offline::IslandService;
 use crate::overview::{OverviewService, serve_backup_ages};
@@ -19,6 +20,7 @@ use crate::recovery::RecoveryService;
 pub struct Services {
     pub cluster: Arc<ClusterService>,
     pub placement: Arc<PlacementService>,
+    pub joining: Arc<JoiningService>,
     pub backup_service: Arc<BackupService>,
     pub recovery: Arc<RecoveryService>,
     pub watch: Arc<WatchService>,
@@ -44,6 +46,15 @@ impl Services {
             requests: core.requests.clone(),
             operations: core.operations.clone(),
             audit: core.audit.clone(),
+            cluster: cluster.clone(),
+        });
+        let joining = Arc::new(JoiningService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            entries: parts.entries.clone(),
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            operations: core.operations.clone(),
             cluster: cluster.clone(),
         });
         let backup_service = Arc::new(BackupService {
@@ -101,6 +112,8 @@ impl Services {
         tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_judging(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
-        Self { cluster, placement, backup_service, recovery, watch, overview, islands }
+        let admitter = Admitter { service: joining.clone(), pipeline: parts.pipeline.clone(), caller: node.clone() };
+        tasks.spawn(admitter.keep(parts.stopping.clone()).boxed());
+        Self { cluster, placement, joining, backup_service, recovery, watch, overview, islands }
     }
 }

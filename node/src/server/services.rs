@@ -52,6 +52,7 @@ impl Services {
             interfaces: partners.interfaces.interfaces_server(),
             islands: admin.islands.islands_server(),
             jobs: accounts.portal.jobs_server(),
+            joining: admin.joining.joining_server(),
             links: records.record_links.links_server(),
             loads: records.imports.loads_server(),
             lookout_edits: records.lookouts.lookout_edits_server(),

@@ -39,6 +39,12 @@ impl CertificateName {
     pub fn user(cluster: ClusterId, user: UserId) -> Self {
         Self { cluster, bearer: Bearer::User(user) }
     }
+
+    /// The name of the process that holds the CA's key, redeems join tokens and renews certificates.
+    #[doc(hidden)]
+    pub fn authority(cluster: ClusterId) -> Result<Self, Invalid> {
+        Ok(Self { cluster, bearer: Bearer::Service(AgencyId::new("cluster")?, UserId::new("authority")?) })
+    }
 }
 
 impl fmt::Display for CertificateName {

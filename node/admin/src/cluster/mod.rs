@@ -280,7 +280,7 @@ impl ClusterService {
     }
 
     /// Whether a node is a former member. The directory remembers every node that has been one.
-    fn was_removed(&self, node: NodeId) -> Result<bool, ApiError> {
+    pub(crate) fn was_removed(&self, node: NodeId) -> Result<bool, ApiError> {
         let known = self.groups.get(GroupId::Directory)?.read(|state| state.nodes())?;
         Ok(!self.is_member(node)? && known.iter().any(|known| known.node == node))
     }
@@ -299,13 +299,20 @@ impl ClusterService {
             )
             .into());
         }
-        let (node, known, (_, level)) = (NodeId(said.node), Level::told(said.level), self.levels()?);
+        self.check_level(field, &said)?;
+        let node = NodeId(said.node);
+        if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
+    }
+
+    /// Refuses a node whose program is too old for the cluster.
+    pub(crate) fn check_level(&self, field: &str, said: &proto::peer::DescribeReply) -> Result<(), ApiError> {
+        let (known, (_, level)) = (Level::told(said.level), self.levels()?);
         if known < level {
             let text =
                 format!("the node there knows feature level {known}, and the cluster is at {level}; upgrade it first");
             return Err(Invalid::new(field, text).into());
         }
-        if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
+        Ok(())
     }
 
     /// Rejects a node that was never a member. Removing a former member again is allowed.

@@ -127,6 +127,12 @@ impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::AddAuditGroupResponse {}
 impl NoRecordDataHere for v1::SharesResponse {}
 impl NoRecordDataHere for v1::RepairResponse {}
+impl NoRecordDataHere for v1::JoinTokenResponse {}
+impl NoRecordDataHere for v1::JoinsResponse {}
+impl NoRecordDataHere for v1::CancelJoinResponse {}
+impl NoRecordDataHere for v1::JoinAuthority {}
+impl NoRecordDataHere for v1::RedeemJoinTokenResponse {}
+impl NoRecordDataHere for v1::AllowRenewalResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}

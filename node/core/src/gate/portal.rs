@@ -42,6 +42,11 @@ impl Admitted {
         matches!(self.proof, Proof::Portal { .. })
     }
 
+    /// Whether a system sent the request itself, under a certificate with this name. An API key does not count.
+    pub fn is_system_with_certificate(&self, certificate: &str) -> bool {
+        matches!(&self.proof, Proof::System { name, key: None } if name == certificate)
+    }
+
     /// Whether the user must re-authenticate to see a record of level 4. A lane never waits for that.
     pub fn needs_step_up_for_level_four(&self) -> bool {
         self.in_browser

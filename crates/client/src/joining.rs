@@ -1,0 +1,55 @@
+//! Calls about join tokens, and those of the authority.
+
+use proto::{rpc, v1};
+
+use crate::call::Plan;
+use crate::{Client, ClientError};
+
+#[doc(hidden)]
+impl Client {
+    /// Stores the digest of a join token's secret.
+    pub async fn create_join_token(
+        &self,
+        message: v1::CreateJoinTokenRequest,
+    ) -> Result<v1::JoinTokenResponse, ClientError> {
+        self.unary(Plan { session: true, ..self.idempotent() }, message, rpc::joining::CREATE_TOKEN).await
+    }
+
+    /// The nodes that have used a token and are not members yet.
+    pub async fn joins(&self) -> Result<v1::JoinsResponse, ClientError> {
+        self.unary(self.idempotent(), v1::ListJoinsRequest {}, rpc::joining::LIST).await
+    }
+
+    /// Withdraws the admission of such a node, or all unused tokens.
+    pub async fn cancel_join(&self, message: v1::CancelJoinRequest) -> Result<v1::CancelJoinResponse, ClientError> {
+        self.unary(Plan { session: true, ..self.idempotent() }, message, rpc::joining::CANCEL).await
+    }
+
+    /// Where certificates are renewed.
+    pub async fn join_authority(&self) -> Result<v1::JoinAuthority, ClientError> {
+        self.unary(self.idempotent(), v1::GetJoinAuthorityRequest {}, rpc::joining::GET_AUTHORITY).await
+    }
+
+    /// As the authority: stores its address.
+    pub async fn announce_authority(&self, message: v1::JoinAuthority) -> Result<v1::JoinAuthority, ClientError> {
+        self.unary(self.idempotent(), message, rpc::joining::ANNOUNCE).await
+    }
+
+    /// As the authority: spends a token.
+    pub async fn redeem_join_token(
+        &self,
+        message: v1::RedeemJoinTokenRequest,
+    ) -> Result<v1::RedeemJoinTokenResponse, ClientError> {
+        self.unary(self.idempotent(), message, rpc::joining::REDEEM).await
+    }
+
+    /// As the authority: has a renewal audited, unless its holder was removed.
+    pub async fn allow_renewal(&self, message: v1::AllowRenewalRequest) -> Result<(), ClientError> {
+        self.unary(self.idempotent(), message, rpc::joining::ALLOW_RENEWAL).await.map(drop)
+    }
+
+    /// The plan of a call without a session that may be repeated, and that audits and writes in several steps.
+    fn idempotent(&self) -> Plan {
+        Plan { attempt: self.shared.config.attempt_write * 2, ..self.look() }
+    }
+}

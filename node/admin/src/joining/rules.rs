@@ -1,0 +1,233 @@
+//! The pure rules of joining: what a token gives its holder, and when the groups get more voters.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use model::base::error::Invalid;
+use model::base::ids::{Epoch, NodeId};
+use model::base::time::UnixMillis;
+use node_core::runtime::topology::is_loopback;
+use proto::v1 as message;
+
+use super::state::{Joiner, KEPT_MS, Token};
+
+const FREE_PORTS_MAX: usize = 64;
+const HOST_BYTES_MAX: usize = 253;
+/// Joining raises a group to at least this many voters, and to at most that many.
+const VOTERS: (usize, usize) = (3, 7);
+
+/// The cluster as a redemption finds it.
+pub(super) struct Ground {
+    pub now: UnixMillis,
+    pub epoch: Epoch,
+    /// With their addresses.
+    pub members: BTreeMap<NodeId, String>,
+    pub joiners: Vec<Joiner>,
+    /// The highest id of a former member or joiner.
+    pub last_node: NodeId,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Redemption {
+    New(Joiner),
+    /// The same key has spent the token before.
+    Repeated(Joiner),
+}
+
+/// The id and the address that a token gives. The holder chooses neither the id nor the host.
+pub(super) fn redeem(
+    token: Option<&Token>,
+    request: &message::RedeemJoinTokenRequest,
+    ground: &Ground,
+) -> Result<Redemption, Invalid> {
+    let refused = |cause: String| Invalid::new("token", format!("{cause}; get a new one with `portcullis node add`"));
+    let Some(token) = token else {
+        return Err(refused("is unknown to this cluster: it was cancelled, or expired more than a week ago".into()));
+    };
+    if token.epoch != ground.epoch {
+        return Err(refused("was made before the cluster was restored".into()));
+    }
+    if let Some(used) = &token.used {
+        let joiner = ground.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
+        let spent = || refused(format!("was already used by node {}", used.node));
+        return joiner.cloned().map(Redemption::Repeated).ok_or_else(spent);
+    }
+    if token.expires <= ground.now {
+        return Err(refused(format!("expired at {}", token.expires.rfc3339_seconds())));
+    }
+    let address = free_address(if token.host.is_empty() { &request.source } else { &token.host }, request, ground)?;
+    let in_use = ground.members.keys().copied().chain(ground.joiners.iter().map(|it| it.node));
+    let highest = in_use.fold(ground.last_node, NodeId::max).0.max(request.highest_node);
+    let node = highest.checked_add(1).ok_or_else(|| Invalid::new("highest_node", "leaves no node ID".into()))?;
+    let (site, expires) = (token.site.clone(), ground.now.after(KEPT_MS));
+    Ok(Redemption::New(Joiner { node: NodeId(node), address, site, expires }))
+}
+
+/// The first offered port of a host that no member or joiner has, whether it runs or not.
+fn free_address(host: &str, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> Result<String, Invalid> {
+    check_host("host", host)?;
+    let ports = &request.free_ports;
+    if ports.len() > FREE_PORTS_MAX || ports.iter().any(|port| !(1..=65_535).contains(port)) {
+        return Err(Invalid::new("free_ports", format!("expected at most {FREE_PORTS_MAX} ports from 1 to 65535")));
+    }
+    let host = if host.contains(':') { format!("[{host}]") } else { host.to_string() };
+    if is_loopback(&format!("{host}:0")) && !ground.members.values().all(|address| is_loopback(address)) {
+        let reason = format!(
+            "other machines cannot reach a node at {host}; name its host with `portcullis node add --host HOST`"
+        );
+        return Err(Invalid::new("host", reason));
+    }
+    let taken = Vec::from_iter(ground.members.values().chain(ground.joiners.iter().map(|it| &it.address)));
+    let mut offered = ports.iter().map(|port| format!("{host}:{port}"));
+    offered
+        .find(|address| !taken.iter().any(|other| is_same_address(address, other)))
+        .ok_or_else(|| Invalid::new("free_ports", format!("every offered port of {host} belongs to another node")))
+}
+
+fn is_same_address(one: &str, other: &str) -> bool {
+    let is_same_port = one.rsplit(':').next() == other.rsplit(':').next();
+    one.eq_ignore_ascii_case(other) || (is_same_port && is_loopback(one) && is_loopback(other))
+}
+
+/// Accepts a DNS name, or the IP address of one machine.
+pub(super) fn check_host(field: &str, host: &str) -> Result<(), Invalid> {
+    let is_label = |label: &str| !label.is_empty() && label.chars().all(|it| it.is_ascii_alphanumeric() || it == '-');
+    let is_valid = match host.parse::<IpAddr>() {
+        Ok(address) => !address.is_unspecified() && !address.is_multicast(),
+        Err(_) => host.len() <= HOST_BYTES_MAX && host.split('.').all(is_label),
+    };
+    if is_valid {
+        Ok(())
+    } else {
+        Err(Invalid::new(field, "expected a host name or an IP address, without a port".into()))
+    }
+}
+
+/// The voters of a fully replicated cluster.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Voters {
+    /// Of the group with the fewest, and of the one with the most.
+    pub fewest: usize,
+    pub most: usize,
+    /// The number that the last placement named.
+    pub wished: usize,
+}
+
+impl Voters {
+    fn wanted(self) -> usize {
+        self.wished.max(self.most | 1).clamp(VOTERS.0, VOTERS.1)
+    }
+
+    pub fn are_complete(self) -> bool {
+        self.fewest >= self.wanted()
+    }
+
+    /// The number to grow to with so many core nodes. Never an even one: two voters stop when either fails.
+    pub fn next(self, cores: usize) -> Option<usize> {
+        [self.wanted(), VOTERS.0].into_iter().find(|number| self.fewest < *number && *number <= cores)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::state::{Site, Use};
+    use super::*;
+
+    const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
+
+    fn token() -> Token {
+        Token { expires: NOW.after(1), epoch: Epoch::FOUNDED, site: Site::default(), host: String::new(), used: None }
+    }
+
+    fn ground() -> Ground {
+        let members = [(NodeId(1), "localhost:7000".to_string())].into();
+        Ground { now: NOW, epoch: Epoch::FOUNDED, members, joiners: Vec::new(), last_node: NodeId(0) }
+    }
+
+    fn request() -> message::RedeemJoinTokenRequest {
+        let (source, free_ports) = ("127.0.0.1".to_string(), vec![7000, 7010, 7020]);
+        message::RedeemJoinTokenRequest { key_sha256: vec![1; 32], source, free_ports, ..Default::default() }
+    }
+
+    fn new(token: &Token, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> Joiner {
+        match redeem(Some(token), request, ground) {
+            Ok(Redemption::New(joiner)) => joiner,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    fn refusal(token: Option<&Token>, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> String {
+        redeem(token, request, ground).expect_err("refused").to_string()
+    }
+
+    #[test]
+    fn a_joiner_gets_an_id_and_an_address_that_no_other_node_has() {
+        let mut ground = ground();
+        for expected in [(2, "127.0.0.1:7010"), (3, "127.0.0.1:7020")] {
+            let joiner = new(&token(), &request(), &ground);
+            assert_eq!((joiner.node.0, joiner.address.as_str()), expected);
+            ground.joiners.push(joiner);
+        }
+        assert!(refusal(Some(&token()), &request(), &ground).contains("belongs to another node"));
+    }
+
+    #[test]
+    fn an_id_that_was_ever_given_is_not_given_again() {
+        assert_eq!(new(&token(), &request(), &Ground { last_node: NodeId(8), ..ground() }).node, NodeId(9));
+        let issued = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
+        assert_eq!(new(&token(), &issued(20), &ground()).node, NodeId(21));
+        assert!(refusal(Some(&token()), &issued(u64::MAX), &ground()).contains("no node ID"));
+    }
+
+    #[test]
+    fn the_host_is_that_of_the_token_or_else_of_the_connection() {
+        let remote = Ground { members: [(NodeId(1), "10.0.0.1:7000".to_string())].into(), ..ground() };
+        let from = |source: &str| message::RedeemJoinTokenRequest { source: source.into(), ..request() };
+        assert_eq!(new(&token(), &from("10.0.0.2"), &remote).address, "10.0.0.2:7000");
+        assert_eq!(new(&token(), &from("fd00::2"), &remote).address, "[fd00::2]:7000");
+        let named = Token { host: "node-2.example".into(), ..token() };
+        assert_eq!(new(&named, &from("10.0.0.2"), &remote).address, "node-2.example:7000");
+        assert!(refusal(Some(&token()), &request(), &remote).contains("--host"));
+        for host in ["", "a:1", "a b", "*.example", "a..b", "0.0.0.0", "portcullis://cluster"] {
+            assert!(check_host("host", host).is_err(), "{host}");
+        }
+    }
+
+    #[test]
+    fn a_used_token_is_repeated_only_for_the_same_key_and_until_the_node_is_admitted() {
+        let joiner = new(&token(), &request(), &ground());
+        let used = Token { used: Some(Use { key_sha256: vec![1; 32], node: joiner.node }), ..token() };
+        let later = Ground { now: NOW.after(3_600_000), joiners: vec![joiner.clone()], ..ground() };
+        assert_eq!(redeem(Some(&used), &request(), &later), Ok(Redemption::Repeated(joiner)));
+        let other = message::RedeemJoinTokenRequest { key_sha256: vec![2; 32], ..request() };
+        assert!(refusal(Some(&used), &other, &later).contains("already used by node 2"));
+        assert!(refusal(Some(&used), &request(), &ground()).contains("already used by node 2"));
+    }
+
+    #[test]
+    fn a_refused_token_names_the_cause() {
+        assert!(refusal(None, &request(), &ground()).contains("unknown"));
+        assert!(refusal(Some(&token()), &request(), &Ground { now: NOW.after(1), ..ground() }).contains("expired at"));
+        assert!(
+            refusal(Some(&token()), &request(), &Ground { epoch: Epoch([1; 16]), ..ground() }).contains("restored")
+        );
+    }
+
+    #[test]
+    fn voters_grow_to_an_odd_number_once_there_are_enough_core_nodes() {
+        for ((fewest, most, wished), cores, next, are_complete) in [
+            ((1, 1, 3), 2, None, false),
+            ((1, 1, 3), 3, Some(3), false),
+            ((1, 1, 1), 5, Some(3), false),
+            ((2, 3, 3), 3, Some(3), false),
+            ((3, 3, 3), 5, None, true),
+            ((4, 4, 3), 5, Some(5), false),
+            ((2, 2, 5), 3, Some(3), false),
+            ((3, 3, 5), 4, None, false),
+            ((8, 8, 3), 9, None, true),
+        ] {
+            let voters = Voters { fewest, most, wished };
+            assert_eq!((voters.next(cores), voters.are_complete()), (next, are_complete), "{voters:?} {cores}");
+        }
+    }
+}

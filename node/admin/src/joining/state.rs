@@ -1,0 +1,111 @@
+//! What joining keeps in working state. All collections are in one slot, so a token is spent in the write that creates
+//! its joiner.
+
+use model::base::ids::{Epoch, NodeId, RecordId};
+use model::base::time::UnixMillis;
+use node_core::records::entries::{Collection, Entries, Entry};
+use node_core::runtime::error::ApiError;
+use proto::v1 as message;
+use serde::{Deserialize, Serialize};
+
+/// How long a joiner may take to start, and how long an expired token is remembered so that its refusal can say why.
+pub(super) const KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
+
+/// In [`settings`]: the [`Authority`].
+pub(super) const AUTHORITY: &str = "authority";
+/// In [`settings`]: the highest node id that a token has given.
+pub(super) const LAST_NODE: &str = "last-node";
+/// In [`work`]: a core node has joined, and the groups may still lack voters.
+pub(super) const GROW: &str = "grow";
+/// In [`work`], followed by a node id: a [`Joiner`].
+const JOINER: &str = "node/";
+
+fn collection(name: &str) -> Collection {
+    Collection::new(RecordId::of_object("joining", "cluster"), name)
+}
+
+/// [`Token`]s by the digest of their secret.
+pub(super) fn tokens() -> Collection {
+    collection("tokens").limited(2_000, 2 << 20)
+}
+
+/// What the admitter has left to do. It is empty in a cluster at rest.
+pub(super) fn work() -> Collection {
+    collection("work").limited(512, 1 << 20)
+}
+
+pub(super) fn settings() -> Collection {
+    collection("settings").limited(16, 1 << 20)
+}
+
+pub(super) fn joiner_key(node: NodeId) -> String {
+    format!("{JOINER}{node}")
+}
+
+/// All joiners, by id.
+pub(super) async fn joiners(entries: &Entries) -> Result<Vec<Joiner>, ApiError> {
+    let stored = entries.all(work(), JOINER).await?;
+    let mut joiners = stored.iter().map(Entry::json).collect::<Result<Vec<Joiner>, _>>()?;
+    joiners.sort_by_key(|joiner| joiner.node);
+    Ok(joiners)
+}
+
+/// The process that issues certificates.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Authority {
+    pub address: String,
+    pub ca_sha256: Vec<u8>,
+}
+
+impl From<Authority> for message::JoinAuthority {
+    fn from(Authority { address, ca_sha256 }: Authority) -> Self {
+        Self { address, ca_sha256 }
+    }
+}
+
+/// The labels of a new node. An empty one is absent.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Site {
+    pub region: String,
+    pub zone: String,
+    pub port: String,
+}
+
+impl From<Site> for message::JoinSite {
+    fn from(Site { region, zone, port }: Site) -> Self {
+        Self { region, zone, port }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Token {
+    pub expires: UnixMillis,
+    /// A restore must not revive a token that was used after the backup.
+    pub epoch: Epoch,
+    pub site: Site,
+    /// Empty: the address that the joiner connects from.
+    pub host: String,
+    pub used: Option<Use>,
+}
+
+/// Who has spent a token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Use {
+    pub key_sha256: Vec<u8>,
+    pub node: NodeId,
+}
+
+/// A node that has spent a token and is not a member of all its groups yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Joiner {
+    pub node: NodeId,
+    pub address: String,
+    pub site: Site,
+    pub expires: UnixMillis,
+}
+
+impl Joiner {
+    pub fn is_port(&self) -> bool {
+        !self.site.port.is_empty()
+    }
+}

@@ -20,6 +20,8 @@ pub mod session;
 #[doc(hidden)]
 pub mod single_sign_on;
 pub mod standing;
+#[doc(hidden)]
+pub mod team;
 #[cfg(test)]
 pub(crate) mod testing;
 pub use crate::records::labels;

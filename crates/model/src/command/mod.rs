@@ -58,6 +58,8 @@ pub mod spec;
 pub mod spread_events;
 pub mod sweep;
 pub mod tally;
+#[doc(hidden)]
+pub mod team;
 pub mod undo_import;
 pub mod update;
 pub mod write_manifest;

@@ -16,6 +16,7 @@ const CACHED: &[&[u8]] = &[
     tables::AGREEMENTS.tag,
     tables::MEMORANDA.tag,
     tables::ROLES.tag,
+    tables::TEAM.tag,
     tables::POLICY_BUNDLE.tag,
     tables::DATA_KEYS.tag,
     tables::RETIRED_KEYS.tag,

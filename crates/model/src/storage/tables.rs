@@ -22,6 +22,7 @@ use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
 use crate::access::reference::Table as ReferenceTable;
 use crate::access::reference::TableName;
 use crate::access::session::Session;
+use crate::access::team::{Consent, Team};
 use crate::audit::archive::{Archive, Segment};
 use crate::audit::circumstances::SessionName;
 use crate::audit::disclosure::{Accounting, DisclosureCase};
@@ -245,6 +246,10 @@ declare! {
     [0x91] PERSONNEL: UserId => governance::PersonnelFile, Group, Plain, Always;
     /// By the version of the account that the entry made.
     [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
+    /// From feature level 13.
+    [0x93] TEAM: () => Team, Group, Plain, Always;
+    /// By the subject of a change that takes two people. Only under the small-team profile.
+    [0x94] CONSENTS: RecordId => Consent, Group, Plain, UntilRestore;
 
     // Partner interfaces.
     [0xb2] INTERFACES: String => Interface, Group, Plain, Always;

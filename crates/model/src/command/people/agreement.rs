@@ -1,5 +1,6 @@
 //! Agreements, step by step (F66): drafted by the operating office, reviewed by the privacy officer, approved, and
 //! reviewed again every year. No two of the three steps by one person, none by a member of the agency that gains.
+//! Under the small-team profile, either of two administrators who drafted and reviewed it may approve it.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,7 @@ use crate::command::governance::checks;
 use crate::command::people::ground::{
     Actor, Done, Step, actor, agency, content, denied, directory, raise_agency, unfit, version,
 };
+use crate::command::team::are_small_team;
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
 
@@ -123,7 +125,7 @@ pub(in crate::command) fn advance_as(
     let before = view.agreement(agency, id)?;
     let before = before.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such agreement"))?;
     version(before.version, expected_version)?;
-    let after = step(actor, &before, next)?;
+    let after = step(view, actor, &before, next)?;
     let ended = after.stage == AgreementStage::Ended;
     if !ended {
         checks::may_advance(view, agency, id)?;
@@ -150,7 +152,7 @@ fn may_agree_with(view: &dyn View, actor: &Actor, gains: &AgencyId) -> Step<()> 
 }
 
 /// The agreement after a step, or why this person cannot take it now.
-fn step(actor: &Actor, before: &Agreement, step: AgreementStep) -> Step<Agreement> {
+fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep) -> Step<Agreement> {
     let mut after = before.clone();
     after.version += 1;
     let stamp = actor.stamp();
@@ -173,7 +175,11 @@ fn step(actor: &Actor, before: &Agreement, step: AgreementStep) -> Step<Agreemen
     // The privacy officer of the first review may be that of each year.
     let again = step == AgreementStep::AnnualReview
         && before.reviewed.as_ref().is_some_and(|first| first.by == actor.profile.user);
-    if before.took_a_step(&actor.profile.user) && !again {
+    let by_small_team = match &before.reviewed {
+        Some(reviewed) if step == AgreementStep::Approve => are_small_team(view, [&before.drafted.by, &reviewed.by])?,
+        _ => false,
+    };
+    if before.took_a_step(&actor.profile.user) && !again && !by_small_team {
         let text = "who took another step of the agreement does not take this one";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }

@@ -19,15 +19,23 @@ pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
     Ok(Profile { last_activity: actor.now, ..before.clone() })
 }
 
-/// By the same.
+/// By the same. Under the small-team profile it takes two (`team::consent`), and an administrator can be one of the two
+/// for their own account.
+fn may_reset(view: &dyn View, actor: &Actor, account: &Profile) -> Step<()> {
+    if actor.profile.user == account.user && view.state().is_small_team_administrator(&account.user)? {
+        return Ok(());
+    }
+    actor.is_above(view, account)
+}
+
 pub fn enrol(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    may_reset(view, actor, before)?;
     Ok(before.clone())
 }
 
-/// By the same, and never by its holder: a thief of a key would else renew it.
+/// Never by its holder alone: a thief of a key would else renew it.
 pub fn signing_key(view: &dyn View, actor: &Actor, before: &Profile, key: &[u8; 32]) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    may_reset(view, actor, before)?;
     if !is_key(key) {
         return Err(Invalid::new("signing_key", "is no Ed25519 key".into()).into());
     }

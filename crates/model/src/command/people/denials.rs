@@ -18,8 +18,9 @@ use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{at_home, content, floor_posts};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
+use crate::command::team::recovery;
 use crate::records::change::ChangeKind;
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 /// One denial. It counts at the time of the entry, so that no node's clock can move it out of a window.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,7 +81,9 @@ fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Wri
         }
         let Some(counted) = scores.get_mut(&denied.user) else { continue };
         let over = counted.as_mut().is_some_and(|scores| scores.add(denied.kind, context.time));
-        if over && let Some(mut profile) = view.profile(&denied.user)? {
+        if over && recovery::is_last_active(view.state(), &denied.user, &suspended).map_err(unreadable)? {
+            *counted = Some(Scores::none(denied.user.clone()));
+        } else if over && let Some(mut profile) = view.profile(&denied.user)? {
             let suspension = Suspension { cause: Cause::Auto, at: context.time, by: None, agreed: None };
             profile.state = AccountState::Suspended(suspension);
             profile.version += 1;

@@ -23,6 +23,7 @@ use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, content, denied, directory, unfit};
 use crate::command::signed::{Act, Statement};
+use crate::command::team;
 use crate::crypto::note::is_key;
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
@@ -116,6 +117,7 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
             let enrolled = Stamp { by: user.clone(), at: context.time };
             done.writes.push(Write::PutSigningKey(SigningKey { user: user.clone(), key: *key, enrolled }));
         }
+        done.writes.extend(team::founded(view, agency, roles, &founders)?);
         done.writes.push(Write::PutSignatures(Signatures { since: context.time }));
         Ok(done)
     })

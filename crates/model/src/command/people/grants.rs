@@ -11,7 +11,7 @@ use crate::access::people::duty::may_hold;
 use crate::access::people::profile::{AssignRight, Profile, ProposedAssign, Transaction};
 use crate::access::principal::Category;
 use crate::base::error::{Invalid, RefusalCode};
-use crate::base::ids::RoleId;
+use crate::base::ids::{AgencyId, RoleId};
 use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
 use crate::base::time::UnixMillis;
 use crate::command::governance::checks;
@@ -159,8 +159,14 @@ fn may_assign(
     window: Option<(UnixMillis, UnixMillis)>,
 ) -> Step<()> {
     let refuse = |denial, text: &str| Err(denied(RefusalCode::NotEntitled, denial, &format!("{function}: {text}")));
-    let right = |dataset| AssignRight { function, agency: to.agency.clone(), dataset };
-    if !to.datasets.iter().all(|dataset| actor.profile.assign.contains(&right(*dataset))) {
+    let is_administrator = view.state().is_administrator(&actor.profile.user)?;
+    let has_right = |agency: &AgencyId, dataset| {
+        actor.profile.assign.contains(&AssignRight { function, agency: agency.clone(), dataset })
+    };
+    // An administrator's rights in the operating agency count in every agency.
+    let reaches =
+        |dataset| has_right(&to.agency, dataset) || (is_administrator && has_right(&actor.agency.id, dataset));
+    if !to.datasets.iter().copied().all(reaches) {
         return refuse(Denial::Delegation, "you may not assign it to this agency over all datasets of the account");
     }
     if !to.datasets.is_subset(&actor.principal.datasets) {
@@ -171,7 +177,14 @@ fn may_assign(
         *own == function && open && window.is_some_and(|window| *from <= window.0 && window.1 <= *until)
     };
     let uses = actor.principal.functions.contains(&function) || actor.principal.transactions.iter().any(covers);
-    if !uses {
+    if !uses && is_administrator && function.needs_ncic() {
+        // Holding it would lock out an uncertified administrator (R10), so the recipient's certification counts.
+        if to.standing.ncic_until().is_none_or(|until| until <= actor.now) {
+            let text =
+                format!("{function}: record the NCIC certification of {} first (`user standing --ncic`)", to.user);
+            return Err(unfit(RefusalCode::WrongState, text));
+        }
+    } else if !uses {
         return refuse(Denial::Delegation, "you may not use it yourself for as long");
     }
     if !may_hold(to.category, function) {

@@ -10,8 +10,9 @@ use crate::access::people::duty::may_act;
 use crate::access::people::floor::{Floor, Party};
 use crate::access::people::principal::principal;
 use crate::access::people::{Agency, Profile};
-use crate::access::principal::Principal;
+use crate::access::principal::{Category, Principal};
 use crate::access::standing;
+use crate::access::team::without_lapses;
 use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
 use crate::base::codec;
 use crate::base::error::{Invalid, Refusal, RefusalCode};
@@ -22,6 +23,7 @@ use crate::command::cluster::ClusterInfo;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::remember::{AUDIT, Decided, once_here, told};
+use crate::command::team::{consent, recovery};
 use crate::command::{Changed, Outcome};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
@@ -97,7 +99,15 @@ pub fn directory(
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    once_here(view, context, envelope, (id, Some(content)), event, || settle(&cluster, event, change()))
+    once_here(view, context, envelope, (id, Some(content)), event, || {
+        let (change, agreed) = match change() {
+            Ok(done) => consent::check(view, context.time, envelope, done),
+            Err(stop) => (Err(stop), None),
+        };
+        let mut decided = settle(&cluster, event, change)?;
+        decided.writes.extend(agreed);
+        Ok(decided)
+    })
 }
 
 /// What a change comes to: what is written, told and answered.
@@ -160,7 +170,12 @@ pub struct Actor {
 
 /// The caller, if he is active, in standing and holds the function at log time (R01-R07, R09-R12, R23).
 pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {
-    entitled(view, account_of(view, envelope)?, function, context.time)
+    let profile = account_of(view, envelope)?;
+    let (agency, mut principal) = facts(view, &profile, context.time)?;
+    if recovery::is_renewal(view.state(), &profile.user, &envelope.command)? {
+        principal = without_lapses(&principal);
+    }
+    may_use(view, Actor { profile, agency, principal, now: context.time }, function)
 }
 
 /// The caller's account, in any state.
@@ -174,17 +189,25 @@ pub fn account_of(view: &dyn View, envelope: &Envelope) -> Step<Profile> {
 
 /// As [`actor`], for the holder of any account.
 pub fn entitled(view: &dyn View, profile: Profile, function: Function, now: UnixMillis) -> Step<Actor> {
-    let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
     let (agency, principal) = facts(view, &profile, now)?;
-    let open = standing::standing(&principal, now).and_then(|()| standing::function(&principal, function, now));
+    may_use(view, Actor { profile, agency, principal, now }, function)
+}
+
+fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
+    let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
+    let (principal, now) = (&actor.principal, actor.now);
+    let open = standing::standing(principal, now).and_then(|()| standing::function(principal, function, now));
     open.map_err(|denial| refuse(denial, "the caller may not do this now"))?;
     if !principal.national {
         return Err(refuse(Denial::Nationality, "people and powers are changed by nationals"));
     }
-    if !may_act(profile.category, function) {
+    // Under the small-team profile an administrator also has the duties of registrars and supervisors.
+    let is_duty = may_act(principal.category, function)
+        || (may_act(Category::Supervisor, function) && view.state().is_small_team_administrator(&principal.user)?);
+    if !is_duty {
         return Err(refuse(Denial::Duty, "this is none of the duties of the caller's category"));
     }
-    Ok(Actor { profile, agency, principal, now })
+    Ok(actor)
 }
 
 /// An account's agency, and what the gate would know of it.

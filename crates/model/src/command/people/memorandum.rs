@@ -109,12 +109,19 @@ fn gaining_agencies(view: &dyn View, grantee: &Grantee) -> Step<Vec<AgencyId>> {
     }
 }
 
+/// Whether an agency owns a memorandum's records or gains by it.
+pub(in crate::command) fn is_party(view: &dyn View, memorandum: &Memorandum, agency: &AgencyId) -> Step<bool> {
+    Ok(memorandum.terms.owner == *agency || gaining_agencies(view, &memorandum.terms.grantee)?.contains(agency))
+}
+
 fn accept(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
     if before.stage == MemorandumStage::Ended {
         return Err(unfit(RefusalCode::WrongState, "it is ended, and opens nothing again"));
     }
-    let own = &actor.agency.id;
-    if before.terms.owner == *own || gaining_agencies(view, &before.terms.grantee)?.contains(own) {
+    // Under the small-team profile, two administrators replace a third agency (`team::consent`).
+    let user = &actor.profile.user;
+    let stands_in = *user != before.drafted.by && view.state().is_small_team_administrator(user)?;
+    if is_party(view, &before, &actor.agency.id)? && !stands_in {
         let text = "the custodian is neither of the owner nor of those who gain";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }

@@ -135,7 +135,9 @@ pub fn superiors(
     }
     if let Some(officer) = control_officer {
         let officer = known(view, officer)?;
-        let reaches = officer.agency == agency.id || officer.assign.iter().any(|right| right.agency == agency.id);
+        let reaches = officer.agency == agency.id
+            || officer.assign.iter().any(|right| right.agency == agency.id)
+            || view.state().is_administrator(&officer.user)?;
         if officer.category != Category::ControlOfficer || !officer.is_active() || !reaches {
             let text = format!("{} is no active control officer for {}", officer.user, agency.id);
             return Err(unfit(RefusalCode::WrongState, text));

@@ -5,9 +5,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::{Party, Scores};
 use crate::access::session::{LogOnPath, Session, banner_digest, displaced, may_begin};
 use crate::access::standing::{self, Remedy};
-use crate::audit::event::EventDraft;
+use crate::audit::event::{ChangedRecord, EventDraft};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{PortId, RecordId, UserId};
 use crate::base::limits::SEEN_MAX;
@@ -16,6 +17,7 @@ use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, actor, at_home, content, denied, directory, facts, unfit};
+use crate::command::team::recovery;
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
@@ -68,8 +70,10 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
     let caller = envelope.caller.as_ref().ok_or_else(|| unfit(RefusalCode::Invalid, "a session needs a caller"))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
-    let mut profile = profile.ok_or_else(|| refuse(Denial::Suspended, "there is no such account at this agency"))?;
+    let stored = profile.ok_or_else(|| refuse(Denial::Suspended, "there is no such account at this agency"))?;
     let now = context.time;
+    let reinstated = recovery::reinstated(view.state(), &stored, now)?;
+    let (is_reinstated, mut profile) = (reinstated.is_some(), reinstated.unwrap_or(stored));
     let (agency, principal) = facts(view, &profile, now)?;
     // Whose course or certification lapsed signs on to be told of it; all but the remedies stay shut to him.
     standing::remedy(&principal, Remedy::TakeCourse, now)
@@ -104,6 +108,11 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     let gone = displaced(view.sessions_of(&caller.user)?, profile.category, now);
     let mut done = Done::new(Write::PutSession(session), object(&command.handle), 1);
     done.writes.extend(gone.into_iter().map(|handle| Write::DeleteSession(caller.user.clone(), handle)));
+    if is_reinstated {
+        let account = Party::User(caller.user.clone()).object();
+        done.also.push(ChangedRecord::new(account, profile.version, ChangeKind::Updated));
+        done.writes.push(Write::PutScores(Scores::none(caller.user.clone())));
+    }
     profile.last_activity = now;
     done.writes.push(Write::PutProfile(Box::new(profile)));
     Ok(done)

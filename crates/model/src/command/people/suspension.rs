@@ -1,5 +1,5 @@
 //! Suspend, reinstate, close. One may suspend; two must reinstate: the control officer and a
-//! supervisor of the account, never who benefits.
+//! supervisor of the account, never who benefits. Under the small-team profile an administrator can be either.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,8 @@ use crate::access::people::profile::{AccountState, Capacity, Cause, Profile, Sus
 use crate::access::principal::Category;
 use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
-use crate::command::people::ground::{Actor, Step, denied, unfit};
+use crate::command::people::ground::{Actor, Step, denied, known, unfit};
+use crate::command::team::recovery;
 use crate::storage::view::View;
 
 pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -> Step<Profile> {
@@ -35,22 +36,29 @@ pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -
 }
 
 /// The first of the two leaves his agreement, the second lifts the suspension. Other lapses go on as they are.
-pub fn reinstate(actor: &Actor, before: &Profile) -> Step<Profile> {
+pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_another(&before.user)?;
     let AccountState::Suspended(suspension) = &before.state else {
         return Err(unfit(RefusalCode::WrongState, "the account is not suspended"));
     };
     let own = &actor.profile.user;
+    let is_either = view.state().is_small_team_administrator(own)?;
     let capacity = match actor.profile.category {
         Category::ControlOfficer if before.control_officer.as_ref() == Some(own) => Capacity::ControlOfficer,
         Category::Supervisor if before.supervisors.contains(own) => Capacity::Supervisor,
+        _ if is_either => Capacity::Supervisor,
         _ => {
             let text = "a suspension is lifted by the account's control officer and one of its supervisors";
             return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
         }
     };
+    let first_is_either = match &suspension.agreed {
+        Some((first, _)) => view.state().is_small_team_administrator(first)? && known(view, first)?.is_active(),
+        None => false,
+    };
     // Who is above the account no more has agreed to nothing.
     let still = |(first, capacity): &&(UserId, Capacity)| match capacity {
+        _ if first_is_either => true,
         Capacity::ControlOfficer => before.control_officer.as_ref() == Some(first),
         Capacity::Supervisor => before.supervisors.contains(first),
     };
@@ -59,7 +67,7 @@ pub fn reinstate(actor: &Actor, before: &Profile) -> Step<Profile> {
             return Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, "the other of the two must agree now"));
         }
         // Two supervisors are not enough: the control officer is one of the two.
-        Some((_, before)) if *before != capacity => AccountState::Active(actor.stamp()),
+        Some((_, before)) if *before != capacity || is_either || first_is_either => AccountState::Active(actor.stamp()),
         _ => AccountState::Suspended(Suspension { agreed: Some((own.clone(), capacity)), ..suspension.clone() }),
     };
     Ok(Profile { state, ..before.clone() })
@@ -68,6 +76,7 @@ pub fn reinstate(actor: &Actor, before: &Profile) -> Step<Profile> {
 /// For ever. What was granted goes; the row stays, so that its id and its certificates are never given again.
 pub fn close(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_above(view, before)?;
+    recovery::may_close(view.state(), &before.user)?;
     Ok(Profile {
         state: AccountState::Closed(actor.stamp()),
         roles: BTreeMap::new(),

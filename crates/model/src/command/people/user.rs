@@ -162,7 +162,7 @@ pub(in crate::command) fn apply(view: &dyn View, actor: &Actor, before: &Profile
         UserChange::Personal(personal) => standing::personal(actor, before, personal),
         UserChange::Certify(()) => standing::certify(view, actor, before),
         UserChange::Suspend(cause) => suspension::suspend(view, actor, before, *cause),
-        UserChange::Reinstate(()) => suspension::reinstate(actor, before),
+        UserChange::Reinstate(()) => suspension::reinstate(view, actor, before),
         UserChange::Close(()) => suspension::close(view, actor, before),
         UserChange::Unlock(()) => credential::unlock(view, actor, before),
         UserChange::Enrol(_) => credential::enrol(view, actor, before),

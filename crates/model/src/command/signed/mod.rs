@@ -23,8 +23,9 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::SIGNATURE_VALID_MS;
 use crate::base::time::UnixMillis;
 use crate::command::envelope::Envelope;
+use crate::command::team::verifying_key;
 use crate::crypto::note::{SignerKey, is_signed_by};
-use crate::storage::view::{Read, View};
+use crate::storage::view::{Read, View, unreadable};
 
 /// The signature under a statement, as an entry carries it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,7 +132,6 @@ pub fn fault(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Read<Opti
     let Some(act) = Act::of(&envelope.command) else { return Ok(None) };
     let demanded = view.signatures()?.is_some();
     let Some(caller) = &envelope.caller else { return Ok(demanded.then_some(SignatureFault::Missing)) };
-    let key = view.signing_key(&caller.user)?;
     let statement = Statement {
         cluster: view.cluster()?.map(|info| info.cluster),
         request: envelope.request,
@@ -139,5 +139,7 @@ pub fn fault(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Read<Opti
         agency: &caller.agency,
         act: &act,
     };
-    Ok(check(&statement, envelope.signature.as_ref(), (demanded, key.as_ref()), now).err())
+    let signature = envelope.signature.as_ref();
+    let key = verifying_key(view.state(), &envelope.command, &statement, signature).map_err(unreadable)?;
+    Ok(check(&statement, signature, (demanded, key.as_ref()), now).err())
 }

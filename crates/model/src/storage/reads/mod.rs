@@ -10,6 +10,7 @@ mod people;
 mod records;
 mod sources;
 mod tallies;
+mod team;
 
 pub use people::Facts;
 pub use records::Fed;

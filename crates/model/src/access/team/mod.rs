@@ -1,0 +1,88 @@
+//! Built-in roles, administrators and the small-team profile (decision 109).
+
+mod roles;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+pub use roles::BuiltInRole;
+
+use crate::access::function::Function;
+use crate::access::people::AssignRight;
+use crate::access::principal::{Category, Principal};
+use crate::base::codec::Stored;
+use crate::base::ids::{AgencyId, RecordId, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::records::record::{Dataset, Stamp};
+
+/// The cluster's administrators and its profile. From feature level 13.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Team {
+    /// Each counts only while they are a national control officer of the operating agency.
+    pub administrators: BTreeSet<UserId>,
+    pub small_team: bool,
+    /// The second signer of the last change of profile.
+    pub switched: Option<Stamp>,
+    pub version: u64,
+}
+
+impl Stored for Team {
+    const TAG: u16 = 213;
+    const VERSION: u8 = 1;
+}
+
+impl Team {
+    /// Its id in the audit log.
+    pub fn object() -> RecordId {
+        RecordId::of_object("team", "")
+    }
+}
+
+/// The first of two people's agreement to a change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Consent {
+    /// A digest of what was agreed to.
+    pub content: Token,
+    pub given: Stamp,
+}
+
+impl Stored for Consent {
+    const TAG: u16 = 214;
+    const VERSION: u8 = 1;
+}
+
+/// The rights to assign every function over every dataset in an agency.
+pub fn every_right(agency: &AgencyId) -> BTreeSet<AssignRight> {
+    let mut rights = BTreeSet::new();
+    for &function in Function::ALL {
+        rights.extend(Dataset::ALL.iter().map(|&dataset| AssignRight { function, agency: agency.clone(), dataset }));
+    }
+    rights
+}
+
+/// How the access policies see an administrator who uses a function under the small-team profile; None if as usual.
+/// The profile changes facts instead of policies, so it also works with a cluster's own policies.
+pub fn under_profile(administrator: &Principal, function: Function) -> Option<Principal> {
+    let acting_as = |category| Principal { category, ..administrator.clone() };
+    match function {
+        Function::LookoutApprove => Some(acting_as(Category::Supervisor)),
+        Function::FindingsRead => Some(acting_as(Category::SecurityAdministrator)),
+        // The directory takes nothing from a lapsed administrator but the renewal of another one.
+        Function::UserView | Function::UserCertify | Function::StandingRecord => Some(without_lapses(administrator)),
+        _ => None,
+    }
+}
+
+/// The same person as if their courses and yearly certification were current.
+pub fn without_lapses(principal: &Principal) -> Principal {
+    let until = Some(UnixMillis(u64::MAX));
+    Principal { course_until: until, certified_until: until, ncic_until: until, ..principal.clone() }
+}
+
+/// When the first of a person's investigation, courses and certification ends.
+pub fn renew_by(principal: &Principal) -> Option<UnixMillis> {
+    let ncic = principal.ncic_until.filter(|_| principal.is_ncic_holder());
+    let background = principal.background.map(|(_, until)| until);
+    [background, principal.course_until, principal.certified_until, ncic].into_iter().flatten().min()
+}

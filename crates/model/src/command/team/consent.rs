@@ -1,0 +1,156 @@
+//! Changes that one person makes elsewhere, but that take two under the small-team profile, because an administrator
+//! could otherwise act as a second person or get around one. Both send the same request. The first is refused, so that
+//! no client shows a secret that does not work, and is kept as consent to the second.
+
+use serde::Serialize;
+
+use crate::access::function::Function;
+use crate::access::governance::DAY_MS;
+use crate::access::team::Consent;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{RecordId, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::command::Command;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::{Done, Step, Stop, content};
+use crate::command::people::memorandum::{MemorandumStep, is_party};
+use crate::command::people::user::{ChangeUser, Grant, UserChange};
+use crate::command::source::{ChangeSource, SourceChange};
+use crate::records::record::Stamp;
+use crate::storage::tables::{CONSENTS, SOURCES};
+use crate::storage::view::{View, Write};
+
+const VALID_MS: u64 = DAY_MS;
+
+/// A change that takes two people.
+struct Sensitive {
+    /// One consent is kept for each.
+    subject: RecordId,
+    content: Token,
+}
+
+fn sensitive(kind: &str, name: impl ToString, asked: &impl Serialize) -> Step<Option<Sensitive>> {
+    Ok(Some(Sensitive { subject: RecordId::of_object(kind, &name.to_string()), content: content(asked)? }))
+}
+
+/// Passes on a change that its own rule allows, unless it lacks a second person. It is then refused, and the write that
+/// keeps the caller's consent comes with the refusal.
+pub fn check(view: &dyn View, now: UnixMillis, envelope: &Envelope, done: Done) -> (Step<Done>, Option<Write>) {
+    let refuse = |text: &str| Err(Stop::Refused(Refusal::new(RefusalCode::SecondPerson, text), None));
+    match agreement(view, now, envelope) {
+        Ok(Agreement::NotNeeded) => (Ok(done), None),
+        Ok(Agreement::Complete(spent)) => (Ok(done), Some(spent)),
+        Ok(Agreement::Begun(kept)) => {
+            let text = "the small-team profile needs two people for this. Your consent is recorded; it takes effect \
+                        when another administrator makes the same request within a day";
+            (refuse(text), Some(kept))
+        }
+        Ok(Agreement::OutOfTurn) => {
+            let text = "another administrator must make this request first; then repeat it, so that only you learn \
+                        the secret";
+            (refuse(text), None)
+        }
+        Err(stop) => (Err(stop), None),
+    }
+}
+
+enum Agreement {
+    NotNeeded,
+    Begun(Write),
+    Complete(Write),
+    /// The holder's consent would hand their log-on to the second person.
+    OutOfTurn,
+}
+
+fn agreement(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Step<Agreement> {
+    let Some(caller) = &envelope.caller else { return Ok(Agreement::NotNeeded) };
+    let Some(Sensitive { subject, content }) = takes_two(view, envelope)? else { return Ok(Agreement::NotNeeded) };
+    if let Some(Consent { content: agreed, given }) = CONSENTS.read(view, &subject)?
+        && agreed == content
+        && given.by != caller.user
+        && now.since(given.at) < VALID_MS
+        && view.profile(&given.by)?.is_some_and(|first| first.is_active())
+    {
+        return Ok(Agreement::Complete(CONSENTS.delete(&subject)));
+    }
+    if let Command::ChangeUser(ChangeUser { user, change: UserChange::Enrol(_), .. }) = &envelope.command
+        && *user == caller.user
+    {
+        return Ok(Agreement::OutOfTurn);
+    }
+    let given = Stamp { by: caller.user.clone(), at: now };
+    Ok(Agreement::Begun(CONSENTS.put(&subject, &Consent { content, given })?))
+}
+
+fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
+    let team = view.state().team()?;
+    let Some(caller) = envelope.caller.as_ref().filter(|_| team.small_team) else { return Ok(None) };
+    let is_listed = |user: &UserId| team.administrators.contains(user);
+    // Whoever sets a password or a key can act as the account's holder.
+    if let Command::ChangeUser(ChangeUser { user, change, .. }) = &envelope.command
+        && (is_listed(&caller.user) || is_listed(user))
+    {
+        match change {
+            UserChange::Enrol(_) => return sensitive("enrol", user, &()),
+            UserChange::SigningKey(key) => return sensitive("signing-key", user, key),
+            _ => {}
+        }
+    }
+    if !is_listed(&caller.user) {
+        return Ok(None);
+    }
+    match &envelope.command {
+        // A key is a system's identity.
+        Command::IssueApiKey(it) => {
+            sensitive("api-key", format!("{} {}", it.terms.agency, it.terms.system), &it.terms.purpose)
+        }
+        // The same administrator could have recorded the certification.
+        Command::ChangeUser(it) if grants_ncic(view, &it.change)? => sensitive("ncic", &it.user, &it.change),
+        Command::PutRole(it) => {
+            let Some(role) = view.role(&it.role)? else { return Ok(None) };
+            let adds_ncic = it.functions.difference(&role.functions).copied().any(Function::needs_ncic);
+            // Its holders could not undo a narrowing.
+            let is_own = view.profile(&caller.user)?.is_some_and(|own| own.roles.contains_key(&it.role));
+            match adds_ncic || is_own {
+                true => sensitive("role", &it.role, &(&it.functions, it.expected_version)),
+                false => Ok(None),
+            }
+        }
+        // National control officers sign delegations, and an agency inside the department needs no agreement.
+        Command::PutAgency(it) => match view.agency(&it.agency.id)? {
+            Some(old)
+                if (old.operator && old.national != it.agency.national) || (old.external && !it.agency.external) =>
+            {
+                sensitive("agency", &old.id, &(&it.agency, it.expected_version))
+            }
+            _ => Ok(None),
+        },
+        // Two administrators replace the custodian of a third agency. One of them may be the drafter.
+        Command::AdvanceMemorandum(it) if it.step == MemorandumStep::Accept => match view.memorandum(&it.memorandum)? {
+            Some(old) if !is_listed(&old.drafted.by) && is_party(view, &old, &caller.agency)? => {
+                sensitive("memorandum", &old.id, &old.version)
+            }
+            _ => Ok(None),
+        },
+        // A higher limit lets one's own import through without approval.
+        Command::ChangeSource(ChangeSource { source, change: SourceChange::Limit(percent), .. }) => {
+            let limit = SOURCES.read(view, &(caller.agency.clone(), source.clone()))?.and_then(|it| it.limit());
+            match limit.is_some_and(|limit| *percent > limit) {
+                true => sensitive("source-limit", source, percent),
+                false => Ok(None),
+            }
+        }
+        _ => Ok(None),
+    }
+}
+
+fn grants_ncic(view: &dyn View, change: &UserChange) -> Step<bool> {
+    Ok(match change {
+        UserChange::Grant(Grant::Function(function)) => function.needs_ncic(),
+        UserChange::OpenTransaction(assignment) => assignment.function.needs_ncic(),
+        UserChange::Grant(Grant::Role(id)) => {
+            view.role(id)?.is_some_and(|role| role.functions.into_iter().any(Function::needs_ncic))
+        }
+        _ => false,
+    })
+}

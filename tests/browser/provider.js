@@ -8,9 +8,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import Provider from "oidc-provider";
+import { startEntra, startLoginGov } from "./stand-ins.js";
 
 const LOGIN = `<!doctype html><html lang="en"><title>Agency login</title><link rel="icon" href="data:,">
 <form method="post"><label>Account <input name="account"></label><button>Log in</button></form>`;
+const LOGOUT = `<!doctype html><html lang="en"><title>Agency logout</title><link rel="icon" href="data:,"><h1>Sign out of the agency?</h1>`;
 
 function configuration(secret) {
   return {
@@ -20,7 +22,7 @@ function configuration(secret) {
     acrValues: ["phr"],
     pkce: { required: () => true },
     // The built-in pages load fonts from the internet.
-    features: { devInteractions: { enabled: false } },
+    features: { devInteractions: { enabled: false }, rpInitiatedLogout: { logoutSource: (ctx) => (ctx.body = LOGOUT) } },
     renderError: (ctx, error) => (ctx.body = error),
     ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 3600 },
     findAccount: (_, accountId) => ({ accountId, claims: () => ({ sub: accountId }) }),
@@ -36,6 +38,7 @@ function configuration(secret) {
 /**
  * Starts the provider; `file` is its providers file. `next` changes the next sign-in only: `age` backdates the login by
  * seconds, `acr` replaces its class, `query` overrides parameters of the request, and `token` rewrites the ID token.
+ * The file also names the stand-ins `entra` and `loginGov`.
  */
 export async function startProvider() {
   const server = createServer().listen(0, "127.0.0.1");
@@ -43,16 +46,22 @@ export async function startProvider() {
   const [issuer, secret] = [`http://localhost:${server.address().port}`, randomUUID()];
   const dir = mkdtempSync(join(tmpdir(), "pcb-"));
   const entry = { name: "Agency SSO", issuer, client_id: "portal", agency: "CBP", acr: ["phr"], client_secret_file: "secret" };
+  const [entra, loginGov] = [await startEntra(dir), await startLoginGov(dir)];
   const handle = {
     file: join(dir, "providers.json"),
     next: {},
+    entra,
+    loginGov,
     stop() {
+      entra.stop();
+      loginGov.stop();
       server.close().closeAllConnections();
       rmSync(dir, { recursive: true });
     },
   };
   writeFileSync(join(dir, entry.client_secret_file), secret);
-  writeFileSync(handle.file, JSON.stringify({ providers: [entry] }));
+  // On demand, so that a test can sign in with an old login.
+  writeFileSync(handle.file, JSON.stringify({ providers: [{ ...entry, freshness: "on-demand" }, entra.entry, loginGov.entry] }));
 
   const provider = new Provider(issuer, configuration(secret));
   // Portals choose their ports later.

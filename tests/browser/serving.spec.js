@@ -71,11 +71,14 @@ test("a portal does not start with unsafe or broken settings", async ({ cluster,
   const file = join(cluster.dir, "repeated.json");
   const [entry] = JSON.parse(readFileSync(provider.file, "utf8")).providers;
   writeFileSync(file, JSON.stringify({ providers: [entry, entry] }));
+  const keyless = join(cluster.dir, "keyless.json");
+  writeFileSync(keyless, JSON.stringify({ providers: [{ ...entry, client_secret_file: undefined, private_key_file: "cookie.key" }] }));
   for (const [reason, ...flags] of [
     ["does not name a portal", ...production(cluster, "user-officer")],
     ["--idle-lock", ...production(cluster), "--idle-lock=900"],
     ["must be https://", ...production(cluster), "--behind-proxy", "--public-url=http://localhost"],
     ["providers[1]: repeats", ...production(cluster), "--oidc-providers", file],
+    ["providers[0].private_key_file", ...production(cluster), "--oidc-providers", keyless],
     ["cannot be used with", "--playground", cluster.dir, "--behind-proxy", "--public-url=https://localhost"],
   ]) {
     await expect(serve("portal", ...flags)).rejects.toThrow(reason);

@@ -5,6 +5,7 @@ pub mod command_line;
 pub mod commands;
 pub mod context;
 mod discovery;
+mod founders;
 pub mod founding;
 mod functions;
 pub mod identity;

@@ -60,6 +60,7 @@ mod sources;
 mod stream;
 mod subjects;
 mod subscriptions;
+mod team;
 mod turns;
 
 use std::sync::Arc;

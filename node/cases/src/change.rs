@@ -5,7 +5,6 @@ use std::cmp::Ordering;
 use access::{Act, Object};
 use model::access::denial::Denial;
 use model::access::function::Function;
-use model::access::principal::Category;
 use model::access::reference::TableName;
 use model::base::error::Invalid;
 use model::records::case::{Actor, CaseFile, CaseState, HitId, Step};
@@ -99,7 +98,7 @@ impl CaseService {
         self.gate.may(admitted, Act::Update, Object::of(&seen.header))?;
         if function == Function::CaseApprove {
             // A control officer holds the function only to assign it.
-            if admitted.authorised.as_ref().is_some_and(|on| on.known.principal.category != Category::Supervisor) {
+            if admitted.authorised.as_ref().is_some_and(|on| !on.known.supervises()) {
                 return Err(ApiError::denied(Denial::Approval));
             }
         } else if function != worked_by(kind) {

@@ -82,6 +82,7 @@ impl Services {
             sources: records.sources.sources_server(),
             subjects: records.subjects.subjects_server(),
             subscriptions: records.subscriptions.subscriptions_server(),
+            team: accounts.users.team_server(),
             training: accounts.governance.training_server(),
             upgrades: admin.cluster.upgrades_server(),
             users: accounts.users.users_server(),

@@ -11,6 +11,7 @@ pub(crate) mod personnel;
 pub(crate) mod policies;
 pub(crate) mod powers;
 pub(crate) mod register;
+pub(crate) mod team;
 pub(crate) mod training;
 pub(crate) mod users;
 

@@ -293,7 +293,7 @@ impl Authority {
         let Some(function) = authorised.function else { return Ok(()) };
         let dataset = object.as_ref().map(|object| object.labels.dataset);
         let request = self.request(authorised, caller, (act, function), object, now);
-        let verdict = authorised.known.verdicts.decide(&authorised.policies.1, request);
+        let verdict = authorised.known.decide(&authorised.policies.1, request);
         let Verdict { allowed, codes, policies: _, errors } = &*verdict;
         if !errors.is_empty() {
             self.metrics.errors.inc();
@@ -360,14 +360,14 @@ impl Authority {
     /// Whether a function would be allowed; nothing is counted.
     pub fn would_allow(&self, on: &Authorised, caller: &Caller, function: Function, now: UnixMillis) -> bool {
         let request = self.request(on, caller, (Act::Use, function), None, now);
-        on.known.verdicts.decide(&on.policies.1, request).allowed
+        on.known.decide(&on.policies.1, request).allowed
     }
 
     /// Whether a record would be opened; nothing is counted.
     pub fn would_open(&self, on: &Authorised, caller: &Caller, object: Object, now: UnixMillis) -> bool {
         let Some(function) = on.function else { return false };
         let request = self.request(on, caller, (Act::Read, function), Some(object), now);
-        on.known.verdicts.decide(&on.policies.1, request).allowed
+        on.known.decide(&on.policies.1, request).allowed
     }
 
     fn denied(&self, codes: Vec<Denial>) -> ApiError {

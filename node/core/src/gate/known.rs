@@ -4,13 +4,14 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use access::{Bundle, Memo};
+use access::{Bundle, Memo, Request, Verdict};
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::people::floor::Epochs;
 use model::access::people::principal::{epochs, grants_by, links_of, narrowed, system_principal};
 use model::access::people::{Agency, Agreement, Memorandum};
-use model::access::principal::Principal;
+use model::access::principal::{Category, Principal};
+use model::access::team::under_profile;
 use model::base::ids::{AgencyId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::time::UnixMillis;
@@ -29,7 +30,9 @@ const GOOD_FOR_MS: u64 = 1_000;
 pub struct Known {
     pub principal: Principal,
     /// Passed on when the caller is read again, if `principal` is exactly the same.
-    pub verdicts: Arc<Memo>,
+    verdicts: Arc<Memo>,
+    /// An administrator under the small-team profile.
+    small_team: bool,
     pub agency: Agency,
     pub epochs: Epochs,
     /// The grants for every function, if no agreement or memorandum distinguishes functions.
@@ -44,6 +47,25 @@ pub struct Known {
 }
 
 impl Known {
+    /// What the policies say to a request of this caller.
+    pub fn decide(&self, bundle: &Bundle, request: Request) -> Arc<Verdict> {
+        match self.as_holder_of(request.function) {
+            Cow::Borrowed(_) => self.verdicts.decide(bundle, request),
+            Cow::Owned(principal) => Arc::new(bundle.decide(&principal, &request)),
+        }
+    }
+
+    /// The principal that uses a function, which differs only under the small-team profile.
+    pub fn as_holder_of(&self, function: Function) -> Cow<'_, Principal> {
+        let changed = if self.small_team { under_profile(&self.principal, function) } else { None };
+        changed.map_or(Cow::Borrowed(&self.principal), Cow::Owned)
+    }
+
+    /// Whether the caller may be the supervisor who reviews another person's work.
+    pub fn supervises(&self) -> bool {
+        self.small_team || self.principal.category == Category::Supervisor
+    }
+
     /// The caller's grants for one function.
     pub fn grants(&self, function: Function, now: UnixMillis) -> Arc<Grants> {
         let one_for_all = self.agreements.is_empty() && self.memoranda.is_empty();
@@ -110,14 +132,15 @@ impl Callers {
                 return Ok(Some(Err(known)));
             }
             let index = state.position()?.applied.map_or(0, |id| id.index);
-            Ok(state.facts_of(&profile, now)?.map(|facts| Ok((facts, profile, index))))
+            let small_team = state.0.is_small_team_administrator(user)?;
+            Ok(state.facts_of(&profile, now)?.map(|facts| Ok((facts, small_team, profile, index))))
         })?;
         match found {
             None => Err(Unknown::Nobody),
             Some(Err(known)) => Ok(known),
-            Some(Ok((facts, profile, index))) => {
+            Some(Ok((facts, small_team, profile, index))) => {
                 let epochs = epochs(&profile, &facts.agency);
-                self.keep(bundle, (facts, epochs), (powers, profile.version, index), now)
+                self.keep(bundle, (facts, epochs, small_team), (powers, profile.version, index), now)
             }
         }
     }
@@ -146,7 +169,7 @@ impl Callers {
         })?;
         let (facts, index) = found.ok_or(Unknown::Nobody)?;
         let epochs = Epochs { user: 0, agency: facts.agency.epoch };
-        self.keep(bundle, (facts, epochs), (powers, 0, index), now)
+        self.keep(bundle, (facts, epochs, false), (powers, 0, index), now)
     }
 
     fn kept(&self, agency: &AgencyId, user: &UserId) -> Option<Arc<Known>> {
@@ -160,7 +183,7 @@ impl Callers {
     fn keep(
         &self,
         bundle: &Bundle,
-        (facts, epochs): (Facts, Epochs),
+        (facts, epochs, small_team): (Facts, Epochs, bool),
         (powers, version, directory_index): (u64, u64, u64),
         made_at: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
@@ -180,6 +203,7 @@ impl Callers {
         let known = Arc::new(Known {
             principal,
             verdicts,
+            small_team,
             agency,
             epochs,
             grants,

@@ -5,7 +5,6 @@ use model::access::admit::Visible;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::people::duty;
-use model::access::principal::Category;
 use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
@@ -172,7 +171,7 @@ impl LookoutService {
             // The policy for approvals would bar the lookout's creator. The log checks the agency.
             EditDecision::Reject => {
                 let seen = self.reader.get_visible(admitted, id).await?;
-                if admitted.authorised.as_ref().is_some_and(|on| on.known.principal.category != Category::Supervisor) {
+                if admitted.authorised.as_ref().is_some_and(|on| !on.known.supervises()) {
                     return Err(ApiError::denied(Denial::Approval));
                 }
                 seen
@@ -183,7 +182,8 @@ impl LookoutService {
             && let Some(edit) = self.pending_edit(&seen).await?
         {
             if let Some(on) = &admitted.authorised {
-                let may = |editor| duty::may_approve(editor, &seen.header.owner, &on.known.principal);
+                let approver = on.known.as_holder_of(Function::LookoutApprove);
+                let may = |editor| duty::may_approve(editor, &seen.header.owner, &approver);
                 edit.editors.iter().try_for_each(may).map_err(ApiError::denied)?;
             }
             self.records.keys().ready_for(DATASET, admitted.left()?).await?;

@@ -62,7 +62,8 @@ impl LookoutService {
         if let Some(on) = admitted.authorised.as_ref().filter(|_| step.is_approval()) {
             // The policies exclude the creator from approving. The last editor is excluded too.
             let header = &seen.get().header;
-            duty::may_approve(&header.life.written.by, &header.owner, &on.known.principal).map_err(ApiError::denied)?;
+            let approver = on.known.as_holder_of(Function::LookoutApprove);
+            duty::may_approve(&header.life.written.by, &header.owner, &approver).map_err(ApiError::denied)?;
         }
         let expected_version = (request.expected_version != 0).then_some(request.expected_version);
         let event = self.writer.change_event(admitted, EventKind::Advance, id)?;

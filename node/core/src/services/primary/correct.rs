@@ -2,7 +2,6 @@
 //! its inspection and the stay that it ended are changed here.
 
 use model::access::function::Function;
-use model::access::principal::Category;
 use model::audit::review::ReviewMark;
 use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
@@ -73,9 +72,10 @@ fn invalid(field: &str, reason: &str) -> ApiError {
 impl Dispositions {
     /// Whether the caller acts as a supervisor. A control officer holds the function only to assign it.
     pub(super) fn supervises(&self, admitted: &Admitted) -> bool {
-        admitted.authorised.as_ref().is_none_or(|on| {
-            on.known.principal.category == Category::Supervisor && self.gate.may_use(admitted, Function::CaseApprove)
-        })
+        admitted
+            .authorised
+            .as_ref()
+            .is_none_or(|on| on.known.supervises() && self.gate.may_use(admitted, Function::CaseApprove))
     }
 
     pub(super) async fn store_correction(

@@ -7,6 +7,7 @@ use model::base::ids::{GroupId, RecordId, RequestId};
 use model::base::time::UnixMillis;
 use model::command::envelope::{Caller, Decision, Envelope};
 use model::command::signed::{Act, Statement};
+use model::command::team::verifying_key;
 use model::command::{Command, Outcome, signed};
 use proto::v1 as message;
 use raft::error::GroupError;
@@ -54,10 +55,12 @@ impl RecordWriter {
     fn signed(&self, admitted: &Admitted, request: RequestId, mut command: Command) -> Result<Command, ApiError> {
         let Some(act) = Act::of(&command) else { return Ok(command) };
         let Caller { user, agency, .. } = &admitted.caller;
-        let known = |state: State<'_>| Ok((state.signatures()?.is_some(), state.signing_key(user)?));
-        let (demanded, key) = self.groups.get(GroupId::Directory)?.read(known)?;
         let statement = Statement { cluster: Some(self.gate.cluster()), request, user, agency, act: &act };
         let signature = admitted.signature.as_ref();
+        let known = |state: State<'_>| {
+            Ok((state.signatures()?.is_some(), verifying_key(state.0, &command, &statement, signature)?))
+        };
+        let (demanded, key) = self.groups.get(GroupId::Directory)?.read(known)?;
         signed::check(&statement, signature, (demanded, key.as_ref()), self.gate.now()).map_err(ApiError::NotSigned)?;
         if let Some((signature, key)) = signature.zip(key.as_ref())
             && let Some(event) = Act::event_of(&mut command)

@@ -1,0 +1,20 @@
+//! Reads of the administrators and the small-team profile.
+
+use proto::{rpc, v1};
+
+use crate::{Client, ClientError};
+
+impl Client {
+    /// Whether the small-team profile is on, and who the administrators are.
+    pub async fn team(&self) -> Result<v1::TeamResponse, ClientError> {
+        self.unary(self.read(), v1::GetTeamRequest {}, rpc::team::GET).await
+    }
+
+    /// What making two national control officers administrators would change.
+    pub async fn preview_delegation(
+        &self,
+        message: v1::PreviewDelegationRequest,
+    ) -> Result<v1::PreviewDelegationResponse, ClientError> {
+        self.unary(self.read(), message, rpc::team::PREVIEW_DELEGATION).await
+    }
+}

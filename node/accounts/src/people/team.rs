@@ -1,0 +1,87 @@
+//! Reads of the administrators and the small-team profile.
+
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::access::standing::standing_denials;
+use model::access::team::renew_by;
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::time::UnixMillis;
+use model::command::team::preview_delegation;
+use node_core::gate::{Admitted, Need};
+use node_core::rpcs;
+use node_core::runtime::error::ApiError;
+use node_core::services::requests::Call;
+use node_core::services::writing::handlers::Reply;
+use proto::convert::people::user;
+use proto::v1 as message;
+use raft::machine::{Facts, State};
+
+use crate::people::users::UserService;
+
+rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
+    get as GET: Call { name: "team_get", kind: EventKind::WhoAmI, need: Need::Session },
+        audit ["list" = "team".into()]
+        => service.get_team(admitted).await;
+    preview_delegation as PREVIEW: Call::new("team_preview_delegation", EventKind::UserView, Function::UserView),
+        audit ["users" = it.users.join(", ")]
+        => service.delegation_preview(admitted, it).await;
+} }
+
+fn administrators(state: State<'_>, now: UnixMillis) -> raft::storage::Result<Vec<message::TeamAdministrator>> {
+    let mut shown = Vec::new();
+    for account in state.0.administrators()? {
+        let Some(Facts { principal, .. }) = state.0.facts_of(&account, now)? else { continue };
+        shown.push(message::TeamAdministrator {
+            user: account.user.to_string(),
+            active: account.is_active(),
+            lacks: standing_denials(&principal, now).iter().map(ToString::to_string).collect(),
+            renew_by: renew_by(&principal).map(UnixMillis::rfc3339).unwrap_or_default(),
+        });
+    }
+    Ok(shown)
+}
+
+impl UserService {
+    async fn get_team(&self, admitted: &Admitted) -> Reply<message::TeamResponse> {
+        let sees_accounts = admitted
+            .authorised
+            .as_ref()
+            .is_none_or(|on| on.known.agency.operator && self.gate.may_use(admitted, Function::UserView));
+        // A system may have the name of an account.
+        let is_person = admitted.authorised.is_none() || admitted.session().is_some();
+        let read = |state: State<'_>| {
+            let team = state.0.team()?;
+            let switched = team.switched.filter(|_| sees_accounts);
+            Ok(message::TeamResponse {
+                small_team: team.small_team,
+                caller_is_administrator: is_person && state.0.is_administrator(&admitted.caller.user)?,
+                switched_by: switched.as_ref().map(|it| it.by.to_string()).unwrap_or_default(),
+                switched_at: switched.map(|it| it.at.rfc3339()).unwrap_or_default(),
+                administrators: if sees_accounts { administrators(state, admitted.at)? } else { Vec::new() },
+                audit: None,
+            })
+        };
+        let body = self.shards.directory(admitted, read).await?;
+        self.people.release_powers(GET, admitted, body, Vec::new()).await
+    }
+
+    async fn delegation_preview(
+        &self,
+        admitted: &Admitted,
+        request: message::PreviewDelegationRequest,
+    ) -> Reply<message::PreviewDelegationResponse> {
+        if !self.people.reader(PREVIEW, admitted).await?.agency.operator {
+            return Err(ApiError::denied(Denial::Approval));
+        }
+        let [first, second] = request.users.as_slice() else {
+            return Err(Invalid::new("users", "must name two national control officers".into()).into());
+        };
+        let (first, second) = (user("users", first)?, user("users", second)?);
+        let read = |state: State<'_>| Ok(preview_delegation(state.0, [&first, &second], admitted.at));
+        let outcome = self.shards.directory(admitted, read).await?;
+        let changes = outcome.map_err(|error| ApiError::Internal(error.to_string()))??;
+        let body = message::PreviewDelegationResponse { changes, audit: None };
+        self.people.release_powers(PREVIEW, admitted, body, Vec::new()).await
+    }
+}

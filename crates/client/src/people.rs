@@ -46,6 +46,14 @@ calls! { users:
     }
 }
 
+calls! { readiness:
+    reads {
+        /// Whether an account can do its job.
+        check_readiness = CHECK(CheckReadinessRequest) -> ReadinessResponse;
+    }
+    writes {}
+}
+
 calls! { agencies:
     reads {
         /// An agency.

@@ -10,6 +10,7 @@ pub(crate) mod memoranda;
 pub(crate) mod personnel;
 pub(crate) mod policies;
 pub(crate) mod powers;
+pub(crate) mod readiness;
 pub(crate) mod register;
 pub(crate) mod team;
 pub(crate) mod training;

@@ -1,0 +1,150 @@
+//! Whether the holder can log on and sign.
+
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::access::people::{AccountState, Cause};
+use model::access::standing::standing_denials;
+use node_core::gate::remedy::word;
+
+use super::{Account, FAULT, Topic, WARNING, listed};
+
+/// What ends within this time gets a warning.
+const SOON_MS: u64 = 30 * 24 * 3_600_000;
+
+/// The functions whose changes are signed.
+const SIGNED: [Function; 17] = {
+    use Function::*;
+    [
+        UserRequest,
+        UserApprove,
+        StandingRecord,
+        UserCertify,
+        UserReinstate,
+        UserClose,
+        FunctionGrant,
+        AgencyAdministration,
+        AgreementDraft,
+        AgreementReview,
+        AgreementApprove,
+        MemorandumAccept,
+        AccessPolicies,
+        DisclosureApprove,
+        InterfaceManage,
+        IslandAuthorise,
+        RetentionManage,
+    ]
+};
+
+pub(super) fn state(account: &Account) -> Topic {
+    let (profile, agency) = (&account.profile, &account.facts.agency);
+    let mut topic = Topic::new(format!("active, {} of {}", profile.category, profile.agency));
+    match &profile.state {
+        AccountState::Active(_) => {}
+        AccountState::Requested(_) => topic.add(FAULT, "not approved yet", account.command("user approve", "")),
+        AccountState::Suspended(suspension) => {
+            let why = match suspension.cause {
+                Cause::Auto => "after repeated refusals",
+                Cause::Opr => "by internal affairs",
+                Cause::ControlOfficer => "by a control officer",
+            };
+            let remedy = format!("{}, by its control officer and a supervisor", account.command("user reinstate", ""));
+            topic.add(FAULT, format!("suspended {why} at {}", suspension.at.rfc3339_seconds()), remedy);
+        }
+        AccountState::Closed(_) => topic.add(FAULT, "closed for good", "`portcullis user add`, under a new name"),
+    }
+    if !agency.active {
+        let remedy = format!("`portcullis agency put {} --active true`", word(agency.id.as_str()));
+        topic.add(FAULT, format!("the agency {} is inactive", agency.id), remedy);
+    }
+    let never_locked = agency.operator && agency.is_national(&profile.user);
+    if profile.is_active() && profile.is_inactive(account.now) && !never_locked {
+        topic.add(FAULT, "locked after 35 days without use", account.command("user unlock", ""));
+    }
+    topic
+}
+
+pub(super) fn standing(account: &Account) -> Topic {
+    let (principal, now) = (&account.facts.principal, account.now);
+    let record = |flags: &str| account.command("user standing", flags);
+    let remedy = |denial: Denial| match denial {
+        Denial::BackgroundMissing if account.profile.standing.opr_hold => record("--opr-hold false"),
+        Denial::BackgroundMissing | Denial::BackgroundStale => record("--background bi --completed DATE --adjudicated"),
+        Denial::Nationality => record("--nationality national"),
+        Denial::Ncic => record("--ncic DATE"),
+        Denial::Course => format!("{}, or the holder runs `portcullis training take`", record("--course DATE")),
+        Denial::Certification => account.command("certify", ""),
+        _ => format!("draft or review one; see `portcullis agreement list {}`", word(principal.agency.as_str())),
+    };
+    let mut topic = Topic::new("investigation, course and certification are current");
+    let lapsed = standing_denials(principal, now);
+    for (denial, what, until) in [
+        (Denial::BackgroundMissing, "an adjudicated background investigation without a hold", None),
+        (Denial::BackgroundStale, "a current background investigation", principal.background.map(|(_, until)| until)),
+        (Denial::Nationality, "a recorded nationality that permits access", None),
+        (Denial::Ncic, "a current NCIC certification", principal.ncic_until.filter(|_| principal.is_ncic_holder())),
+        (Denial::Agreement, "an agreement with its agency", principal.agreement.as_ref().and_then(|it| it.until)),
+        (Denial::Course, "a current awareness course", principal.course_until),
+        (Denial::Certification, "a current certification", principal.certified_until),
+    ] {
+        let rule = format!("{} {denial}", denial.rule());
+        if lapsed.contains(&denial) {
+            topic.add(FAULT, format!("lacks {what} ({rule})"), remedy(denial));
+        } else if let Some(until) = until.filter(|until| until.since(now) < SOON_MS) {
+            topic.add(WARNING, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
+        }
+    }
+    topic
+}
+
+pub(super) fn stations(account: &Account) -> Topic {
+    let mut topic = Topic::new(listed(&account.profile.stations));
+    if account.profile.stations.is_empty() {
+        topic.add(FAULT, "has no station to log on at", account.command("user stations", "--station PORT"));
+    }
+    topic
+}
+
+/// Nodes do not know which certificates the CA has issued, so a bound name or a past session stands for one.
+pub(super) fn credentials(account: &Account) -> Topic {
+    let credential = account.credential.as_ref();
+    let has_password = credential.is_some_and(|it| it.factors.is_some());
+    let names = &account.profile.certificates;
+    let mut topic = Topic::new(match (has_password, names.is_empty()) {
+        (true, _) => "password and one-time code".to_string(),
+        (false, false) => format!("no password; logs on as {}", listed(names)),
+        (false, true) => "no password; has logged on with a certificate".to_string(),
+    });
+    let invite =
+        format!("{} or {}", account.command("user invite", ""), account.command("user enrol", "--secret FILE"));
+    if has_password {
+        if credential.is_some_and(|it| it.locked.is_some()) {
+            let severity = if names.is_empty() { FAULT } else { WARNING };
+            topic.add(severity, "password log-on is locked after failed attempts", account.command("user unlock", ""));
+        }
+    } else if names.is_empty() && !account.has_session {
+        match credential.and_then(|it| it.enrolment.as_ref()).map(|it| it.until) {
+            Some(until) if account.now < until => {
+                let remedy = format!("the holder uses it before {}", until.rfc3339_seconds());
+                topic.add(WARNING, "has not used the invitation yet", remedy);
+            }
+            Some(_) => topic.add(FAULT, "the invitation expired unused", invite),
+            None => {
+                let remedy = format!("{invite}; or {}", account.command("pki issue DIR user", ""));
+                topic.add(WARNING, "has no password, so needs a personal certificate", remedy);
+            }
+        }
+    }
+    topic
+}
+
+pub(super) fn signing_key(account: &Account) -> Topic {
+    let mut topic = Topic::new(if account.has_signing_key { "registered" } else { "none is needed" });
+    let signed = Vec::from_iter(account.granted().into_iter().filter(|it| SIGNED.contains(it)));
+    if account.must_sign && !account.has_signing_key && !signed.is_empty() {
+        let register = account.command("user signing-key", "--key LINE");
+        let remedy =
+            format!("the holder makes one in the portal, or with `portcullis signing-key FILE` for {register}");
+        topic.add(FAULT, format!("has none, and needs one for {}", listed(signed)), remedy);
+    }
+    topic
+}

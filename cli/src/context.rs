@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use verify::receipts::ReceiptFile;
 
 use crate::identity::{Identity, another, chosen};
+use crate::install::consent;
 use crate::{discovery, signing_key};
 
 /// The file's form, as `--help` shows it.
@@ -27,6 +28,8 @@ pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULL
   "tls": {"ca": "pki/ca.pem", "certificate": "pki/user-officer.pem", "key": "pki/user-officer.key"}: the trusted CAs and your
   credentials; paths are relative to the context file. Without it nothing is encrypted (nodes with --plain-text).
   "acknowledges": "SHA-256 of the banner": confirms that you read it and logs you in automatically; otherwise run `portcullis login`.
+  With "ask", as `portcullis init` writes it, the first command shows the banner and stores its digest. In the folder of
+  `init`, commands use the first administrator's context, and --as selects another's.
   "identities": [{"user", "purpose", "tls", "duties": ["audit-read"]}]: a command uses, and names, the first with the required duty.
   Sessions are stored in "sessions" beside the context file, receipts in FILE.receipts (`portcullis audit verify --receipts`).
   "signing_key": "officer.key": signs changes that grant privileges (`portcullis signing-key`); each identity has its own.
@@ -135,9 +138,9 @@ impl Context {
 
     /// A client of this cluster; the handle of its session and the receipts of its answers are kept beside the context file.
     pub fn client(&self, path: &Path) -> Result<Client, CliError> {
-        let Self { endpoints, user, agency, port, purpose, tls, deadline_ms, acknowledges, .. } = self;
+        let Self { endpoints, user, agency, port, purpose, tls, deadline_ms, .. } = self;
         let mut config = Config::new(endpoints.clone(), user, agency, port, purpose);
-        config.acknowledges = acknowledges.clone();
+        config.acknowledges = consent::banner(self, path)?;
         config.signing_key = self.signing_key.as_deref().map(signing_key::read).transpose()?;
         let sessions = Arc::new(SessionFile::beside(path, agency, user));
         if let Some(ms) = deadline_ms {
@@ -186,7 +189,7 @@ impl Globals {
         self.context.as_deref().ok_or_else(|| {
             CliError::Usage(
                 "no context: name a context file by --context FILE or PORTCULLIS_CONTEXT (`portcullis playground` \
-                 writes one)"
+                 writes one), or run the command in a folder of `portcullis init`, as its owner"
                     .to_string(),
             )
         })

@@ -9,7 +9,11 @@ use cli_base::output::note;
 use client::{Client, ClientError, Config, Discovery, Members, Turns};
 use futures_util::future::join_all;
 
+use crate::install::site;
+
 const VARIABLE: &str = "PORTCULLIS_DISCOVERY";
+/// Set by `serve`: the file in which a server keeps the nodes that it has learned.
+pub(crate) const MEMBERS_FILE: &str = "PORTCULLIS_MEMBERS_FILE";
 
 fn is_on(setting: Option<&OsStr>, config: &Config) -> Result<bool, CliError> {
     match setting.map(OsStr::to_string_lossy).as_deref() {
@@ -20,8 +24,10 @@ fn is_on(setting: Option<&OsStr>, config: &Config) -> Result<bool, CliError> {
     }
 }
 
-fn configured(client: &Client, on: Discovery) -> Result<Client, CliError> {
-    let is_on = is_on(std::env::var_os(VARIABLE).as_deref(), client.config())?;
+/// An installation starts with one endpoint and grows, so its clients learn by default.
+fn configured(client: &Client, on: Discovery, is_installed: bool) -> Result<Client, CliError> {
+    let setting = std::env::var_os(VARIABLE).filter(|it| !it.is_empty());
+    let is_on = (is_installed && setting.is_none()) || is_on(setting.as_deref(), client.config())?;
     Ok(client.with_discovery(if is_on { on } else { Discovery::Off }))
 }
 
@@ -29,12 +35,19 @@ fn configured(client: &Client, on: Discovery) -> Result<Client, CliError> {
 pub(crate) fn for_command(client: &Client, context: &Path) -> Result<Client, CliError> {
     let mut file = context.as_os_str().to_owned();
     file.push(".members");
-    configured(client, Discovery::SavedIn(file.into()))
+    let is_installed = site::is_installed(context);
+    if is_installed {
+        site::share_members(context, &client.config().endpoints);
+    }
+    configured(client, Discovery::SavedIn(file.into()), is_installed)
 }
 
 /// The client of a portal or gateway, which stays current while it is idle.
 pub(crate) fn for_server(client: &Client) -> Result<Client, CliError> {
-    let client = configured(client, Discovery::On)?;
+    let client = match std::env::var_os(MEMBERS_FILE) {
+        Some(file) => configured(client, Discovery::SavedIn(file.into()), true)?,
+        None => configured(client, Discovery::On, false)?,
+    };
     tokio::spawn(client.keep_learning());
     Ok(client)
 }

@@ -1,6 +1,7 @@
 //! The `portcullis` command as a library, so that its parts can be tested without a process.
 
 pub mod args;
+mod child;
 pub mod command_line;
 pub mod commands;
 pub mod context;
@@ -9,6 +10,7 @@ mod founders;
 pub mod founding;
 mod functions;
 pub mod identity;
+mod install;
 mod messages;
 mod paths;
 pub mod pki;

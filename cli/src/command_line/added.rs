@@ -8,6 +8,7 @@ use crate::commands;
 
 pub(super) fn all() -> Vec<Addition> {
     vec![
+        top_level(crate::install::command::run),
         top_level(commands::cluster::status::run),
         top_level(commands::cluster::recover::run),
         under("crossing", "get", commands::records::crossing::correct::run),

@@ -28,7 +28,9 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
 /// As [`run`], including the flags and subcommands that [`Cli`] cannot hold.
 #[doc(hidden)]
 pub async fn run_invocation(Invocation { context, identity, output, action }: Invocation) -> Result<(), CliError> {
-    let globals = Globals { context, identity, output: Output::new(output) };
+    crate::child::stop_with_parent();
+    let globals =
+        crate::install::site::with_default_context(Globals { context, identity, output: Output::new(output) });
     match action {
         Action::Released(command, flags) => run_released(globals, *command, flags).await,
         Action::Added(command) => command.run(globals).await,

@@ -5,19 +5,17 @@
 use std::fs::{File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::process::{ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::process::Stdio;
+use std::time::Instant;
 
 use cli_base::error::CliError;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 use tokio::sync::{mpsc, oneshot};
 
 use super::layout::{Dir, Layout, NodeLayout};
+use crate::child::{spawn, watch};
 
 pub use cli_base::system::node_program as program;
-
-/// A node that was asked to end and has not by then is killed.
-const STOP_MAX: Duration = Duration::from_secs(15);
 
 /// A process that runs.
 #[derive(Debug)]
@@ -125,10 +123,8 @@ impl Running {
                 command.env(variable, place);
             }
         }
-        // A group of its own: Ctrl-C in the terminal is for the playground, which then ends the nodes in order.
-        command.args(arguments).process_group(0).kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::from(out)).stderr(Stdio::from(err));
-        let child = command.spawn().map_err(|error| CliError::path(program, error))?;
+        command.args(arguments).stdout(Stdio::from(out)).stderr(Stdio::from(err));
+        let child = spawn(&mut command).map_err(|error| CliError::path(program, error))?;
         let pid = child.id().ok_or_else(|| CliError::Failed(format!("node {id} ended at once")))?;
         let (stop, stopped) = oneshot::channel();
         tokio::spawn(async move {
@@ -145,22 +141,6 @@ impl Running {
     /// Asks the process to end.
     pub fn stop(self) {
         let _ = self.stop.send(());
-    }
-}
-
-async fn watch(mut child: Child, stop: oneshot::Receiver<()>) -> std::io::Result<ExitStatus> {
-    // Taken out, since waiting for the child would close it.
-    let stdin = child.stdin.take();
-    tokio::select! {
-        status = child.wait() => return status,
-        _ = stop => drop(stdin),
-    }
-    match tokio::time::timeout(STOP_MAX, child.wait()).await {
-        Ok(status) => status,
-        Err(_) => {
-            child.kill().await?;
-            child.wait().await
-        }
     }
 }
 

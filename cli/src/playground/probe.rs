@@ -6,7 +6,12 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Whether `GET /readyz` answers 200.
 pub async fn is_ready(http: &str) -> bool {
-    let url = format!("http://{http}/readyz");
+    answers(http, "/readyz").await
+}
+
+/// Whether a `GET` of this path answers 200.
+pub(crate) async fn answers(http: &str, path: &str) -> bool {
+    let url = format!("http://{http}{path}");
     let config = ureq::Agent::config_builder()
         .proxy(None)
         .max_redirects(0)

@@ -14,7 +14,6 @@ use model::base::error::RefusalCode;
 use model::base::time::Clock;
 use model::cluster::level::Level;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 
 use super::control::{Asked, Reply, Request};
@@ -24,16 +23,13 @@ use super::people::founding;
 use super::probe::is_ready;
 use super::ready::{Ready, ReadyNode, WithWeb};
 use super::web::Web;
+use crate::child::{Backoff, Signals};
 use crate::context::Context;
 use crate::signing_key;
 use crate::witness::{Witness, serve};
 
 /// How often a starting cluster is asked whether it serves.
 const PROBE_EVERY: Duration = Duration::from_millis(100);
-/// Pauses before a node that ended is started again.
-const RESTART_PAUSE: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(8));
-/// A node that ran so long has not failed at once.
-const RAN_LONG: Duration = Duration::from_secs(10);
 
 /// The end of a killed process is heard within this time; how often it is looked for.
 const REAP: (Duration, Duration) = (Duration::from_secs(3), Duration::from_millis(20));
@@ -62,7 +58,7 @@ pub struct Supervisor {
     running: BTreeMap<u64, Running>,
     /// The last process of each node, running or not.
     pids: BTreeMap<u64, u32>,
-    pauses: BTreeMap<u64, Duration>,
+    pauses: BTreeMap<u64, Backoff>,
     generation: u64,
     serves: bool,
     is_founded: bool,
@@ -78,24 +74,6 @@ struct Waiting {
     request: Request,
     reply: oneshot::Sender<Reply>,
     since: Instant,
-}
-
-struct Signals([Signal; 3]);
-
-impl Signals {
-    fn new() -> Result<Self, CliError> {
-        let on = |kind| signal(kind).map_err(|error| CliError::io("signals", error));
-        Ok(Self([on(SignalKind::interrupt())?, on(SignalKind::terminate())?, on(SignalKind::hangup())?]))
-    }
-
-    async fn any(&mut self) {
-        let [interrupt, terminate, hangup] = &mut self.0;
-        tokio::select! {
-            _ = interrupt.recv() => {}
-            _ = terminate.recv() => {}
-            _ = hangup.recv() => {}
-        }
-    }
 }
 
 /// Runs a playground until a signal ends it.
@@ -221,12 +199,7 @@ impl Supervisor {
         }
         note(report.trim_end());
         if self.settings.restart {
-            let pause = self.pauses.entry(id).or_insert(RESTART_PAUSE.0);
-            if ran >= RAN_LONG {
-                *pause = RESTART_PAUSE.0;
-            }
-            let (restarts, wait) = (self.restarts.clone(), *pause);
-            *pause = (*pause * 2).min(RESTART_PAUSE.1);
+            let (restarts, wait) = (self.restarts.clone(), self.pauses.entry(id).or_default().after(ran));
             tokio::spawn(async move {
                 tokio::time::sleep(wait).await;
                 let _ = restarts.send(id);

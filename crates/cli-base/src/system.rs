@@ -39,17 +39,23 @@ impl Entropy for SystemEntropy {
     }
 }
 
-/// The node binary: `PORTCULLIS_NODE`, or else the one beside this binary.
+/// The node binary: `PORTCULLIS_NODE`, or else the one beside this binary, or else the first on the `PATH`.
 pub fn node_program() -> Result<PathBuf, CliError> {
     let path = match std::env::var_os("PORTCULLIS_NODE") {
         Some(path) => PathBuf::from(path),
         None => {
             let own = std::env::current_exe().map_err(|error| CliError::io("the path of this executable", error))?;
-            own.with_file_name("portcullis-node")
+            let beside = own.with_file_name("portcullis-node");
+            let search = std::env::var_os("PATH").unwrap_or_default();
+            let folders = std::env::split_paths(&search).filter(|dir| dir.is_absolute());
+            let mut places = [beside.clone()].into_iter().chain(folders.map(|dir| dir.join("portcullis-node")));
+            places.find(|place| place.is_file()).unwrap_or(beside)
         }
     };
     if path.is_file() {
-        return Ok(path);
+        // Children may run in another directory.
+        return std::path::absolute(&path).map_err(|error| CliError::path(&path, error));
     }
-    Err(CliError::Failed(format!("{} is missing; build it, or name it by PORTCULLIS_NODE", path.display())))
+    let remedy = "build or install it there or on the PATH, or name it by PORTCULLIS_NODE";
+    Err(CliError::Failed(format!("{} is missing; {remedy}", path.display())))
 }

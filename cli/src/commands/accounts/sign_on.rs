@@ -8,7 +8,8 @@ use client::v1;
 use serde::Serialize;
 
 use super::factors::FactorArgs;
-use crate::context::Globals;
+use crate::context::{Context, Globals};
+use crate::install::consent;
 
 /// Flags of `login`.
 #[derive(Debug, clap::Args)]
@@ -163,7 +164,9 @@ struct Row {
 }
 
 pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
-    let client = globals.client()?;
+    // This command asks for the banner itself.
+    let file = globals.context_path()?;
+    let client = Context { acknowledges: None, ..globals.acting()? }.client(file)?;
     let banner = client.banner().await?;
     let digest = match args.acknowledge {
         Some(digest) if digest == banner.sha256 => digest,
@@ -178,6 +181,7 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
         }
     };
     let begun = client.log_on(&digest, args.factors.read()?).await?;
+    consent::remember(file, &digest)?;
     let user = client.config().user.clone();
     let begun = Begun { user, ends_at: begun.ends_at, idle_seconds: begun.idle_seconds };
     globals.output.show(&begun, |begun| format!("{} is logged on until {} at the latest", begun.user, begun.ends_at))

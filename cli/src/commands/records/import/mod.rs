@@ -18,6 +18,7 @@ use model::base::ids::{check_code, to_hex};
 use sha2::{Digest, Sha256};
 
 use crate::context::Globals;
+use crate::install::consent;
 pub(crate) use guarded::{Job, Report, unguarded};
 pub(crate) use summary::Summary;
 
@@ -97,7 +98,12 @@ pub(crate) async fn import(globals: &Globals, args: Args) -> Result<Report, CliE
     check_code("--source", &source)?;
     let manner = Manner { what: "import", source, remove_missing, partial: false, started };
     let client = globals.client_for(Function::ListImport)?;
-    Job { observer: &observer::Terminal, client, manner, guards, options }.list(format, path).await
+    let job = Job { observer: &observer::Terminal, client, manner, guards, options };
+    let refusal = match job.list(format, path.clone()).await {
+        Err(refusal) => refusal,
+        report => return report,
+    };
+    if consent::level_one(&job.client, &refusal).await? { job.list(format, path).await } else { Err(refusal) }
 }
 
 /// The options of an import.

@@ -91,6 +91,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         true => all.into_iter().filter(|source| !source.urls.is_empty()).collect(),
         false => args.sources.iter().map(|name| super::find(&all, name)).collect::<Result<_, _>>()?,
     };
+    // Under `serve`, it is no fault that no source has a URL yet.
+    if sources.is_empty() && crate::child::is_supervised() {
+        return Ok(());
+    }
     if sources.is_empty() || sources.iter().any(|source| source.urls.is_empty()) {
         return Err(CliError::Usage("a source needs a URL first: `portcullis source set NAME --url URL`".into()));
     }

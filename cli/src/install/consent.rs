@@ -1,0 +1,82 @@
+//! Asks for a person's consent in the command that needs it, so that it takes no command of its own.
+
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+use cli_base::error::CliError;
+use cli_base::files::{read_json, write_atomically};
+use cli_base::output::note;
+use client::{Client, v1};
+use model::access::governance::UserNotice;
+use model::access::session::{BANNER, banner_digest};
+use model::base::ids::to_hex;
+
+use crate::context::Context;
+
+/// The value of `acknowledges` in a context whose holder has not seen the banner yet.
+pub(crate) const ASK: &str = "ask";
+
+/// The node's refusal under the control `user-consent` names this command.
+const LEVEL_ONE_REMEDY: &str = "training acknowledge level-one";
+
+pub(crate) fn has_terminal() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Prints a question and reads a line.
+pub(crate) fn answer(question: &str) -> Result<String, CliError> {
+    note(question);
+    let mut line = String::new();
+    io::stdin().read_line(&mut line).map_err(|error| CliError::io("stdin", error))?;
+    Ok(line.trim().to_lowercase())
+}
+
+/// The digest of the banner that a context's holder has accepted. With [`ASK`], the holder is asked first.
+pub(crate) fn banner(context: &Context, file: &Path) -> Result<Option<String>, CliError> {
+    if context.acknowledges.as_deref() != Some(ASK) {
+        return Ok(context.acknowledges.clone());
+    }
+    let (user, digest) = (&context.user, to_hex(&banner_digest()));
+    if !has_terminal() {
+        return Err(CliError::Usage(format!(
+            "{user} has not accepted the banner, and there is no terminal to ask on:\n\n{BANNER}\n\
+             To accept it, {user} runs: portcullis --context {} login --acknowledge {digest}",
+            file.display()
+        )));
+    }
+    if answer(&format!("{BANNER}\n{user}: type `yes` to acknowledge this banner and to consent:"))? != "yes" {
+        return Err(CliError::Failed("the banner was not acknowledged, so nothing was done".into()));
+    }
+    remember(file, &digest)?;
+    Ok(Some(digest))
+}
+
+/// Stores an accepted banner in a context that was waiting for it.
+pub(crate) fn remember(file: &Path, digest: &str) -> Result<(), CliError> {
+    // Not `Context::read`, which resolves the paths.
+    let mut context: Context = read_json(file)?;
+    if context.acknowledges.as_deref() != Some(ASK) {
+        return Ok(());
+    }
+    context.acknowledges = Some(digest.to_string());
+    write_atomically(file, context.to_text()?.as_bytes())
+}
+
+/// If a command was refused for want of the user's consent to level 1, asks for it. Returns whether to try again.
+pub(crate) async fn level_one(client: &Client, refusal: &CliError) -> Result<bool, CliError> {
+    if !has_terminal() || !matches!(refusal, CliError::Client(error) if error.text.contains(LEVEL_ONE_REMEDY)) {
+        return Ok(false);
+    }
+    let (user, notice) = (&client.config().user, UserNotice::LevelOne.text());
+    if answer(&format!("{notice}\n{user}: type `yes` to agree:"))? != "yes" {
+        return Ok(false);
+    }
+    agree_to_level_one(client).await?;
+    Ok(true)
+}
+
+pub(super) async fn agree_to_level_one(client: &Client) -> Result<(), CliError> {
+    let request = v1::AcknowledgeNoticeRequest { request_id: String::new(), notice: UserNotice::LevelOne.to_string() };
+    client.acknowledge_notice(request).await?;
+    Ok(())
+}

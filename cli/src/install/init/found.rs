@@ -1,0 +1,190 @@
+//! The node's first run: it founds the cluster, enrols the founders and sets the profile and the controls.
+
+use std::path::Path;
+
+use cli_base::error::CliError;
+use cli_base::files::{write_atomically, write_secret};
+use cli_base::system::{SystemClock, SystemEntropy};
+use client::v1::change_user_request::Change;
+use client::v1::propose_request::Bundle;
+use client::v1::register_item::Item;
+use client::{Client, v1};
+use model::access::function::Function;
+use model::access::governance::Control;
+use model::access::people::Ceremony;
+use model::access::session::banner_digest;
+use model::base::ids::{ClusterId, UserId, to_hex};
+use model::base::limits::DEADLINE_MAX_MS;
+use model::base::time::{Clock, Entropy};
+use model::cluster::level::Level;
+use model::crypto::certificate::CertificateName;
+
+use super::credentials::Made;
+use super::plan::{NODE_ID, Plan};
+use super::{Administrator, Person, REFRESH_USER};
+use crate::child::Signals;
+use crate::context::Context;
+use crate::founding::{Agency, Founder, Founding, Role};
+use crate::install::config::Kind;
+use crate::install::first_start::FirstStart;
+use crate::install::folder::{CONTEXT, SIGNING_KEY};
+use crate::install::{consent, sections};
+use crate::{founders, signing_key};
+
+/// A copy of the sign-in link, in its holder's folder.
+const INVITATION: &str = "invitation.txt";
+
+/// Returns the administrators, then the further founders. The node has stopped by then, whatever the result.
+pub(super) async fn cluster(plan: &Plan<'_>, made: &Made, entropy: &SystemEntropy) -> Result<Vec<Person>, CliError> {
+    let founding = founding(plan, made.cluster)?;
+    // The secret is never stored.
+    let secret = to_hex(&[entropy.sixteen(), entropy.sixteen()].concat());
+    let digest = plan.folder.of(Kind::Node).join("founding.digest");
+    write_atomically(&digest, to_hex(&Ceremony::signed(secret.as_bytes()).digest).as_bytes())?;
+    let flags = [
+        format!("--cluster-id={}", made.cluster),
+        format!("--initial-members={NODE_ID}={}", plan.node),
+        format!("--records-groups={}", plan.options.records_groups),
+        format!("--founding-file={}", digest.display()),
+    ];
+    let mut signals = Signals::new()?;
+    let mut node = FirstStart::begin(&plan.config, &flags).await?;
+    let steps = async {
+        node.ready().await?;
+        set_up(plan, &founding, &secret, entropy).await
+    };
+    let people = tokio::select! {
+        people = Box::pin(steps) => people,
+        () = signals.any() => Err(CliError::Failed("interrupted; run the command again".into())),
+    };
+    let stopped = node.stop().await;
+    let people = people?;
+    stopped?;
+    std::fs::remove_file(&digest).map_err(|error| CliError::path(&digest, error))?;
+    Ok(people)
+}
+
+fn founding(plan: &Plan<'_>, cluster: ClusterId) -> Result<Founding, CliError> {
+    let options = plan.options;
+    let national = Vec::from_iter(options.administrators.iter().map(|it| it.user.clone()));
+    let mut all = Vec::new();
+    // Each is the control officer of the one before.
+    for (it, above) in options.administrators.iter().zip(national.iter().cycle().skip(1)) {
+        let Administrator { user, name, investigation_completed, course_passed } = it.clone();
+        all.push(Founder {
+            name,
+            stations: options.stations.clone(),
+            investigation: "bi".to_string(),
+            investigation_completed,
+            course_passed,
+            ..founders::administrator(plan.level, &user, above)
+        });
+    }
+    all.extend(options.founders.iter().cloned());
+    for founder in all.iter_mut().filter(|founder| founder.signing_key.is_empty()) {
+        let key = signing_key::read(&plan.folder.admin(&founder.user).join(SIGNING_KEY))?;
+        founder.signing_key = key.verifier().to_string();
+    }
+    let mut roles = founders::roles(plan.level);
+    roles.extend(options.roles.iter().cloned());
+    if plan.has(Kind::Refresh) {
+        // Without `document-feed`, a feed with a URL would get the account suspended.
+        roles.push(Role { id: REFRESH_USER.into(), functions: vec![Function::ListImport, Function::DocumentFeed] });
+        all.push(refresh_account(options.station(), &national[0]));
+    }
+    for founder in &mut all {
+        founder.certificates.push(CertificateName::user(cluster, UserId::new(&founder.user)?).to_string());
+    }
+    let agency =
+        Agency { id: options.agency.clone(), name: options.agency_name.clone(), national_control_officers: national };
+    Ok(Founding { agency, roles, founders: all })
+}
+
+/// An agency cannot make an agreement with itself, so the refresh has an account instead of being a system.
+fn refresh_account(station: &str, control_officer: &str) -> Founder {
+    let today = SystemClock.now().day().map(|day| day.to_string()).unwrap_or_default();
+    Founder {
+        user: REFRESH_USER.to_string(),
+        name: "List refresh".to_string(),
+        category: "general".to_string(),
+        roles: vec![REFRESH_USER.to_string()],
+        stations: vec![station.to_string()],
+        datasets: vec!["tecs".to_string()],
+        control_officer: control_officer.to_string(),
+        investigation: "bi".to_string(),
+        investigation_completed: today.clone(),
+        course_passed: today,
+        ..Founder::default()
+    }
+}
+
+/// The holder's own context keeps asking for the banner.
+fn client_of(dir: &Path) -> Result<Client, CliError> {
+    let file = dir.join(CONTEXT);
+    let (acknowledges, deadline_ms) = (Some(to_hex(&banner_digest())), Some(DEADLINE_MAX_MS));
+    Context { acknowledges, deadline_ms, ..Context::read(&file)? }.client(&file)
+}
+
+async fn set_up(
+    plan: &Plan<'_>,
+    founding: &Founding,
+    secret: &str,
+    entropy: &SystemEntropy,
+) -> Result<Vec<Person>, CliError> {
+    let national = &founding.agency.national_control_officers;
+    let (first, second) = (client_of(&plan.folder.admin(&national[0]))?, client_of(&plan.folder.admin(&national[1]))?);
+    first.found(founding.to_message()?, secret.as_bytes()).await?;
+
+    // Before the profile, under which an enrolment takes two administrators besides its holder.
+    let mut people = Vec::new();
+    for founder in founding.founders.iter().filter(|founder| founder.user != REFRESH_USER) {
+        let by = if founder.user == national[0] { &second } else { &first };
+        people.push(enrol(plan, by, founder, entropy).await?);
+    }
+    // Only under the profile may an administrator switch the controls on.
+    if plan.small_team() || plan.options.controls {
+        set_profile(&first, &second, true).await?;
+    }
+    if plan.options.controls {
+        let on = Control::ALL.iter().map(ToString::to_string).collect();
+        let item = Some(v1::RegisterItem { item: Some(Item::Controls(v1::ControlSet { on })) });
+        first.put_register(v1::PutRegisterRequest { request_id: String::new(), item, expected_version: 0 }).await?;
+        if !plan.small_team() {
+            set_profile(&first, &second, false).await?;
+        }
+    }
+    if plan.has(Kind::Refresh) && plan.level >= Level::CASES {
+        let refresh = client_of(&plan.folder.of(Kind::Refresh))?;
+        consent::agree_to_level_one(&refresh).await?;
+        refresh.log_off(true).await?;
+    }
+    first.log_off(true).await?;
+    second.log_off(true).await?;
+    Ok(people)
+}
+
+/// Without a portal there is no link, and the founder uses the certificate.
+async fn enrol(plan: &Plan<'_>, by: &Client, founder: &Founder, entropy: &SystemEntropy) -> Result<Person, CliError> {
+    let (user, dir) = (founder.user.clone(), plan.folder.admin(&founder.user));
+    let mut link = None;
+    if let Some(portal) = plan.config.section(Kind::Portal).and_then(sections::url) {
+        let secret = to_hex(&entropy.sixteen());
+        let expected_version = by.get_user(v1::GetUserRequest { user: user.clone() }).await?.version;
+        let change = Some(Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec()));
+        let request_id = String::new();
+        by.change_user(v1::ChangeUserRequest { request_id, user: user.clone(), expected_version, change }).await?;
+        let station = founder.stations.first().map_or("", String::as_str);
+        let made = portal::invitation::link(&portal, &user, &plan.options.agency, station, &secret);
+        write_secret(&dir.join(INVITATION), format!("{made}\n"))?;
+        link = Some(made);
+    }
+    Ok(Person { user, context: dir.join(CONTEXT), signing_key: dir.join(SIGNING_KEY), link })
+}
+
+async fn set_profile(first: &Client, second: &Client, small_team: bool) -> Result<(), CliError> {
+    let bundle = Some(Bundle::Profile(v1::ProposedProfile { small_team }));
+    let id = first.propose(v1::ProposeRequest { request_id: String::new(), bundle }).await?.id;
+    let text = second.get_proposal(v1::GetProposalRequest { id: id.clone() }).await?.proposal.unwrap_or_default().text;
+    second.approve_proposal(v1::ApproveProposalRequest { request_id: String::new(), id, text }).await?;
+    Ok(())
+}

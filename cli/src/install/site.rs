@@ -1,0 +1,117 @@
+//! What belongs to a context that `init` wrote: how commands find it, and the addresses that it has no field for.
+
+use std::collections::BTreeSet;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use cli_base::error::CliError;
+use cli_base::files::{directory_of, read, read_json, read_text, write_atomically};
+use cli_base::output::json;
+use rustix::process::geteuid;
+use serde::{Deserialize, Serialize};
+
+use super::config::{Config, FILE, Kind};
+use super::folder::{ADMINS, CONTEXT, Folder};
+use super::{parse, sections};
+use crate::context::Globals;
+
+/// The nodes that a portal or gateway has learned, in its folder.
+pub(super) const MEMBERS: &str = "members.json";
+
+/// The content of `CONTEXT.site`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Addresses {
+    pub(super) portal: Option<String>,
+}
+
+impl Addresses {
+    pub(super) fn write(&self, context: &Path) -> Result<(), CliError> {
+        write_atomically(&beside(context, ".site"), (json(self)? + "\n").as_bytes())
+    }
+}
+
+/// Where the parts of an installation are, as far as a context's folder tells.
+#[derive(Debug, Default)]
+pub(crate) struct Site {
+    pub(crate) portal: Option<String>,
+    pub(crate) gateway_url: Option<String>,
+    pub(crate) gateway_secrets: Option<PathBuf>,
+    pub(crate) gateway_folders: Option<PathBuf>,
+}
+
+impl Site {
+    pub(crate) fn of(context: &Path) -> Self {
+        let Addresses { portal } = read_json(&beside(context, ".site")).unwrap_or_default();
+        let Some(config) = folder_of(context).and_then(|folder| Config::read(&folder.config()).ok()) else {
+            return Self { portal, ..Self::default() };
+        };
+        Self {
+            portal: config.section(Kind::Portal).and_then(sections::url).or(portal),
+            gateway_url: config.section(Kind::Gateway).and_then(sections::url),
+            gateway_secrets: config.path(Kind::Gateway, "secrets"),
+            gateway_folders: config.path(Kind::Gateway, "folder-root"),
+        }
+    }
+}
+
+fn beside(context: &Path, ending: &str) -> PathBuf {
+    let mut file = context.as_os_str().to_owned();
+    file.push(ending);
+    file.into()
+}
+
+/// Whether `init` wrote a context. Its one endpoint is then a seed, from which it learns the other nodes.
+pub(crate) fn is_installed(context: &Path) -> bool {
+    beside(context, ".site").is_file()
+}
+
+/// The installation whose `admins` folder holds a context.
+fn folder_of(context: &Path) -> Option<Folder> {
+    let context = context.canonicalize().ok()?;
+    let admins = context.parent()?.parent().filter(|dir| dir.ends_with(ADMINS))?;
+    Some(Folder(admins.parent()?.to_path_buf())).filter(|folder| folder.config().is_file())
+}
+
+/// Someone else's file could send a password to their server.
+fn is_own(file: &Path) -> bool {
+    file.metadata().is_ok_and(|it| it.is_file() && it.uid() == geteuid().as_raw())
+}
+
+/// Gives a command without a context that of the current folder: an installation's, or an administrator's own.
+pub(crate) fn with_default_context(globals: Globals) -> Globals {
+    if globals.context.is_some() {
+        return globals;
+    }
+    let Ok(dir) = std::env::current_dir() else { return globals };
+    let folder = Folder(dir);
+    let named = globals.identity.as_ref().map(|user| folder.admin(user).join(CONTEXT));
+    if is_own(&folder.config()) && named.as_deref().is_some_and(is_own) {
+        return Globals { context: named, identity: None, ..globals };
+    }
+    let first = is_own(&folder.config()).then(|| parse::context(&read_text(FILE).ok()?)).flatten();
+    let handed_over = Some(folder.0.join(CONTEXT)).filter(|context| is_installed(context));
+    let context = first.map(|path| folder.0.join(path)).or(handed_over).filter(|context| is_own(context));
+    Globals { context, ..globals }
+}
+
+/// Copies to a context the newest list of nodes in its installation. An administrator who has not run a command since the
+/// cluster grew would otherwise know only node 1.
+pub(crate) fn share_members(context: &Path, endpoints: &[String]) {
+    let Some(folder) = folder_of(context) else { return };
+    let admins = std::fs::read_dir(folder.0.join(ADMINS)).into_iter().flatten().flatten();
+    let lists = admins.map(|admin| beside(&admin.path().join(CONTEXT), ".members"));
+    let servers = [Kind::Portal, Kind::Gateway].map(|kind| folder.of(kind).join(MEMBERS));
+    let seeds = serde_json::json!(BTreeSet::from_iter(endpoints));
+    let dated = |file: PathBuf| {
+        let bytes = read(&file).ok()?;
+        let is_ours = serde_json::from_slice::<serde_json::Value>(&bytes).ok()?["seeds"] == seeds;
+        is_ours.then_some((file.metadata().ok()?.modified().ok()?, bytes))
+    };
+    let own = beside(context, ".members");
+    if let Some((_, newest)) = lists.chain(servers).filter_map(dated).max()
+        && !read(&own).is_ok_and(|known| known == newest)
+    {
+        // It is only a cache.
+        let _ = write_atomically(&own, &newest);
+    }
+}

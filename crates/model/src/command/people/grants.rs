@@ -20,7 +20,7 @@ use crate::command::people::user::{Assignment, Grant};
 use crate::storage::view::View;
 
 pub fn grant(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) -> Step<Profile> {
-    takes_grants(actor, before)?;
+    takes_grants(view, actor, before)?;
     let mut after = before.clone();
     match grant {
         Grant::Role(id) => {
@@ -49,7 +49,7 @@ pub fn revoke(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) -
 }
 
 pub fn open(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assignment) -> Step<Profile> {
-    takes_grants(actor, before)?;
+    takes_grants(view, actor, before)?;
     let Assignment { function, from, to } = assignment;
     if from >= to || to <= actor.now || to.since(from) > TRANSACTION_MAX_MS {
         let reason = format!("must be after from and now, and at most {TRANSACTION_MAX_MS} ms after from");
@@ -138,9 +138,12 @@ fn role(view: &dyn View, id: &RoleId) -> Step<Role> {
     view.role(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no role {id}")))
 }
 
-/// The account is the actor's, active, and not frozen.
-fn takes_grants(actor: &Actor, before: &Profile) -> Step<()> {
-    actor.keeps(before)?;
+/// The account is the actor's, active, and not frozen. Under the small-team profile administrators share all accounts.
+fn takes_grants(view: &dyn View, actor: &Actor, before: &Profile) -> Step<()> {
+    match view.state().is_small_team_administrator(&actor.profile.user)? {
+        true => actor.is_another(&before.user)?,
+        false => actor.keeps(before)?,
+    }
     if !before.is_active() {
         return Err(unfit(RefusalCode::WrongState, "only an active account is granted anything"));
     }

@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::approvals::count_waiting;
 use crate::sign_in::refresh;
 use crate::web::{Cx, Reply, Routes};
 
@@ -10,5 +11,7 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 async fn home(cx: Cx) -> Reply {
-    cx.page("home.html", json!({ "account": refresh(&cx).await? }))
+    let account = refresh(&cx).await?;
+    let approvals = if account.is_some() { count_waiting(&cx).await } else { None };
+    cx.page("home.html", json!({ "account": account, "approvals": approvals }))
 }

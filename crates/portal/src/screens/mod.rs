@@ -3,6 +3,7 @@
 mod accounts;
 mod agreements;
 mod api_docs;
+mod approvals;
 mod audit;
 mod batch;
 mod cases;
@@ -20,6 +21,7 @@ mod records;
 mod reports;
 mod retention;
 mod search;
+mod signing_key;
 mod supervisor;
 
 pub use self::lane::classes::Classes;
@@ -41,6 +43,8 @@ pub fn routes(routes: Routes) -> Routes {
         lists::routes,
         reports::routes,
         accounts::routes,
+        approvals::routes,
+        signing_key::routes,
         agreements::routes,
         interfaces::routes,
         audit::routes,

@@ -1,5 +1,6 @@
 //! Signing in and out, and setting a first password.
 
+mod invite;
 mod lock;
 mod logout;
 mod oidc;
@@ -26,7 +27,7 @@ const OFFLINE_WAIT: Duration = Duration::from_secs(3);
 
 pub fn routes(routes: Routes) -> Routes {
     let (get, post) = (MethodFilter::GET, MethodFilter::POST);
-    routes
+    invite::routes(routes)
         .open(get, "/sign-in", |cx: Cx| async move { cx.page(SIGN_IN, choices(&cx, "")) })
         .open(post, "/sign-in", sign_in)
         .open(get, CALLBACK, oidc::returned)

@@ -2,16 +2,16 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use client::rpc::{self, roles, sessions, users};
+use client::rpc::{self, proposals, roles, sessions, users};
+use model::access::function::Function;
 use model::access::people::Ceremony;
-use model::access::people::signing::key_name;
-use model::audit::note::VerifierKey;
-use model::base::ids::UserId;
 use model::base::limits::PAGE_MAX;
 use serde_json::{Value, json};
 
-use super::input::{codes, in_form, items, text};
+use super::input::{codes, in_form, items, public_key, text};
+use super::team::Team;
 use super::{account, path_of, personnel};
+use crate::invitation::link;
 use crate::web::{Cx, Error, Reply};
 
 const TEMPLATE: &str = "accounts/step.html";
@@ -46,9 +46,14 @@ async fn form_values(cx: &Cx) -> Result<Value, Error> {
 async fn grantable(cx: &Cx, account: &Value) -> Result<Value, Error> {
     let session = cx.session()?;
     let own = cx.call(users::GET, json!({ "user": session.user })).await?;
-    let mut functions = session.functions;
+    let (mut functions, mut agency) = (session.functions, text(&account["agency"]));
+    // An administrator's rights count in every agency, and include NCIC without holding it.
+    if Team::of(cx).await?.caller_is_administrator {
+        agency = &session.agency;
+        functions.extend((!cx.may(Function::NcicQuery)).then(|| Function::NcicQuery.to_string()));
+    }
     functions.retain(|function| {
-        let right = |dataset| json!({ "function": function, "agency": account["agency"], "dataset": dataset });
+        let right = |dataset| json!({ "function": function, "agency": agency, "dataset": dataset });
         items(&account["datasets"]).iter().all(|dataset| items(&own["assign"]).contains(&right(dataset)))
     });
     let page = cx.call(roles::LIST, json!({ "page_size": PAGE_MAX, "page_token": cx.form().get("after") })).await?;
@@ -80,8 +85,19 @@ async fn apply(cx: &Cx) -> Reply {
         }
         "enrol" => {
             let secret: String = cx.unseal(&secret_purpose(cx), cx.form().get("secret"))?;
-            change(json!({ "enrol": STANDARD.encode(Ceremony::of(secret.as_bytes()).digest) })).await?;
-            cx.page("accounts/secret.html", json!({ "secret": secret, "user": user, "here": here }))
+            let digest = STANDARD.encode(Ceremony::of(secret.as_bytes()).digest);
+            let account = cx.call(users::GET, json!({ "user": user })).await?;
+            let (agency, port) = (text(&account["agency"]), text(&account["stations"][0]));
+            let link = link(&cx.portal.settings.public_url, user, agency, port, &secret);
+            let mut values = json!({ "secret": secret, "link": link, "user": user, "here": here });
+            // Under the small-team profile an administrator needs a second one.
+            if Team::of(cx).await?.small_team.contains(&cx.session()?.user) {
+                let request = json!({ "invitation": { "user": user, "invitation": digest } });
+                values["proposal"] = cx.call(proposals::PROPOSE, request).await?;
+            } else {
+                change(json!({ "enrol": digest })).await?;
+            }
+            cx.page("accounts/secret.html", values)
         }
         step => {
             let (request, confirmation) = request_of(cx, step)?;
@@ -121,15 +137,10 @@ fn request_of(cx: &Cx, step: &str) -> Result<(Value, &'static str), Error> {
             let (officer, supervisors) = (field("control_officer"), codes(field("supervisors")));
             (json!({ step: { "control_officer": officer, "supervisors": supervisors } }), "The superiors are changed.")
         }
-        "signing-key" => (json!({ "signing_key": STANDARD.encode(public_key(cx)?) }), "The signing key is registered."),
+        "signing-key" => {
+            let key = STANDARD.encode(public_key(cx, cx.param("user"))?);
+            (json!({ "signing_key": key }), "The signing key is registered.")
+        }
         _ => return Err(Error::not_found()),
     })
-}
-
-fn public_key(cx: &Cx) -> Result<[u8; 32], Error> {
-    let key = VerifierKey::parse(cx.form().get("key")).map_err(|error| Error::invalid("key", error.to_string()))?;
-    if key.name() != key_name(cx.portal.settings.cluster, &UserId::new(cx.param("user"))?) {
-        return Err(Error::invalid("key", "belongs to another user or cluster"));
-    }
-    Ok(key.bytes())
 }

@@ -1,8 +1,11 @@
 //! How the administration screens read forms and answers.
 
+use model::access::people::signing::key_name;
+use model::audit::note::VerifierKey;
+use model::base::ids::UserId;
 use serde_json::{Value, json};
 
-use crate::web::Error;
+use crate::web::{Cx, Error};
 
 /// A string of an answer; empty if it is absent.
 pub fn text(value: &Value) -> &str {
@@ -22,6 +25,15 @@ pub fn codes(list: &str) -> Vec<&str> {
 /// A code as a segment of a path.
 pub fn encoded(code: &str) -> String {
     form_urlencoded::byte_serialize(code.as_bytes()).collect()
+}
+
+/// The form's public signing key, if it is this user's.
+pub fn public_key(cx: &Cx, user: &str) -> Result<[u8; 32], Error> {
+    let key = VerifierKey::parse(cx.form().get("key")).map_err(|error| Error::invalid("key", error.to_string()))?;
+    if key.name() != key_name(cx.portal.settings.cluster, &UserId::new(user)?) {
+        return Err(Error::invalid("key", "belongs to another user or cluster"));
+    }
+    Ok(key.bytes())
 }
 
 /// Moves an error from a nested field of a request, such as `terms.systems[0].system`, to the form's field.

@@ -8,6 +8,7 @@ mod personnel;
 mod register;
 mod request;
 mod steps;
+pub(super) mod team;
 mod training;
 
 use model::access::function::Function::{UserRequest, UserView};

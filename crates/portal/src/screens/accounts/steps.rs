@@ -8,6 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::input::{items, text};
+use super::team::Team;
 use crate::web::{Cx, Error};
 
 /// How long before a requirement expires its renewal is listed.
@@ -18,6 +19,8 @@ pub struct Authority {
     user: String,
     functions: Vec<String>,
     agency: Value,
+    /// Whether the user is an administrator under the small-team profile.
+    in_small_team: bool,
     now: UnixMillis,
 }
 
@@ -33,7 +36,8 @@ impl Authority {
     pub async fn of(cx: &Cx) -> Result<Self, Error> {
         let session = cx.session()?;
         let agency = cx.call(agencies::GET, json!({ "agency": session.agency })).await?["agency"].take();
-        Ok(Self { user: session.user, functions: session.functions, agency, now: cx.now() })
+        let in_small_team = Team::of(cx).await?.small_team.contains(&session.user);
+        Ok(Self { user: session.user, functions: session.functions, agency, in_small_team, now: cx.now() })
     }
 
     fn is_among(&self, users: &Value) -> bool {
@@ -51,7 +55,7 @@ impl Authority {
         let controls = account["control_officer"] == self.user;
         let above = controls || national;
         let supervisors = &account["supervisors"];
-        let reinstates = (controls && account["agreed_by"] != self.user)
+        let reinstates = ((controls || self.in_small_team) && account["agreed_by"] != self.user)
             || (self.is_among(supervisors) && !items(supervisors).contains(&account["agreed_by"]));
         let file = &account["file"];
         let is_another = account["requested"]["by"] != self.user && file["justified"]["by"] != self.user;
@@ -138,7 +142,8 @@ mod tests {
     fn steps(user: &str, account: &Value) -> Vec<&'static str> {
         let functions = Function::ALL.iter().map(ToString::to_string).collect();
         let agency = json!({ "id": "CBP", "operator": true });
-        Authority { user: user.into(), functions, agency, now: UnixMillis(0) }.steps(account)
+        Authority { user: user.into(), functions, agency, in_small_team: user == "admin", now: UnixMillis(0) }
+            .steps(account)
     }
 
     #[test]
@@ -149,5 +154,13 @@ mod tests {
         let offered = ["cy", "sam", "sue", "other"].map(|user| steps(user, &account).contains(&"reinstate"));
         assert_eq!(offered, [true, false, false, false]);
         assert!(steps("ann", &account).is_empty());
+    }
+
+    #[test]
+    fn an_administrator_of_a_small_team_can_be_one_of_the_two_who_reinstate() {
+        let account =
+            |first| json!({ "user": "ann", "state": "suspended", "control_officer": "cy", "agreed_by": first });
+        let offered = ["", "cy", "admin"].map(|first| steps("admin", &account(first)).contains(&"reinstate"));
+        assert_eq!(offered, [true, true, false]);
     }
 }

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::ROWS;
 use crate::screens::accounts::input::{codes, encoded, in_form, section};
+use crate::screens::accounts::team::Team;
 use crate::web::{Cx, Error, Reply};
 
 const FORM: &str = "agreements/agency_form.html";
@@ -35,6 +36,7 @@ pub async fn show(cx: Cx) -> Reply {
         let charters = json!({ "section": "charters", "agency": id, "page_size": model::base::limits::AGREEMENTS_MAX });
         values["charters"] = section(cx.call(register::LIST, charters).await)?;
     }
+    values["small_team"] = Team::of(&cx).await?.small_team.into();
     cx.page("agreements/agency.html", values)
 }
 

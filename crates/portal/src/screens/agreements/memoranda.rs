@@ -5,13 +5,15 @@ use serde_json::json;
 
 use super::{ROWS, function_codes};
 use crate::screens::accounts::input::{codes, in_form};
+use crate::screens::accounts::team::Team;
 use crate::web::{Cx, Reply};
 
 const LIST: &str = "/agreements/memoranda";
 const FORM: &str = "agreements/memorandum_form.html";
 
 pub async fn list(cx: Cx) -> Reply {
-    let page = cx.call(memoranda::LIST, json!({ "page_size": ROWS, "page_token": cx.form().get("after") })).await?;
+    let mut page = cx.call(memoranda::LIST, json!({ "page_size": ROWS, "page_token": cx.form().get("after") })).await?;
+    page["small_team"] = Team::of(&cx).await?.small_team.into();
     cx.page("agreements/memoranda.html", page)
 }
 

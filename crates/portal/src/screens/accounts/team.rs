@@ -1,0 +1,33 @@
+//! Who the administrators are, which decides some of the steps that are offered.
+
+use client::rpc::team;
+use model::access::function::Function;
+use serde_json::json;
+
+use super::input::{items, text};
+use crate::web::{Cx, Error};
+
+#[derive(Default)]
+pub struct Team {
+    pub caller_is_administrator: bool,
+    /// The administrators if the small-team profile is on, otherwise nobody.
+    pub small_team: Vec<String>,
+}
+
+impl Team {
+    /// Asks only if the user could be an administrator.
+    pub async fn of(cx: &Cx) -> Result<Self, Error> {
+        if !cx.may(Function::FunctionGrant) {
+            return Ok(Self::default());
+        }
+        let answer = match cx.call(team::GET, json!({})).await {
+            Err(Error::Api(error)) if error.is_unknown_call() => return Ok(Self::default()),
+            answer => answer?,
+        };
+        let administrators = items(&answer["administrators"]).iter().filter(|_| answer["small_team"] == true);
+        Ok(Self {
+            caller_is_administrator: answer["caller_is_administrator"] == true,
+            small_team: administrators.map(|it| text(&it["user"]).to_owned()).collect(),
+        })
+    }
+}

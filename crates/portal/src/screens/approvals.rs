@@ -1,0 +1,128 @@
+//! Proposals of every kind: what waits for the user, and approving, rejecting or withdrawing one.
+
+use std::time::Duration;
+
+use client::rpc::proposals;
+use model::access::function::Function::{
+    self, AccessPolicies, AgencyAdministration, AgreementApprove, AgreementDraft, AgreementReview, FunctionGrant,
+    InterfaceManage, StandingRecord, UserApprove, UserRequest,
+};
+use serde_json::{Value, json};
+
+use super::accounts::input::{encoded, items, text};
+use crate::web::{Cx, Error, Reply, Routes};
+
+const LIST: &str = "approvals/list.html";
+const PROPOSAL: &str = "approvals/proposal.html";
+const ROWS: usize = 100;
+/// Pages that one request reads. The user can then continue.
+const PAGES_MAX: usize = 10;
+/// How long the start page waits for its count.
+const COUNT_WAIT: Duration = Duration::from_secs(3);
+/// The functions by which one can sign a proposal, as in `areas.html`.
+const SIGNERS: [Function; 10] = [
+    UserRequest,
+    UserApprove,
+    StandingRecord,
+    FunctionGrant,
+    AccessPolicies,
+    AgencyAdministration,
+    AgreementDraft,
+    AgreementReview,
+    AgreementApprove,
+    InterfaceManage,
+];
+
+/// Open to everyone, since anyone may propose their own signing key. Nodes show only what concerns the caller.
+pub fn routes(routes: Routes) -> Routes {
+    routes.get("/approvals", &[], list).get("/approvals/{id}", &[], show).post("/approvals/{id}", &[], decide)
+}
+
+pub fn path_of(id: &str) -> String {
+    format!("/approvals/{}", encoded(id))
+}
+
+/// The proposals after a page token, and the token of those that were not read.
+async fn read(cx: &Cx, after: &str, include_closed: bool) -> Result<(Vec<Value>, String), Error> {
+    let (mut found, mut next) = (Vec::new(), after.to_owned());
+    for _ in 0..PAGES_MAX {
+        let request = json!({ "page_size": ROWS, "page_token": next, "include_closed": include_closed });
+        let page = cx.call(proposals::LIST, request).await?;
+        found.extend(items(&page["proposals"]).iter().cloned().map(|mut proposal| {
+            // These can be large, and no list shows them.
+            (proposal["text"], proposal["changes"]) = (Value::Null, Value::Null);
+            proposal
+        }));
+        next = text(&page["next_page_token"]).into();
+        if next.is_empty() {
+            break;
+        }
+    }
+    Ok((found, next))
+}
+
+/// How many proposals wait for the user's signature. None if that is not known: the start page must load regardless.
+pub async fn count_waiting(cx: &Cx) -> Option<usize> {
+    if !SIGNERS.iter().any(|function| cx.may(*function)) {
+        return Some(0);
+    }
+    let (open, _) = tokio::time::timeout(COUNT_WAIT, read(cx, "", false)).await.ok()?.ok()?;
+    Some(open.iter().filter(|proposal| proposal["may_approve"] == true).count())
+}
+
+async fn list(cx: Cx) -> Reply {
+    let show = cx.form().get("show");
+    match read(&cx, cx.form().get("after"), show == "closed").await {
+        Ok((mut found, next)) => {
+            found.retain(|proposal| match show {
+                "open" => true,
+                "closed" => proposal["state"] != "open",
+                _ => proposal["may_approve"] == true,
+            });
+            cx.page(LIST, json!({ "proposals": found, "next": next }))
+        }
+        Err(error) => cx.page_with_error(LIST, json!({}), error),
+    }
+}
+
+async fn load(cx: &Cx) -> Result<Value, Error> {
+    cx.call(proposals::GET, json!({ "id": cx.param("id") })).await
+}
+
+async fn show(cx: Cx) -> Reply {
+    cx.page(PROPOSAL, load(&cx).await?)
+}
+
+async fn decide(cx: Cx) -> Reply {
+    match take_step(&cx).await {
+        Ok(confirmation) => cx.done("/approvals", confirmation),
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => match load(&cx).await {
+            Ok(values) => cx.page_with_error(PROPOSAL, values, error),
+            Err(_) => Err(error),
+        },
+    }
+}
+
+async fn take_step(cx: &Cx) -> Result<&'static str, Error> {
+    let (form, id) = (cx.form(), cx.param("id"));
+    match form.get("step") {
+        "approve" => {
+            let answer = cx.call(proposals::APPROVE, json!({ "id": id, "text": form.raw("text") })).await?;
+            Ok(if answer["change"] == "approved" {
+                "The proposal is approved and has taken effect."
+            } else {
+                "Your approval is recorded. The proposal still needs somebody else."
+            })
+        }
+        "reject" => {
+            cx.call(proposals::REJECT, json!({ "id": id, "reason": form.get("reason") })).await?;
+            Ok("The proposal is rejected.")
+        }
+        "withdraw" => {
+            cx.call(proposals::WITHDRAW, json!({ "id": id })).await?;
+            Ok("The proposal is withdrawn.")
+        }
+        _ => Err(Error::invalid("step", "must be approve, reject or withdraw")),
+    }
+}

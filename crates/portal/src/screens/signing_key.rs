@@ -1,0 +1,44 @@
+//! The user's own signing key. The browser creates it; the portal gets only the public key, and proposes it.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use client::rpc::proposals;
+use model::access::people::signing::key_name;
+use model::base::ids::UserId;
+use serde_json::{Value, json};
+
+use super::accounts::input::{public_key, text};
+use super::approvals;
+use crate::web::{Cx, Error, Reply, Routes};
+
+const TEMPLATE: &str = "accounts/signing_key.html";
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.get("/signing-key", &[], form).post("/signing-key", &[], submit)
+}
+
+fn values(cx: &Cx) -> Result<Value, Error> {
+    Ok(json!({ "key_name": key_name(cx.portal.settings.cluster, &UserId::new(&cx.session()?.user)?) }))
+}
+
+async fn form(cx: Cx) -> Reply {
+    cx.page(TEMPLATE, values(&cx)?)
+}
+
+async fn submit(cx: Cx) -> Reply {
+    let mut values = values(&cx)?;
+    if cx.form().get("key").starts_with("PRIVATE+KEY+") {
+        // It must not go back into the page.
+        values["form"] = json!({});
+        let error = Error::invalid("key", "is a private key, which must stay secret; create a new one");
+        return cx.page_with_error(TEMPLATE, values, error);
+    }
+    propose(&cx).await.or_else(|error| cx.page_with_error(TEMPLATE, values, error))
+}
+
+async fn propose(cx: &Cx) -> Reply {
+    let user = cx.session()?.user;
+    let key = STANDARD.encode(public_key(cx, &user)?);
+    let answer = cx.call(proposals::PROPOSE, json!({ "signing_key": { "user": user, "key": key } })).await?;
+    cx.done(&approvals::path_of(text(&answer["id"])), "Your key is proposed. It works once it is approved.")
+}

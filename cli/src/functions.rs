@@ -17,6 +17,11 @@ impl Globals {
         self.has_function(client, function).await.unwrap_or(false)
     }
 
+    /// How many calls to make at once. A user who lacks the function makes one, and so is refused once.
+    pub(crate) async fn at_once(&self, client: &Client, function: Function, wanted: usize) -> usize {
+        if wanted > 1 && self.has_function(client, function).await == Ok(false) { 1 } else { wanted }
+    }
+
     pub(crate) async fn has_function(&self, client: &Client, function: Function) -> Result<bool, ClientError> {
         if self.is_duty(client, function) {
             return Ok(true);
@@ -50,7 +55,9 @@ impl Globals {
             code: code.into(),
             field: None,
             text: format!(
-                "{rule} {code}: this command also needs the function {helper}, so nothing was done: {remedy}"
+                "{rule} {code}: this command also needs the function {helper}, so nothing was done: {remedy}. \
+                 To grant it: `portcullis grant {} --function {helper}`",
+                who.user
             ),
             outcome_unknown: false,
             request_id: None,

@@ -11,6 +11,8 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(crate::install::command::run),
         top_level(commands::cluster::status::run),
         top_level(commands::cluster::recover::run),
+        top_level(commands::cluster::restore::run),
+        top_level(commands::tools::version::run),
         under("crossing", "get", commands::records::crossing::correct::run),
         under("lookout", "update", commands::records::lookout::edits::run),
         under("placement", "status", commands::cluster::repair::run),

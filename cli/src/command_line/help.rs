@@ -1,5 +1,17 @@
 //! The lists of commands in the top-level help.
 
+use std::ffi::OsString;
+
+use clap::{Arg, ArgAction};
+
+/// The commands in `portcullis --help`.
+const EVERYDAY: &[(&str, &[&str])] = &[
+    ("Setting up", &["init", "serve", "join", "playground"]),
+    ("Lists and screening", &["import", "screen", "batch", "find", "lookout"]),
+    ("People and partners", &["user", "partner", "approve"]),
+    ("Running a cluster", &["status", "doctor", "node", "backup"]),
+];
+
 /// Headings in `portcullis --help-all`, each with its commands in display order.
 const GROUPS: &[(&str, &[&str])] = &[
     ("Getting started", &["init", "serve", "join", "playground", "vet", "generate", "replay", "completion", "version"]),
@@ -17,6 +29,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "grant",
             "certify",
             "suspend",
+            "team",
             "role",
             "agency",
             "agreement",
@@ -50,6 +63,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "drill",
             "founding",
             "pki",
+            "authority",
             "root-key",
         ],
     ),
@@ -58,7 +72,23 @@ const GROUPS: &[(&str, &[&str])] = &[
 /// clap cannot group subcommands, so the grouped list is passed as `before_help`.
 const TEMPLATE: &str = "{about}\n\n{usage-heading} {usage}\n\n{before-help}Options:\n{options}{after-help}";
 
-pub(super) fn with_command_list(command: clap::Command) -> clap::Command {
+pub(super) fn flag() -> Arg {
+    Arg::new("help-all").long("help-all").action(ArgAction::HelpLong).help("Print help with every command")
+}
+
+pub(super) fn asks_for_all(arguments: &[OsString]) -> bool {
+    arguments.iter().any(|argument| argument == "--help-all")
+}
+
+/// Makes the help list the everyday commands, and leave out the context file's format.
+pub(super) fn everyday(command: clap::Command) -> clap::Command {
+    let mut sections = Vec::from_iter(EVERYDAY.iter().filter_map(|(heading, names)| section(&command, heading, names)));
+    sections.push("`portcullis --help-all` lists every command, and `portcullis COMMAND --help` explains one.".into());
+    command.before_help(sections.join("\n\n")).after_long_help(None::<&'static str>).help_template(TEMPLATE)
+}
+
+/// Makes the help list every command.
+pub(super) fn complete(command: clap::Command) -> clap::Command {
     let list = command_list(&command);
     command.before_help(list).help_template(TEMPLATE)
 }
@@ -90,7 +120,7 @@ fn section(command: &clap::Command, heading: &str, names: &[&str]) -> Option<Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command_line::command;
+    use crate::command_line::{command, parse_invocation};
 
     #[test]
     fn every_command_is_in_one_group() {
@@ -103,11 +133,21 @@ mod tests {
     }
 
     #[test]
-    fn help_shows_groups_descriptions_and_options() {
-        let help = command().render_help().to_string();
-        for part in ["Officers:\n  screen", "Manage user accounts", "--context", "Exit codes:"] {
-            assert!(help.contains(part), "{part}: {help}");
+    fn help_shows_the_everyday_commands_and_help_all_the_rest() {
+        let [everyday, all] = ["--help", "--help-all"].map(|flag| {
+            let shown = parse_invocation(["portcullis", flag].map(OsString::from)).expect_err(flag);
+            assert_eq!(shown.exit_code(), 0);
+            shown.to_string()
+        });
+        for part in ["Manage user accounts", "--context", "--help-all", "Exit codes:"] {
+            assert!(everyday.contains(part) && all.contains(part), "{part}: {everyday}");
         }
+        assert!(all.contains("Officers:\n  screen") && all.contains("Context file (JSON"), "{all}");
+        let command = command();
+        let names =
+            Vec::from_iter(command.get_subcommands().filter(|it| !it.is_hide_set()).map(clap::Command::get_name));
+        let listed = |help: &str| names.iter().filter(|name| help.contains(&format!("\n  {name} "))).count();
+        assert_eq!((listed(&everyday), listed(&all)), (16, names.len()));
     }
 
     #[test]

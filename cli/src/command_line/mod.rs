@@ -1,23 +1,30 @@
-//! Parses the command line. To the definitions in `args` it adds grouped help, `screen NAME`, and the flags and
-//! subcommands that the released types cannot hold.
+//! Parses the command line. To the definitions in `args` it adds grouped help, positional arguments, common spellings,
+//! and the flags and subcommands that the released types cannot hold.
 
 mod added;
 mod addition;
 mod help;
+mod spellings;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::error::ErrorKind;
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, builder::ArgPredicate, value_parser};
 use cli_base::output::Form;
+use model::base::date::BirthDate;
 
 use crate::args::{Cli, Command};
-use help::with_command_list;
+use crate::commands::screening::subscription;
 
 /// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
 const NAME_WORDS: &str = "name_words";
 
+/// ID of the positional file of `batch` and `subscription create`.
+const INPUT_FILE: &str = "input_file";
+
+const DOB: &str = "dob";
+const USER: &str = "user";
 const STRICT: &str = "strict";
 const SOURCE_IDS: &str = "source-ids";
 
@@ -44,11 +51,15 @@ pub(crate) struct AddedFlags {
     pub strict: bool,
     /// Of `api-key issue`.
     pub source_ids: bool,
+    /// Of `doctor`.
+    pub user: Option<String>,
+    /// Of `query list` and `query report`.
+    pub dob: Option<BirthDate>,
 }
 
 /// The complete command definition.
 pub fn command() -> clap::Command {
-    with_command_list(with_additions(released_command()))
+    help::everyday(with_additions(released_command()))
 }
 
 /// The definition for completion scripts, which have no use for grouped help or `screen NAME`.
@@ -60,7 +71,18 @@ fn with_additions(command: clap::Command) -> clap::Command {
     let switch =
         |name: &'static str, help: &'static str| Arg::new(name).long(name).action(ArgAction::SetTrue).help(help);
     let command = added::all().iter().fold(command, |command, addition| addition.add_to(command));
-    command.mut_subcommands(|sub| match sub.get_name() {
+    let command = command.arg(help::flag()).mut_subcommands(|sub| match sub.get_name() {
+        "doctor" => {
+            let help = "Check instead whether this user can do their job; another's account needs user-view";
+            sub.arg(
+                Arg::new(USER).long(USER).value_name("NAME").conflicts_with_all(["data_dir", "list_days"]).help(help),
+            )
+        }
+        "query" => sub.mut_subcommands(|verb| {
+            let help = "Date of birth of a traveller, or its year or month; shortens pages, and needs --name";
+            let dob = Arg::new(DOB).long(DOB).value_name("D").requires("name").help(help);
+            verb.arg(dob.value_parser(|text: &str| text.parse::<BirthDate>().map_err(|error| error.reason)))
+        }),
         "lane" => {
             let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
                         with a warning";
@@ -76,7 +98,8 @@ fn with_additions(command: clap::Command) -> clap::Command {
             issue.arg(switch(SOURCE_IDS, help))
         }),
         _ => sub,
-    })
+    });
+    spellings::apply(command)
 }
 
 /// The part of the definition that [`Cli`] can hold.
@@ -86,29 +109,56 @@ fn released_command() -> clap::Command {
         .num_args(1..)
         .conflicts_with("name")
         .help("Name to screen, as an alternative to --name; put it before the flags");
-    with_command_list(Cli::command().mut_subcommand("screen", |screen| screen.arg(name)))
+    Cli::command()
+        .mut_subcommand("screen", |screen| screen.arg(name))
+        .mut_subcommand("batch", with_input_file)
+        .mut_subcommand("subscription", |group| group.mut_subcommand("create", with_input_file))
+}
+
+fn with_input_file(command: clap::Command) -> clap::Command {
+    let file = Arg::new(INPUT_FILE)
+        .value_name("FILE")
+        .value_parser(value_parser!(PathBuf))
+        .conflicts_with("input")
+        .help("The travellers, as an alternative to --in");
+    // The released type needs a value, which `cli_from` replaces.
+    command.arg(file).mut_arg("input", |input| {
+        input.required(false).required_unless_present(INPUT_FILE).default_value_if(
+            INPUT_FILE,
+            ArgPredicate::IsPresent,
+            "-",
+        )
+    })
 }
 
 /// Parses arguments, starting with the program name. A flag or subcommand that [`Cli`] cannot hold is an error.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
-    cli_from(&released_command().try_get_matches_from(arguments)?)
+    cli_from(&help::complete(released_command()).try_get_matches_from(arguments)?)
 }
 
 /// As [`parse`], for the complete definition.
 #[doc(hidden)]
 pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result<Invocation, clap::Error> {
-    let matches = command().try_get_matches_from(arguments)?;
+    let arguments = Vec::from_iter(arguments);
+    let definition = || match help::asks_for_all(&arguments) {
+        true => help::complete(with_additions(released_command())),
+        false => command(),
+    };
+    let mut matches = definition().try_get_matches_from(&arguments)?;
+    if let Some(arguments) = spellings::without_replacing(&arguments, &matches) {
+        matches = definition().try_get_matches_from(arguments)?;
+    }
     let added = added::all().into_iter().find_map(|addition| addition.parse(&matches).transpose());
     let action = if let Some(parsed) = added {
         Action::Added(parsed?)
     } else {
-        let is_set = |path: &[&str], flag: &str| {
-            let leaf = path.iter().try_fold(&matches, |parent, name| parent.subcommand_matches(name));
-            leaf.is_some_and(|leaf| leaf.get_flag(flag))
-        };
+        let is_set = |path: &[&str], flag: &str| leaf(&matches, path).is_some_and(|leaf| leaf.get_flag(flag));
+        let query = leaf(&matches, &["query"]).and_then(ArgMatches::subcommand);
         let flags = AddedFlags {
             strict: is_set(&["lane"], STRICT) || is_set(&["primary", "dispose"], STRICT),
             source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
+            user: leaf(&matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
+            dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
         };
         Action::Released(Box::new(cli_from(&matches)?.command), flags)
     };
@@ -120,6 +170,10 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
     })
 }
 
+fn leaf<'a>(matches: &'a ArgMatches, path: &[&str]) -> Option<&'a ArgMatches> {
+    path.iter().try_fold(matches, |parent, name| parent.subcommand_matches(name))
+}
+
 fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
     let mut cli = Cli::from_arg_matches(matches)?;
     if let Command::Screen(args) = &mut cli.command
@@ -127,6 +181,18 @@ fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
         && let Some(name) = positional_name(screen)?
     {
         args.name = Some(name);
+    }
+    let input = match &mut cli.command {
+        Command::Batch(args) => leaf(matches, &["batch"]).zip(Some(&mut args.input)),
+        Command::Subscription(subscription::Command::Create(args)) => {
+            leaf(matches, &["subscription", "create"]).zip(Some(&mut args.input))
+        }
+        _ => None,
+    };
+    if let Some((leaf, input)) = input
+        && let Some(file) = leaf.get_one::<PathBuf>(INPUT_FILE)
+    {
+        input.clone_from(file);
     }
     Ok(cli)
 }
@@ -181,6 +247,41 @@ mod tests {
         assert_eq!((it.context, it.identity, it.output), (Some("C".into()), Some("U".into()), Form::Json));
         assert!(matches!(invocation("portcullis lookout pending").action, Action::Added(_)));
         assert!(matches!(invocation("portcullis lookout history 00").action, Action::Released(..)));
+    }
+
+    #[test]
+    fn what_a_newcomer_guesses_is_accepted() {
+        for line in [
+            "version",
+            "restore approve P",
+            "restore plan --from B --help",
+            "manifest list",
+            "user create lee --role officer --port 2404",
+            "lookout add --name N --reason R --action refer",
+            "subscription add F --until 2027-01-01",
+            "crossing list --port 2404 --since 2026-01-01 --until 2026-02-01",
+            "report traffic --since 2026-01-01 --until 2026-01-31",
+            "notice list --page-size 5",
+        ] {
+            invocation(&format!("portcullis {line}"));
+        }
+        let Action::Released(_, flags) = invocation("portcullis query list --name N --birth-date 1970").action else {
+            panic!("not a released command")
+        };
+        assert_eq!(flags.dob, "1970".parse().ok());
+    }
+
+    #[test]
+    fn batch_takes_its_file_with_or_without_a_flag() {
+        for file in ["F", "--in F"] {
+            let Ok(Command::Batch(args)) = parsed(&format!("portcullis batch {file} --out O")) else {
+                panic!("{file}")
+            };
+            assert_eq!(args.input, PathBuf::from("F"));
+        }
+        for wrong in ["--out O", "F --in G --out O"] {
+            assert_eq!(parsed(&format!("portcullis batch {wrong}")).expect_err(wrong).exit_code(), 2);
+        }
     }
 
     #[test]

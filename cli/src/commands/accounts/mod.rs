@@ -9,6 +9,7 @@ pub mod memorandum;
 pub mod personal;
 pub mod personnel;
 pub mod policy;
+pub(crate) mod readiness;
 pub mod register;
 pub mod role;
 pub mod sign_on;
@@ -21,6 +22,7 @@ use cli_base::error::CliError;
 use cli_base::output::note;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::access::function::Function;
+use model::base::error::RefusalCode;
 use model::base::ids::RequestId;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 
@@ -72,6 +74,8 @@ impl Versioned {
             Err(error) => {
                 if error.outcome_unknown {
                     note(format!("repeat it with --request-id {request_id} --expected-version {version}"));
+                } else if version == 0 && error.code == RefusalCode::StaleVersion.code() {
+                    note("it exists already, and was not changed");
                 }
                 Err(error.into())
             }

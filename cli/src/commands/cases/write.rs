@@ -39,6 +39,8 @@ pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let (client, request_id) = client_of(globals, typed)?;
     resolve_parent(globals, &client, function_of(typed), &mut message.parent).await?;
     message.request_id = request_id.clone();
+    // The creator need not be in its classes, and reading a hidden case would count against them.
+    let is_for_classes = message.labels.iter().any(|label| label.starts_with("C:"));
     let answer = match typed.kind {
         RecordKind::Redress => client.open_redress(message).await?,
         _ => client.create_case(message).await?,
@@ -47,7 +49,7 @@ pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let changed = Changed { number: number_of(id.parse()?), change: Change::new(answer, request_id), record: None };
     globals.output.show(&changed, Changed::to_text)?;
     // Totals, terms and deadlines come from the cluster. The case exists by now, so this must not fail the command.
-    if globals.output.form() == Form::Text && globals.may_use(&client, Function::RecordView).await {
+    if globals.output.form() == Form::Text && !is_for_classes && globals.may_use(&client, Function::RecordView).await {
         match client.get_case(v1::GetCaseRequest { id, version: 0 }).await {
             Ok(case) => globals.output.line(describe(&case).trim_end())?,
             Err(error) => note(format!("warning: the case was created, but cannot be shown: {error}")),

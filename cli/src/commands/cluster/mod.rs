@@ -8,6 +8,7 @@ pub mod placement;
 pub mod rebalance;
 pub(crate) mod recover;
 pub(crate) mod repair;
+pub(crate) mod restore;
 pub mod root_key;
 pub mod slots;
 pub(crate) mod status;

@@ -50,7 +50,9 @@ are only warnings.
 Examples:
   portcullis doctor
   portcullis doctor --data-dir /var/lib/portcullis --node-id 3      # why does this node not start?
-JSON: {\"findings\":[{\"severity\":\"fault\"|\"warning\",\"code\",\"node\"|null,\"what\",\"remedy\"}],\"unseen\":[...]}"
+  portcullis doctor --user lee                                      # can Lee do their job?
+JSON: {\"findings\":[{\"severity\":\"fault\"|\"warning\",\"code\",\"node\"|null,\"what\",\"remedy\"}],\"unseen\":[...]}
+With --user: {\"user\",\"ready\",\"built_in_roles\",\"findings\":[...],\"passed\":[{\"code\",\"what\"}]}"
 )]
 pub struct Doctor {
     /// Check every row in a stopped node's data directory instead; needs no context or key.

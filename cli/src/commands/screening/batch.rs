@@ -79,7 +79,7 @@ rest continue. The same command resumes an interrupted run; an --out file from a
 Each query is audited. The command needs the function batch-vetting, and finds only records that you may see.
 
 Examples:
-  portcullis batch --in travellers.xlsx --report results.xlsx
+  portcullis batch travellers.xlsx --report results.xlsx
   portcullis batch --in travellers.csv --out answers.ndjson --concurrency 16";
 
 /// Fails if the input or the report path is unusable, and removes an earlier report. A pipe is left unread.
@@ -126,6 +126,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         few @ ..STREAM_CONCURRENCY => (few, 1),
         many => (STREAM_ROWS, (many / STREAM_CONCURRENCY).min(STREAMS_MAX)),
     };
+    let streams = globals.at_once(&client, Function::BatchVetting, streams).await;
     let answers = ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| screen(&client, rows));
     let mut answers = std::pin::pin!(answers.buffered(streams).flat_map(futures_util::stream::iter));
     while let Some(screened) = answers.next().await {

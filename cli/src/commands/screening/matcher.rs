@@ -164,7 +164,8 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
             Ok((number, ask(client, number, question, (first, second, purpose)).await?))
         }
     });
-    let mut answers = std::pin::pin!(asked.buffered(CONCURRENCY));
+    let at_once = globals.at_once(client, Function::MatchingCompare, CONCURRENCY).await;
+    let mut answers = std::pin::pin!(asked.buffered(at_once));
     let (mut summary, mut progress) = (Summary::default(), Progress::new("compare", 0));
     while let Some(answer) = answers.next().await {
         let (row, difference) = answer.map_err(|error: CliError| error)?;

@@ -4,9 +4,13 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
+use cli_base::system::SystemClock;
 use client::v1;
 use model::access::function::Function;
+use model::base::date::BirthDate;
 use model::base::limits::PAGE_MAX;
+use model::base::time::Clock;
+use model::identity::mrz;
 
 use crate::commands::audit::refuse_behind;
 use crate::commands::records::crossing::{PAGE_SHOWN, Period};
@@ -104,24 +108,50 @@ impl From<Wanted> for v1::QueriesRequest {
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    run_with(globals, command, None).await
+}
+
+/// As [`run`], with `--dob`.
+pub(crate) async fn run_with(globals: &Globals, command: Command, dob: Option<BirthDate>) -> Result<(), CliError> {
     match command {
         Command::List(List { wanted, page_size, page_token }) => {
             let message = v1::QueriesRequest { page_size, page_token, ..wanted.into() };
-            let page = Page::from(globals.client_for(Function::QueryHistory)?.queries(message).await?);
+            let page = page_of(globals.client_for(Function::QueryHistory)?.queries(message).await?, dob);
             warn_of_behind(&page.behind);
             globals.output.show(&page, Page::to_text)
         }
-        Command::Report(Report { wanted, out }) => report(globals, wanted.into(), &out).await,
+        Command::Report(Report { wanted, out }) => report(globals, (wanted.into(), dob), &out).await,
     }
 }
 
-async fn report(globals: &Globals, mut message: v1::QueriesRequest, out: &Path) -> Result<(), CliError> {
+/// The API cannot filter queries by birth date, so it is done here.
+fn page_of(mut response: v1::QueriesResponse, dob: Option<BirthDate>) -> Page {
+    if let Some(wanted) = dob {
+        response.queries.retain(|query| query.travellers.iter().any(|traveller| may_be_born(traveller, wanted)));
+    }
+    response.into()
+}
+
+/// Whether the date that was typed, or the one that was scanned, overlaps the wanted one.
+fn may_be_born(traveller: &v1::Traveller, wanted: BirthDate) -> bool {
+    let span = |date: BirthDate| (date.from.first_day(), date.to.unwrap_or(date.from).last_day());
+    let scanned = mrz::read(&traveller.mrz, SystemClock.now()).ok().and_then(|zone| zone.birth_date);
+    let dates = [traveller.birth_date.parse().ok(), scanned.map(BirthDate::exact)];
+    let (first, last) = span(wanted);
+    dates.into_iter().flatten().map(span).any(|(from, to)| from <= last && first <= to)
+}
+
+async fn report(
+    globals: &Globals,
+    (mut message, dob): (v1::QueriesRequest, Option<BirthDate>),
+    out: &Path,
+) -> Result<(), CliError> {
     let (client, failed) = (globals.client_for(Function::QueryHistory)?, |error| CliError::path(out, error));
     let mut file = tempfile::NamedTempFile::new_in(out.parent().unwrap_or(out)).map_err(failed)?;
     file.write_all(&csv([COLUMNS.map(String::from)])?).map_err(failed)?;
     let mut totals = Totals::default();
     loop {
-        let page = Page::from(client.queries(message.clone()).await?);
+        let page = page_of(client.queries(message.clone()).await?, dob);
         refuse_behind(&page.behind)?;
         file.write_all(&csv(page.queries.iter().map(Query::cells))?).map_err(failed)?;
         page.queries.iter().for_each(|query| totals.add(query));
@@ -130,4 +160,20 @@ async fn report(globals: &Globals, mut message: v1::QueriesRequest, out: &Path) 
     }
     file.persist(out).map_err(|error| failed(error.error))?;
     globals.output.show(&totals, |totals| format!("{}: {totals}", out.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_birth_date_matches_what_was_typed_or_scanned() {
+        let typed = v1::Traveller { birth_date: "1974-08".into(), ..Default::default() };
+        let zone = "P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36UTO7408122F1204159ZE184226B<<<<<10";
+        let scanned = v1::Traveller { mrz: zone.into(), ..Default::default() };
+        for traveller in [typed, scanned] {
+            let matches = |date: &str| may_be_born(&traveller, date.parse().expect(date));
+            assert_eq!(["1974-08-12", "1974", "1974-09-12", "1975"].map(matches), [true, true, false, false]);
+        }
+    }
 }

@@ -5,3 +5,4 @@ pub mod generate;
 pub mod playground;
 pub mod portal;
 pub mod replay;
+pub(crate) mod version;

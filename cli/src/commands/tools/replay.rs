@@ -20,6 +20,7 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::commands::records::{document, import};
 use crate::context::Globals;
+use crate::functions::ASK;
 use crate::replay::day::Day;
 use crate::replay::scenes::{Scene, manifest, scenes};
 use crate::replay::secondary::{Outcomes, Referral, referrals};
@@ -87,7 +88,11 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if secondary {
         // Fails now, and not after the day, if the cluster or the account has no secondary inspection.
         let request = v1::QueueRequest { page_size: 1, ..Default::default() };
-        globals.client_for(Function::SecondaryInspect)?.secondary_queue(request).await?;
+        let officer = globals.client_for(Function::SecondaryInspect)?;
+        officer.secondary_queue(request).await?;
+        for helper in [Function::CaseWrite, Function::OverrideRecord, Function::RecordView] {
+            globals.require(&officer, (Function::SecondaryInspect, helper), ASK).await?;
+        }
     }
     if !no_load {
         load(globals, &dir).await?;
@@ -95,7 +100,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let clients = (0..concurrency.min(CLIENTS_MAX)).map(|_| globals.client_for(Function::PrimaryQuery));
     let clients = clients.collect::<Result<Vec<Client>, CliError>>()?;
     if let Some(client) = clients.first() {
-        caught_up(client).await;
+        if dispose || secondary {
+            globals.require(client, (Function::PrimaryQuery, Function::CrossingRecord), ASK).await?;
+        }
+        caught_up(client).await?;
     }
     let started = Instant::now();
     let (sender, receiver) = mpsc::channel(usize::from(concurrency) * 2);
@@ -120,7 +128,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         degraded += u64::from(answer.as_ref().map(Completeness::of) == Some(Completeness::Degraded));
         day.take(&scene, answer, took);
         if let Some(error) = failure {
-            if in_a_row == FAILURES_IN_A_ROW_MAX {
+            if in_a_row == FAILURES_IN_A_ROW_MAX || error.counts_against_account() {
                 return Err(error.into());
             }
             if day.errors <= FAILURES_TOLD_MAX {
@@ -165,11 +173,12 @@ async fn work(globals: &Globals, referrals: &[Referral], errors: &mut u64) -> Re
     let (mut outcomes, mut failures) = (Outcomes { opened: referrals.len() as u64, ..Outcomes::default() }, 0);
     let mut progress = Progress::new("secondary", outcomes.opened);
     let inspections = futures_util::stream::iter(referrals).map(|referral| referral.work(&officer, &supervisor));
-    let mut inspections = pin!(inspections.buffer_unordered(INSPECTIONS_AT_ONCE));
+    let at_once = globals.at_once(&supervisor, Function::CaseApprove, INSPECTIONS_AT_ONCE).await;
+    let mut inspections = pin!(inspections.buffer_unordered(at_once));
     while let Some(result) = inspections.next().await {
         match result {
             Ok(records) => records.into_iter().for_each(|record| outcomes.count(record)),
-            Err(error) if failures == FAILURES_TOLD_MAX => return Err(error.into()),
+            Err(error) if failures == FAILURES_TOLD_MAX || error.counts_against_account() => return Err(error.into()),
             Err(error) => {
                 failures += 1;
                 progress.note(&format!("secondary inspection: {error}"));
@@ -213,18 +222,23 @@ async fn load_documents(globals: &Globals, path: PathBuf) -> Result<(), CliError
 }
 
 /// Waits until every node has the imports. A linearizable answer reflects all writes acknowledged before it.
-async fn caught_up(client: &Client) {
+async fn caught_up(client: &Client) -> Result<(), CliError> {
     let question = v1::ScreenRequest {
         document: "NOBODY000".to_string(),
         freshness: "linearizable".to_string(),
         ..v1::ScreenRequest::default()
     };
     for node in client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)) {
-        if let Err(error) = node.screen(question.clone()).await {
+        match node.screen(question.clone()).await {
+            Ok(_) => {}
+            Err(error) if error.counts_against_account() => return Err(error.into()),
             // The lanes use the other nodes.
-            note(format!("{} may not have the imported data yet: {error}", node.config().endpoints.join(", ")));
+            Err(error) => {
+                note(format!("{} may not have the imported data yet: {error}", node.config().endpoints.join(", ")))
+            }
         }
     }
+    Ok(())
 }
 
 /// Reads the calls, each with the time after which it is due.

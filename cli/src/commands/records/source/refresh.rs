@@ -104,11 +104,16 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
         match refresh(globals, (&args, &tokens), &info, &mut line).await {
             Ok(validators) => record.validators = validators,
+            // Recording the failure, and the other sources, would be refused too.
+            Err(Failure::Import(CliError::Client(error))) if error.counts_against_account() => return Err(error.into()),
             Err(failure) => (record.error, line.error) = (failure.for_the_cluster(), Some(failure.to_string())),
         }
         if !args.guards.dry_run
             && let Err(error) = super::importer(globals, &info.source)?.record_refresh(record).await
         {
+            if error.counts_against_account() {
+                return Err(error.into());
+            }
             line.error.get_or_insert(error.to_string());
         }
         if line.error.is_some() {

@@ -22,7 +22,7 @@ use crate::context::Globals;
 pub struct Args {
     /// The travellers, as for `batch`: up to 50,000 rows.
     #[arg(long = "in", value_name = "FILE")]
-    input: PathBuf,
+    pub(crate) input: PathBuf,
     /// The last day (UTC), at most 366 days ahead.
     #[arg(long, value_name = "YYYY-MM-DD")]
     until: String,

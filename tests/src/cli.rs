@@ -18,6 +18,8 @@ const COMMAND_MAX: Duration = Duration::from_secs(90);
 pub struct Cli {
     context: Option<PathBuf>,
     clock: Option<MovedClock>,
+    /// The working directory, and the ports that `init` and `join` may take.
+    inside: Option<(PathBuf, String)>,
 }
 
 /// A command that ended.
@@ -42,12 +44,16 @@ impl Cli {
 
     /// Commands with a context file.
     pub fn with_context(path: &Path) -> Self {
-        Self { context: Some(path.to_path_buf()), clock: None }
+        Self { context: Some(path.to_path_buf()), ..Self::default() }
     }
 
     /// Commands that run by another clock, if there is one.
     pub(crate) fn by(self, clock: Option<MovedClock>) -> Self {
         Self { clock, ..self }
+    }
+
+    pub(crate) fn inside(self, dir: &Path, ports: String) -> Self {
+        Self { inside: Some((dir.to_path_buf(), ports)), ..self }
     }
 
     /// Runs `portcullis --output json ARGUMENTS` to its end.
@@ -64,6 +70,9 @@ impl Cli {
         command.env_remove("PORTCULLIS_CONTEXT");
         if let Some(context) = &self.context {
             command.arg("--context").arg(context);
+        }
+        if let Some((dir, ports)) = &self.inside {
+            command.current_dir(dir).env("PORTCULLIS_PORTS", ports);
         }
         if let Some(clock) = &self.clock {
             clock.run(&mut command);

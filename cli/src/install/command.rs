@@ -320,7 +320,10 @@ mod tests {
             date_of("--flag", &Vec::from_iter(given.iter().map(|it| it.to_string())), &users, user).ok()
         };
         let given = ["2026-01-01", "bob=2026-02-02"];
-        assert_eq!([date(&given, "ann"), date(&given, "bob")], ["2026-01-01", "2026-02-02"].map(|it| Some(it.into())));
+        assert_eq!(
+            [date(&given, "ann"), date(&given, "bob")],
+            ["2026-01-01", "2026-02-02"].map(|it| Some(String::from(it)))
+        );
         assert_eq!(date(&["eve=2026-01-01"], "ann"), None);
         assert_eq!(date(&["2026-01-01", "2026-02-02"], "ann"), None);
     }

@@ -55,9 +55,6 @@ pub(crate) fn banner(context: &Context, file: &Path) -> Result<Option<String>, C
 pub(crate) fn remember(file: &Path, digest: &str) -> Result<(), CliError> {
     // Not `Context::read`, which resolves the paths.
     let mut context: Context = read_json(file)?;
-    if context.acknowledges.as_deref() != Some(ASK) {
-        return Ok(());
-    }
     context.acknowledges = Some(digest.to_string());
     write_atomically(file, context.to_text()?.as_bytes())
 }

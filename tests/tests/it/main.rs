@@ -49,6 +49,7 @@ mod import;
 mod input_limits;
 mod inquiries;
 mod inspector;
+mod install;
 mod islands;
 mod jobs;
 mod keys;

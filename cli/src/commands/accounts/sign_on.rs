@@ -165,8 +165,9 @@ struct Row {
 
 pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
     // This command asks for the banner itself.
-    let file = globals.context_path()?;
-    let client = Context { acknowledges: None, ..globals.acting()? }.client(file)?;
+    let (file, context) = (globals.context_path()?, globals.acting()?);
+    let is_first = context.acknowledges.as_deref() == Some(consent::ASK);
+    let client = Context { acknowledges: None, ..context }.client(file)?;
     let banner = client.banner().await?;
     let digest = match args.acknowledge {
         Some(digest) if digest == banner.sha256 => digest,
@@ -181,7 +182,9 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
         }
     };
     let begun = client.log_on(&digest, args.factors.read()?).await?;
-    consent::remember(file, &digest)?;
+    if is_first {
+        consent::remember(file, &digest)?;
+    }
     let user = client.config().user.clone();
     let begun = Begun { user, ends_at: begun.ends_at, idle_seconds: begun.idle_seconds };
     globals.output.show(&begun, |begun| format!("{} is logged on until {} at the latest", begun.user, begun.ends_at))

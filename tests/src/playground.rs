@@ -138,7 +138,10 @@ impl Playground {
         command.arg("--data-dir").arg(self.data_dir()).arg("--ready-file").arg(self.ready_file());
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
         // The portal's API key would add an agency, sessions and audit events; tests/browser covers it.
-        command.arg("--no-portal").args(flags);
+        if !flags.contains(&"--portal-port") {
+            command.arg("--no-portal");
+        }
+        command.args(flags);
         command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range()).envs(self.options.env.iter().copied());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());

@@ -70,12 +70,12 @@ pub(super) async fn serve(
     let (groups, stopping) = (parts.groups.clone(), parts.stopping.clone());
     let (health_reporter, health) = tonic_health::server::health_reporter();
     tokio::spawn(keep_health(health_reporter, node_health, parts.island.clone(), stopping.clone()));
-    let reflection = tonic_reflection::server::Builder::configure()
-        .register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS)
-        .build_v1();
-    let reflection = match reflection {
-        Ok(reflection) => reflection,
-        Err(error) => {
+    let described =
+        || tonic_reflection::server::Builder::configure().register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS);
+    // Python's reflection client knows only v1alpha.
+    let (reflection, older_reflection) = match (described().build_v1(), described().build_v1alpha()) {
+        (Ok(current), Ok(older)) => (current, older),
+        (Err(error), _) | (_, Err(error)) => {
             unserved.get_or_init(|| error.to_string());
             return;
         }
@@ -99,7 +99,8 @@ pub(super) async fn serve(
     let peers = PeerServer::new(PeerService::new(groups))
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
-    let routes = routes.add_service(peers).add_service(pipes).add_service(health).add_service(reflection);
+    let routes = routes.add_service(peers).add_service(pipes).add_service(health);
+    let routes = routes.add_service(reflection).add_service(older_reflection);
     // Without it the HTTP library reads the machine's own clock for this header.
     let dated = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));

@@ -75,6 +75,19 @@ fn reflection_names_every_service() {
     assert!(!names.iter().any(|name| name.contains("Peer")), "the peers' protocol is nobody's else: {names:?}");
 }
 
+#[test]
+fn reflection_is_also_served_as_v1alpha() {
+    use tonic_reflection::pb::v1alpha as older;
+    let answer = Cluster::start().run(1, async |channel| {
+        let message_request = Some(older::server_reflection_request::MessageRequest::ListServices(String::new()));
+        let asked =
+            futures_util::stream::iter([older::ServerReflectionRequest { host: String::new(), message_request }]);
+        let mut client = older::server_reflection_client::ServerReflectionClient::new(channel);
+        client.server_reflection_info(asked).await.unwrap().into_inner().message().await.unwrap().unwrap()
+    });
+    assert!(format!("{answer:?}").contains("portcullis.v1.Screening"), "{answer:?}");
+}
+
 async fn events(channel: &Channel) -> Vec<v1::AuditEvent> {
     let read = v1::ReadAuditRequest { limit: 1_000, ..Default::default() };
     AuditClient::new(channel.clone()).read(asked(read)).await.unwrap().into_inner().events

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use portcullis_tests::{Playground, binary, wait_for, workspace_root};
+use portcullis_tests::{Playground, PlaygroundOptions, binary, wait_for, workspace_root};
 
 use crate::inspector::blocks;
 
@@ -91,6 +91,10 @@ fn run(playground: &Playground, page: &str, text: &str) -> usize {
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
     let (mut names, mut commands) = (Names::new(), 0);
     for block in blocks(text) {
+        if let Some(file) = block.info.strip_prefix("python ") {
+            std::fs::write(dir.join(file), &block.text).unwrap();
+            continue;
+        }
         let (patience, succeeds) = match block.info {
             "console" => (Duration::ZERO, true),
             "console fails" => (Duration::ZERO, false),
@@ -106,6 +110,7 @@ fn run(playground: &Playground, page: &str, text: &str) -> usize {
                 let mut bash = playground.on_its_clock(Command::new("bash"));
                 bash.args(["-u", "-o", "pipefail", "-c", &format!("exec 2>&1\n{command}")]).current_dir(&dir);
                 bash.env("PATH", &path).env("PORTCULLIS_CONTEXT", playground.data_dir().join("context.json"));
+                bash.env("PYTHONPATH", workspace_root().join("clients/python")).env("PYTHONDONTWRITEBYTECODE", "1");
                 let output = bash.envs(&names).stdin(Stdio::null()).output().unwrap();
                 let said = String::from_utf8_lossy(&output.stdout).into_owned();
                 assert_eq!(output.status.success(), succeeds, "{page}: {command}\n{said}");
@@ -144,6 +149,13 @@ fn a_supervisors_day_goes_as_its_page_says() {
 #[test]
 fn a_partners_first_hour_of_json_over_http_goes_as_its_page_says() {
     follow(&Playground::start(), "partner.md");
+}
+
+#[test]
+fn the_programs_of_the_python_tutorial_print_what_its_page_says() {
+    let mut playground = Playground::prepare(PlaygroundOptions::default());
+    playground.start_with_flags(&["--portal-port", "0"]);
+    assert_eq!(run(&playground, "python.md", &read("tutorials/python.md")), 2);
 }
 
 #[test]

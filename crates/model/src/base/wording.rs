@@ -45,6 +45,10 @@ const ANSWERS: &[Phrase] = &[
 
 /// Phrases in refusals, and in the validation errors that refusals quote. These can change freely.
 const ERRORS: &[Phrase] = &[
+    (
+        "time, so it cannot be known whether it was applied",
+        "time, so it is unknown whether it was applied; an id starts with its time in milliseconds, and cannot be a UUID",
+    ),
     ("signs of life are recorded by the cluster alone", "session activity can only be recorded by the cluster"),
     ("it would hide the one looked for", "it would hide the listed person"),
     (

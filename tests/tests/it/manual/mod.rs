@@ -1,14 +1,18 @@
 //! The manual's links, index, code lists and Rust example agree with the repository.
 
+#[allow(dead_code, reason = "the test calls `run` in place of `main`")]
 mod example;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use model::access::session::BANNER;
 use model::audit::event::{EventKind, ReleasedBy, Verdict};
 use model::records::change::ChangeKind;
 use portcullis_tests::{Playground, workspace_root};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
+use crate::inspector::blocks;
 
 /// Build output and third-party files.
 const FOREIGN_FOLDERS: [&str; 3] = ["target", "node_modules", "uswds"];
@@ -136,14 +140,15 @@ fn the_verification_script_knows_every_code_of_an_event() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_example_of_the_client_guide_screens_travellers() {
+async fn the_program_of_the_rust_tutorial_prints_what_its_page_says() {
+    let page = read("docs/start/tutorials/rust.md");
+    let texts = |info: &str| -> Vec<String> {
+        blocks(&page).into_iter().filter(|block| block.info == info).map(|block| block.text).collect()
+    };
     let (_, code) = include_str!("example.rs").split_once("\n\n").unwrap();
-    assert!(read("docs/integrate/grpc-and-rust.md").contains(code), "the page differs from example.rs");
+    assert_eq!(texts("rust").join("\n"), code, "the page differs from example.rs");
 
-    let playground = Playground::start();
-    playground.cli().json(&["lookout", "create", "--name", "Ivan Petrov", "--action", "refer", "--reason", "warrant"]);
-    playground.caught_up();
-    let client = example::connect(playground.context().endpoints(), &playground.path("data/pki")).await.unwrap();
-    assert!(!example::is_clear(&client, "Iwan Petrow").await.unwrap());
-    assert!(example::is_clear(&client, "Olga Sorokina").await.unwrap());
+    let (playground, mut printed) = (Playground::start(), Vec::new());
+    example::run(&playground.data_dir(), &mut printed).await.unwrap();
+    assert_eq!(String::from_utf8(printed).unwrap(), format!("{BANNER}\n{}", texts("text").concat()));
 }

@@ -1,0 +1,249 @@
+"""The client: sign-on, failover and the typed calls."""
+
+import json
+import random
+import re
+import ssl
+import threading
+import time
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from enum import Enum, auto
+from os import PathLike
+from typing import Self
+
+from .answers import Banner, Change, Inspection, Json, Screening
+from .errors import OutcomeUnknown, PortcullisError, Unavailable
+from .request_ids import check_request_id, new_request_id
+from .transport import Endpoint, Failure
+
+File = str | PathLike[str]
+
+# The calls that change nothing. Any other without a request id is sent once.
+READ = re.compile(r"[a-z-]+/((get|list|history|screen|explain|find|status)(-[a-z-]+)?|banner|who-am-i)|primary/inspect")
+# Waiting does not cure these, so each endpoint is tried once.
+LASTING_CODES = ("tls", "internal")
+ATTEMPT_SECONDS_MAX = 60.0
+FIRST_PAUSE_SECONDS, PAUSE_SECONDS_MAX = 0.05, 1.0
+RENEWALS_MAX = 3
+
+
+class Effect(Enum):
+    """What repeating a call would do."""
+
+    HARMLESS = auto()
+    ONCE_BY_ID = auto()
+    UNSAFE = auto()
+
+
+@dataclass(frozen=True)
+class Identity:
+    """The holder of a certificate, where they work, and the purpose that the audit log records."""
+
+    user: str
+    agency: str
+    port: str
+    purpose: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Traveller:
+    """A machine-readable zone, or what was typed. `document` is [KIND:]NUMBER[:COUNTRY]."""
+
+    mrz: str = ""
+    name: str = ""
+    birth_date: str = ""
+    nationality: str = ""
+    document: str = ""
+
+
+class Client:
+    """Threads may share one. `timeout` limits a call with all its attempts, and `attempt_timeout` each, in seconds."""
+
+    timeout = 30.0
+    attempt_timeout = 5.0
+
+    def __init__(self, endpoints: str | Sequence[str], tls: ssl.SSLContext, headers: dict[str, str]) -> None:
+        """Use `with_certificate` or `with_api_key`, unless you need a TLS context of your own."""
+        addresses = [endpoints] if isinstance(endpoints, str) else endpoints
+        if not addresses:
+            raise ValueError("at least one endpoint is needed")
+        for name, value in headers.items():
+            if not (value and value.isascii() and value.isprintable()):
+                raise ValueError(f"{name}: must be printable ASCII, and not empty")
+        self._endpoints = [Endpoint(address, tls) for address in addresses]
+        self._headers = headers
+        self._current = 0
+        self._accepted: str | None = None
+        self._session: str | None = None
+        self._logging_on = threading.Lock()
+
+    @classmethod
+    def with_certificate(
+        cls, nodes: str | Sequence[str], identity: Identity, *, ca: File, certificate: File, key: File
+    ) -> Self:
+        """A client of the nodes. A person must then `log_on`; a system need not."""
+        tls = ssl.create_default_context(cafile=ca)
+        tls.minimum_version = ssl.TLSVersion.TLSv1_3
+        tls.load_cert_chain(certificate, key)
+        return cls(nodes, tls, {f"portcullis-{name}": value for name, value in asdict(identity).items()})
+
+    @classmethod
+    def with_api_key(
+        cls, portals: str | Sequence[str], key: str, *, ca: File | None = None, purpose: str | None = None
+    ) -> Self:
+        """A client of one or more portals. Without `ca`, the system's CAs are trusted."""
+        headers = {"authorization": f"ApiKey {key.strip()}"} | ({"portcullis-purpose": purpose} if purpose else {})
+        return cls(portals, ssl.create_default_context(cafile=ca), headers)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        # A session that no node hears of again ends after 15 minutes.
+        with suppress(PortcullisError):
+            self.log_off()
+
+    def banner(self) -> Banner:
+        """The notice to show a person before they log on."""
+        answer = self.call("sessions/banner")
+        return Banner(answer["text"], answer["sha256"])
+
+    def log_on(self, banner_sha256: str) -> None:
+        """Accepts the banner with this digest. From now on a session that ends is renewed, until the banner changes."""
+        self._begin_session(banner_sha256, time.monotonic() + self.timeout)
+        self._accepted = banner_sha256
+
+    def log_off(self) -> None:
+        """Ends the session, if there is one."""
+        self._accepted = None
+        try:
+            if self._session is not None:
+                self.write("sessions/log-off")
+        except PortcullisError as error:
+            if error.code != "session-needed":
+                raise
+        finally:
+            self._session = None
+
+    def screen(
+        self,
+        *,
+        name: str = "",
+        birth_date: str = "",
+        nationality: str = "",
+        document: str = "",
+        mrz: str = "",
+        plate: str = "",
+        registration: str = "",
+        limit: int = 10,
+    ) -> Screening:
+        """Screens a person, business, document or vehicle."""
+        person = Traveller(mrz=mrz, name=name, birth_date=birth_date, nationality=nationality, document=document)
+        request = asdict(person) | {"plate": plate, "registration": registration, "limit": limit}
+        return Screening.of(self.call("screening/screen", request))
+
+    def inspect(
+        self,
+        travellers: Sequence[Traveller],
+        *,
+        lane: str,
+        direction: str = "inbound",
+        mode: str = "land",
+        plate: str = "",
+        conveyance: str = "",
+    ) -> Inspection:
+        """Inspects a party at primary."""
+        request = {"lane": lane, "direction": direction, "mode": mode, "plate": plate, "conveyance": conveyance}
+        party = [asdict(traveller) for traveller in travellers]
+        return Inspection.of(self.call("primary/inspect", {**request, "travellers": party}))
+
+    def create_lookout(self, lookout: Json, *, request_id: str | None = None) -> Change:
+        """Creates a lookout of level 1, which all users can see. For another level, `write` to lookouts/create."""
+        answer = self.write("lookouts/create", {"lookout": lookout}, request_id=request_id)
+        return Change(answer["id"], int(answer["version"]), answer)
+
+    def write(self, path: str, request: Json | None = None, *, request_id: str | None = None) -> Json:
+        """Makes a change that takes a request id. Every attempt has the same id, so it happens once."""
+        request = request or {}
+        return self.call(path, request | {"request_id": request_id or request.get("request_id") or new_request_id()})
+
+    def call(self, path: str, request: Json | None = None) -> Json:
+        """Makes any call that is not a stream, such as `lookouts/get`. It is repeated only if that is safe."""
+        if not re.fullmatch("[a-z0-9-]+/[a-z0-9-]+", path):
+            raise ValueError(f"{path!r}: expected SERVICE/CALL, such as lookouts/get")
+        body = request or {}
+        if "request_id" in body:
+            check_request_id(body["request_id"])
+            effect = Effect.ONCE_BY_ID
+        else:
+            effect = Effect.HARMLESS if READ.fullmatch(path) else Effect.UNSAFE
+        return self._send(path, lambda: body, effect, time.monotonic() + self.timeout, RENEWALS_MAX)
+
+    def _begin_session(self, banner_sha256: str, end: float) -> None:
+        # A new id for each attempt, because the handle in a lost answer cannot be fetched again.
+        def request() -> Json:
+            return {"request_id": new_request_id(), "banner_sha256": banner_sha256}
+
+        self._session = self._send("sessions/log-on", request, Effect.HARMLESS, end, renewals=0)["session"]
+
+    def _renew(self, code: str, refused: str | None, end: float) -> bool:
+        """Does what a refusal asks of the session. False if it asks nothing, or nobody has logged on."""
+        accepted = self._accepted
+        if accepted is None or code not in ("session-needed", "step-up-needed"):
+            return False
+        if code == "step-up-needed":
+            self._send("sessions/prove", lambda: {"request_id": new_request_id()}, Effect.HARMLESS, end, renewals=0)
+            return True
+        with self._logging_on:
+            if self._session == refused:
+                self._begin_session(accepted, end)
+        return True
+
+    def _send(self, path: str, request: Callable[[], Json], effect: Effect, end: float, renewals: int) -> Json:
+        """Tries the endpoints in turn until one answers, `end` has come, or the call must not be repeated."""
+        count, at = len(self._endpoints), self._current
+        failures, lasting, pause, maybe_done = 0, 0, FIRST_PAUSE_SECONDS, False
+        telling: Failure | None = None
+        while True:
+            body, session = request(), self._session
+            headers = self._headers | ({"portcullis-session": session} if session else {})
+            limit = ATTEMPT_SECONDS_MAX if effect is Effect.UNSAFE else min(self.attempt_timeout, ATTEMPT_SECONDS_MAX)
+            seconds = max(0.1, min(limit, end - time.monotonic()))
+            result = self._endpoints[at].post(path, json.dumps(body).encode(), headers, seconds)
+            if not isinstance(result, Failure):
+                # After a partial answer, asking again reaches another node.
+                self._current = (at + bool(result.get("partial"))) % count
+                return result
+            error = result.error
+            maybe_done |= result.maybe_done and effect is not Effect.HARMLESS
+            if not isinstance(error, Unavailable):
+                self._current = at
+                try:
+                    if renewals > 0 and self._renew(error.code, session, end):
+                        renewals, at = renewals - 1, self._current
+                        continue
+                except PortcullisError as failed:
+                    error = failed
+                break
+            # A rate limit is not evaded at another node.
+            if error.code != "slow-down":
+                self._current = at = (at + 1) % count
+            if maybe_done and effect is Effect.UNSAFE:
+                break
+            if telling is None or result.answered or not telling.answered:
+                telling = result
+            failures, lasting = failures + 1, lasting + 1 if error.code in LASTING_CODES else 0
+            wait = result.wait
+            if failures % count == 0:
+                wait, pause = max(wait, pause * random.uniform(0.5, 1)), min(2 * pause, PAUSE_SECONDS_MAX)
+            if lasting >= count or time.monotonic() + wait >= end:
+                error = telling.error
+                break
+            time.sleep(wait)
+        if not maybe_done:
+            raise error
+        unknown = OutcomeUnknown(error.code, f"the change may have been made; {error.detail}", error.field)
+        unknown.request_id = body.get("request_id")
+        raise unknown from error

@@ -69,7 +69,7 @@ pub struct Arguments {
     /// Socket of the local KMS plugin (Kubernetes KMS v2 API), if a key service protects the root key
     #[arg(long, value_name = "SOCKET")]
     pub key_service: Option<PathBuf>,
-    /// New cluster only: file with the bootstrap secret from `portcullis founding secret`, 64 hexadecimal digits
+    /// New cluster only: file with the digest that `portcullis founding secret --digest` writes, not the secret
     #[arg(long, value_name = "FILE")]
     pub founding_file: Option<PathBuf>,
     /// Region where the node is located

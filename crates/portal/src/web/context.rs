@@ -97,6 +97,19 @@ impl Cx {
         self.visitor().session.iter().flat_map(|session| &session.functions).any(|code| code == function.code())
     }
 
+    /// Refuses a user who has none of these functions. A node's refusal would count towards a suspension.
+    pub fn needs_any(&self, functions: &[Function]) -> Result<(), Error> {
+        let Some(first) = functions.first().filter(|_| !functions.iter().any(|it| self.may(*it))) else {
+            return Ok(());
+        };
+        let (codes, user) = (Vec::from_iter(functions.iter().map(|it| it.code())).join(" or "), self.session()?.user);
+        let text = format!(
+            "This page needs {codes}. Ask your control officer, who can grant it under Accounts or with \
+             `portcullis grant {user} --function {first}`."
+        );
+        Err(Error::Http(StatusCode::FORBIDDEN, text))
+    }
+
     /// Encrypts a value for a URL or a hidden field, so that URLs hold no names. Only this user can send it back.
     pub fn seal(&self, purpose: &str, value: &impl Serialize) -> Result<String, Error> {
         self.portal.sealer.seal(&format!("{purpose} {}", self.session()?.user), value)

@@ -142,14 +142,7 @@ async fn handle(cx: &Cx, route: &Route, body: Body) -> Reply {
     }
     if let Some(needs) = route.needs {
         sign_in::keep_active(cx).await?;
-        // Asking a node would count towards suspending the account.
-        if !needs.is_empty() && !needs.iter().any(|function| cx.may(*function)) {
-            let codes: Vec<_> = needs.iter().map(|function| function.code()).collect();
-            return Err(refuse(
-                StatusCode::FORBIDDEN,
-                &format!("This page needs {}. Ask your control officer.", codes.join(" or ")),
-            ));
-        }
+        cx.needs_any(needs)?;
     }
     route.handler.handle(cx.clone()).await
 }

@@ -1,6 +1,5 @@
 //! The register: each section's list, and the form of an item.
 
-use axum::http::StatusCode;
 use client::STANDARD_AGENCIES;
 use client::rpc::register;
 use model::access::function::Function;
@@ -26,10 +25,8 @@ pub fn routes(routes: Routes) -> Routes {
 /// The section of the path, if the user has the function that it needs.
 fn section(cx: &Cx, needs: fn(Section) -> Function) -> Result<Section, Error> {
     let section = Section::from_code(cx.param("section")).ok_or_else(Error::not_found)?;
-    if cx.may(needs(section)) {
-        return Ok(section);
-    }
-    Err(Error::Http(StatusCode::FORBIDDEN, format!("This page needs {}. Ask your control officer.", needs(section))))
+    cx.needs_any(&[needs(section)])?;
+    Ok(section)
 }
 
 fn values(cx: &Cx, section: Section) -> Value {

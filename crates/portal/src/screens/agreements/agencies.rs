@@ -1,6 +1,7 @@
 //! Agencies: the list, an agency with its agreements, and its form.
 
 use client::rpc::{agencies, agreements, register};
+use model::access::function::Function;
 use serde_json::{Value, json};
 
 use super::ROWS;
@@ -15,6 +16,7 @@ pub fn path_of(agency: &str) -> String {
 }
 
 async fn get(cx: &Cx, agency: &str) -> Result<Value, Error> {
+    cx.needs_any(&[Function::UserView])?;
     Ok(cx.call(agencies::GET, json!({ "agency": agency })).await?["agency"].take())
 }
 

@@ -1,6 +1,7 @@
 //! Drafts and revises an agreement, and takes it through review and approval.
 
 use client::rpc::agreements;
+use model::access::function::Function;
 use model::base::ids::{AgencyId, UserId};
 use model::crypto::certificate::{Bearer, CertificateName};
 use serde_json::{Value, json};
@@ -19,6 +20,7 @@ fn form_values(cx: &Cx) -> Value {
 pub async fn form(cx: Cx) -> Reply {
     let (mut values, id) = (form_values(&cx), cx.form().get("agreement"));
     if !id.is_empty() {
+        cx.needs_any(&[Function::UserView])?;
         let answer = cx.call(agreements::GET, json!({ "agency": cx.param("agency"), "agreement": id })).await?;
         let terms = &answer["agreement"]["terms"];
         let line = |it: &Value| format!("{} {}\n", text(&it["system"]), text(&it["certificate"]));

@@ -6,7 +6,7 @@ use model::records::kind::RecordKind;
 use serde_json::{Value, json};
 
 use super::{Case, draft};
-use crate::screens::records::{labels, rename_field, require, text};
+use crate::screens::records::{hidden_from_creator, labels, rename_field, require, text};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "cases/new.html";
@@ -40,9 +40,10 @@ pub async fn submit(cx: Cx) -> Reply {
         return cx.page(PAGE, values);
     }
     match create(&cx, values["draft"].clone()).await {
-        Ok(answer) if cx.may(Function::RecordView) => {
-            Case::with_id(text(&answer["id"]))?.saved(&cx, &answer, "The case was created.")
-        }
+        Ok(answer) if cx.may(Function::RecordView) => match hidden_from_creator(&cx, &answer).await {
+            Some(reply) => reply,
+            None => Case::with_id(text(&answer["id"]))?.saved(&cx, &answer, "The case was created."),
+        },
         Ok(answer) => cx.done("/", format!("The case was created with the ID {}.", text(&answer["id"]))),
         Err(error) => cx.page_with_error(PAGE, values, error),
     }

@@ -38,7 +38,7 @@ pub async fn load(cx: &Cx, case: &Case, version: u64) -> Result<Value, Error> {
     if cx.may(Function::RecordView) {
         values["lookouts"] = lookouts(cx, items(&values["case"]["matches"])).await?;
     }
-    if values["has_images"] == true {
+    if values["has_images"] == true && cx.may(Function::RecordView) {
         values["gallery"] = optional(cx.call(rpc::images::LIST, json!({ "record": case.id })).await)?;
     }
     if values["case"]["kind"] == "redress" {

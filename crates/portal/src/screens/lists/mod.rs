@@ -2,7 +2,6 @@
 
 mod import;
 
-use axum::http::StatusCode;
 use client::v1;
 use model::access::function::Function::{self, DocumentFeed, ListImport, LookoutApprove};
 use model::base::error::RefusalCode;
@@ -30,10 +29,7 @@ async fn index(cx: Cx) -> Reply {
 
 /// Refuses here what a node would count as a denial.
 fn check_function(cx: &Cx, is_feed: bool) -> Result<(), Error> {
-    let function = if is_feed { DocumentFeed } else { ListImport };
-    let refusal =
-        || Error::Http(StatusCode::FORBIDDEN, format!("This needs {}. Ask your control officer.", function.code()));
-    cx.may(function).then_some(()).ok_or_else(refusal)
+    cx.needs_any(&[if is_feed { DocumentFeed } else { ListImport }])
 }
 
 fn source_to_undo(cx: &Cx) -> Result<&str, Error> {

@@ -49,6 +49,11 @@ pub async fn submit(cx: Cx) -> Reply {
     if let Some(correction) = &editor.correction {
         return correction.finish(&cx, &answer).await;
     }
+    if editor.record.is_none()
+        && let Some(reply) = hidden_from_creator(&cx, &answer).await
+    {
+        return reply;
+    }
     let url = Record { kind: editor.kind, id: text(&answer["id"]).into() }.url();
     match items(&answer["warnings"]) {
         [] => cx.done(&url, life::confirmation(&answer)),
@@ -67,6 +72,17 @@ pub fn labels(form: &Form) -> Result<Vec<String>, Error> {
         _ => Err(Error::invalid("shared_with", "all users see level 1; choose level 3 or 4, or leave this empty")),
     };
     form.get("shared_with").split([',', ' ']).filter(|name| !name.is_empty()).map(label).collect()
+}
+
+/// The confirmation for a new record that only classes of other users see. Opening it would count against its creator.
+pub async fn hidden_from_creator(cx: &Cx, created: &Value) -> Option<Reply> {
+    let labels = labels(cx.form()).ok().filter(|it| cx.form().get("level") == "3" && !it.is_empty())?;
+    let me = cx.call(rpc::sessions::WHO_AM_I, json!({})).await.ok()?;
+    let is_member = items(&me["classes"]).iter().any(|class| labels.contains(&format!("C:{}", text(class))));
+    let id = text(&created["id"]);
+    (!is_member).then(|| {
+        cx.done("/", format!("Created with the ID {id}. You are in none of its classes, so you cannot open it."))
+    })
 }
 
 impl Editor {

@@ -19,12 +19,11 @@ mod schema;
 mod target;
 mod versions;
 
-use axum::http::StatusCode;
 use model::access::function::Function;
 use serde_json::Value;
 
 use crate::web::{Cx, Error, Routes};
-pub use editor::labels;
+pub use editor::{hidden_from_creator, labels};
 pub use list::listing;
 pub use page::overview;
 pub use record::Record;
@@ -69,10 +68,7 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// Refuses without asking a node, where a denial would count towards a suspension.
 pub fn require(cx: &Cx, function: Function) -> Result<(), Error> {
-    if cx.may(function) {
-        return Ok(());
-    }
-    Err(Error::Http(StatusCode::FORBIDDEN, format!("This needs {function}. Ask your control officer.")))
+    cx.needs_any(&[function])
 }
 
 /// The elements of an array; none if the value is absent.

@@ -11,6 +11,8 @@ use crate::web::{Cx, Error, Reply};
 const NEWEST: usize = 10;
 
 pub async fn show(cx: Cx) -> Reply {
+    cx.needs_any(&[Function::CaseApprove])?;
+    cx.needs_any(&[Function::PrimaryQuery])?;
     let form = cx.form();
     let request = json!({ "without_reason": form.get("show") == "unexplained", "page_size": ROWS, "page_token": form.get("page") });
     cx.page("supervisor/decisions.html", json!({ "flagged": cx.call(primary::FLAGGED_CROSSINGS, request).await? }))

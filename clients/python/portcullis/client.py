@@ -138,10 +138,12 @@ class Client:
         plate: str = "",
         registration: str = "",
         limit: int = 10,
+        linearizable: bool = False,
     ) -> Screening:
-        """Screens a person, business, document or vehicle."""
+        """Screens a person, business, document or vehicle. `linearizable` sees all earlier writes, given a quorum."""
         person = Traveller(mrz=mrz, name=name, birth_date=birth_date, nationality=nationality, document=document)
         request = asdict(person) | {"plate": plate, "registration": registration, "limit": limit}
+        request["freshness"] = "linearizable" if linearizable else "local"
         return Screening.of(self.call("screening/screen", request))
 
     def inspect(

@@ -11,6 +11,7 @@ pub mod founding;
 mod functions;
 pub mod identity;
 mod install;
+mod joining;
 mod messages;
 mod paths;
 pub mod pki;

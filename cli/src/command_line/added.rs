@@ -9,12 +9,16 @@ use crate::commands;
 pub(super) fn all() -> Vec<Addition> {
     vec![
         top_level(crate::install::command::run),
+        top_level(commands::cluster::join::run),
+        top_level(commands::cluster::node::run),
+        top_level(commands::cluster::authority::run),
         top_level(commands::cluster::status::run),
         top_level(commands::cluster::recover::run),
         top_level(commands::cluster::restore::run),
         top_level(commands::tools::version::run),
         under("crossing", "get", commands::records::crossing::correct::run),
         under("lookout", "update", commands::records::lookout::edits::run),
+        under("pki", "rotate", commands::cluster::authority::renew_own),
         under("placement", "status", commands::cluster::repair::run),
     ]
 }

@@ -64,6 +64,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "founding",
             "pki",
             "authority",
+            "authority",
             "root-key",
         ],
     ),

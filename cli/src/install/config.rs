@@ -162,6 +162,15 @@ impl Section {
         self.setting(key)?.value.texts().into_iter().next()
     }
 
+    /// All values of a key.
+    pub(crate) fn texts(&self, key: &str) -> Vec<String> {
+        self.setting(key).map(|setting| setting.value.texts()).unwrap_or_default()
+    }
+
+    pub(crate) fn remove(&mut self, key: &str) {
+        self.settings.retain(|setting| setting.key != key);
+    }
+
     fn setting(&self, key: &str) -> Option<&Setting> {
         self.settings.iter().find(|setting| setting.key == key)
     }

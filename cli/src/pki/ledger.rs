@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use channel::authority::RevocationList;
 use cli_base::error::CliError;
 use cli_base::files::write_atomically;
 use model::base::ids::ClusterId;
@@ -68,9 +69,30 @@ impl Ledger {
         self.of(name).last()
     }
 
-    fn of(&self, name: &CertificateName) -> impl Iterator<Item = &Issued> {
+    pub(super) fn of(&self, name: &CertificateName) -> impl Iterator<Item = &Issued> {
         let name = name.to_string();
         self.issued.iter().filter(move |issued| issued.name == name)
+    }
+
+    /// Takes over the revocations of a list that is newer than the ledger, as it is after a restore from a backup.
+    pub(super) fn catch_up_with(&mut self, list: RevocationList) {
+        if list.number <= self.list_number {
+            return;
+        }
+        self.list_number = list.number;
+        for (serial, at) in list.revoked {
+            let revoked = Some(at);
+            match self.issued.iter_mut().find(|issued| issued.serial == serial) {
+                Some(issued) => issued.revoked = issued.revoked.or(revoked),
+                None => self.issued.push(Issued {
+                    serial,
+                    name: "unknown".into(),
+                    hosts: Vec::new(),
+                    not_after: at,
+                    revoked,
+                }),
+            }
+        }
     }
 
     /// Marks what has this serial number, or a name that is this or ends with it (`user/officer`), and is not revoked yet.

@@ -6,13 +6,17 @@
 //! | `ca.pem`, `ca.key` | the authority; whoever has the key may issue to anybody |
 //! | `revoked.pem` | the revocation list, written anew with each change |
 //! | `issued.json` | the ledger: serial numbers, names, ends |
+//! | `issued.lock` | locked during each change, since `pki` and the authority's process share the directory |
 //! | `node-1.pem`, `node-1.key` ... | what was issued, by bearer |
 
 mod ledger;
+pub(crate) mod requests;
 
+use std::fs::File;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
+use channel::authority::RevocationList;
 use cli_base::error::CliError;
 use cli_base::files::{write_atomically, write_secret};
 use model::base::ids::{ClusterId, from_hex, to_hex};
@@ -20,11 +24,12 @@ use model::base::time::{Entropy, UnixMillis};
 use model::crypto::certificate::{Bearer, CertificateName};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
-    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType, SerialNumber,
+    Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, PublicKeyData, RevokedCertParams, SanType, SerialNumber,
 };
 use time::OffsetDateTime;
 
 pub use ledger::{Issued, Ledger};
+pub(crate) use requests::RENEWED_DAYS;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long an authority is good, and how long others may go by a revocation list.
@@ -171,6 +176,7 @@ impl Authority {
 
     /// Revokes by serial number or name; says what.
     pub fn revoke(&mut self, what: &str, now: UnixMillis) -> Result<Vec<Issued>, CliError> {
+        let _lock = self.lock()?;
         let revoked = self.ledger.revoke(what, now);
         if revoked.is_empty() {
             return Err(CliError::Failed(format!("no valid certificate matches `{what}`: see `pki list`")));
@@ -183,7 +189,51 @@ impl Authority {
         CertificateName { cluster: self.ledger.cluster, bearer: bearer.clone() }
     }
 
+    /// Keeps other processes from changing the ledger until the result is dropped, and reads what they have written.
+    fn lock(&mut self) -> Result<File, CliError> {
+        let path = self.dir.join("issued.lock");
+        let file = File::options().create(true).append(true).open(&path);
+        let file = file.and_then(|file| file.lock().map(|()| file)).map_err(|error| CliError::path(&path, error))?;
+        self.ledger = Ledger::read(&self.dir.join("issued.json"))?;
+        if let Some(list) = cli_base::files::read_text(self.list()).ok().as_deref().and_then(RevocationList::only_in) {
+            self.ledger.catch_up_with(list);
+        }
+        Ok(file)
+    }
+
     fn make(&mut self, order: &Order, now: UnixMillis, entropy: &dyn Entropy) -> Result<Issued, CliError> {
+        let (_lock, key) = (self.lock()?, requests::new_key()?);
+        let (issued, certificate) = self.certify(order, &key, now, entropy)?;
+        let pair = self.pair(&order.bearer);
+        let _ = std::fs::remove_file(&pair.key);
+        write_secret(&pair.key, key.serialize_pem())?;
+        write_atomically(&pair.certificate, certificate.as_bytes())?;
+        Ok(issued)
+    }
+
+    /// Signs a certificate and enters it in the ledger before anybody has it, or it could not be revoked. The caller holds
+    /// the lock.
+    fn certify(
+        &mut self,
+        order: &Order,
+        key: &impl PublicKeyData,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<(Issued, String), CliError> {
+        let (issued, certificate) = self.sign(order, key, now, entropy)?;
+        self.ledger.issued.push(issued.clone());
+        self.ledger.write(&self.dir.join("issued.json"))?;
+        Ok((issued, certificate))
+    }
+
+    /// A certificate in PEM, and its entry for the ledger.
+    fn sign(
+        &self,
+        order: &Order,
+        key: &impl PublicKeyData,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<(Issued, String), CliError> {
         if order.days == 0 || order.days > DAYS_MAX {
             return Err(CliError::flag("--days", format!("is {}, must be 1 to {DAYS_MAX}", order.days)));
         }
@@ -207,13 +257,12 @@ impl Authority {
                 Err(_) => SanType::DnsName(host.clone().try_into().map_err(|error| CliError::flag("--host", error))?),
             });
         }
-        // A node answers and asks; everybody else asks alone.
-        params.extended_key_usages = match order.bearer {
-            Bearer::Node(_) => vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth],
-            _ => vec![ExtendedKeyUsagePurpose::ClientAuth],
+        let is_server = matches!(order.bearer, Bearer::Node(_)) || name == CertificateName::authority(name.cluster)?;
+        params.extended_key_usages = match is_server {
+            true => vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth],
+            false => vec![ExtendedKeyUsagePurpose::ClientAuth],
         };
-        let key = KeyPair::generate().map_err(failed)?;
-        let certificate = params.signed_by(&key, &self.issuer).map_err(failed)?;
+        let certificate = params.signed_by(key, &self.issuer).map_err(failed)?;
         let issued = Issued {
             serial: to_hex(&serial),
             name: name.to_string(),
@@ -221,14 +270,7 @@ impl Authority {
             not_after,
             revoked: None,
         };
-        // In the ledger before anybody has it, or it could not be revoked.
-        self.ledger.issued.push(issued.clone());
-        self.ledger.write(&self.dir.join("issued.json"))?;
-        let pair = self.pair(&order.bearer);
-        let _ = std::fs::remove_file(&pair.key);
-        write_secret(&pair.key, key.serialize_pem())?;
-        write_atomically(&pair.certificate, certificate.pem().as_bytes())?;
-        Ok(issued)
+        Ok((issued, certificate.pem()))
     }
 
     fn write_list(&mut self, now: UnixMillis) -> Result<(), CliError> {

@@ -19,6 +19,7 @@ pub mod links;
 pub mod lookout;
 pub(crate) mod lookout_edit;
 pub mod manifest;
+pub(crate) mod nodes;
 pub mod notice;
 pub mod overrides;
 pub mod partners;

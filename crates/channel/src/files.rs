@@ -125,10 +125,13 @@ impl Contents {
 
 impl Files {
     fn contents(&self) -> Result<Contents, FileError> {
+        let (certificate, authorities) = (read(&self.certificate)?, read(&self.authorities)?);
+        // A file that holds both is read once, so that a renewal cannot come between them.
+        let key = if self.key == self.certificate { certificate.clone() } else { read(&self.key)? };
         Ok(Contents {
-            certificate: read(&self.certificate)?,
-            authorities: read(&self.authorities)?,
-            key: read(&self.key)?,
+            certificate,
+            authorities,
+            key,
             revoked: self.revoked.iter().map(|path| read(path)).collect::<Result<_, _>>()?,
         })
     }

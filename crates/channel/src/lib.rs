@@ -5,6 +5,8 @@
 //! without it.
 
 mod accept;
+#[doc(hidden)]
+pub mod authority;
 pub mod download;
 mod files;
 pub mod https;

@@ -1,8 +1,11 @@
 //! `cluster`: state, members, leadership, snapshots.
 
+pub(crate) mod authority;
 pub mod backup;
 pub mod founding;
 pub mod island;
+pub(crate) mod join;
+pub(crate) mod node;
 pub mod pki;
 pub mod placement;
 pub mod rebalance;

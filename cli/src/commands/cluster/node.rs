@@ -1,0 +1,296 @@
+//! `node`: adds, lists and drains nodes.
+
+use cli_base::error::CliError;
+use cli_base::output::note;
+use cli_base::system::SystemEntropy;
+use client::{Client, v1};
+use model::access::function::Function;
+use model::base::time::Entropy;
+use serde::Serialize;
+
+use super::placement::{Wait, follow};
+use super::rebalance::unchecked_spools;
+use crate::context::Globals;
+use crate::joining::token::{self, Token};
+use crate::pki::requests::certificates_in;
+use crate::view::nodes::Nodes;
+use crate::view::placement::Placement;
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Add, list and drain the cluster's nodes.
+    #[command(subcommand)]
+    Node(Verb),
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Print a single-use token with which `portcullis join` sets up a new node.
+    #[command(after_help = ADD_HELP)]
+    Add(AddArgs),
+    /// List the members, and the nodes that are joining.
+    #[command(after_help = LIST_HELP)]
+    List,
+    /// Move a node's votes and replicas to others, and remove it permanently; it may be down.
+    #[command(after_help = DRAIN_HELP)]
+    Drain {
+        /// The node's ID.
+        #[arg(value_parser = clap::value_parser!(u64).range(1..))]
+        node: u64,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Cancel all join tokens that have not been used.
+    CancelTokens,
+}
+
+const ADD_HELP: &str = "\
+Whoever uses the token gets a node's certificate and the root key file, so treat it like the root key. The cluster admits
+the node when it starts. Once there are three core nodes, every group has three voters. Needs feature level 13, and the
+authority that `init` sets up.
+
+JSON: {\"token\",\"expires_at\"}.
+
+Examples:
+  portcullis node add --zone hall-b
+  portcullis node add --port 2404 --host lane-server.example";
+
+const LIST_HELP: &str = "\
+JSON: {\"nodes\":[{\"node\",\"address\",\"state\",\"kind\",\"region\",\"zone\",\"port\",\"voter_in\",\"waits\"}],\"groups\",
+\"placement\",\"authority\",\"unused_tokens\"}. A state is up, down or joining; a kind is core or port.";
+
+const DRAIN_HELP: &str = "\
+The cluster keeps its kind of replication. If no core node can take over the votes, the groups go on with fewer voters, so
+add the replacement first. For a node that is still joining, this cancels its admission.
+
+JSON: {\"node\",\"state\"}, where the state is removed, or draining after --wait 0.";
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct AddArgs {
+    /// Make it the node of this port of entry, with spools for offline work [default: a core node].
+    #[arg(long, value_name = "CODE")]
+    port: Option<String>,
+    /// Its region [default: that of the authority's node].
+    #[arg(long)]
+    region: Option<String>,
+    /// Its failure domain within the region, such as a building.
+    #[arg(long)]
+    zone: Option<String>,
+    /// The name or IP address at which others reach it [default: the address that it joins from].
+    #[arg(long)]
+    host: Option<String>,
+    /// How long the token can be used.
+    #[arg(long, value_name = "MINUTES", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=1_440))]
+    valid_minutes: u32,
+}
+
+#[derive(Serialize)]
+struct Minted {
+    token: String,
+    expires_at: String,
+}
+
+#[derive(Serialize)]
+struct Cancelled {
+    cancelled: u32,
+}
+
+#[derive(Serialize)]
+struct Drained {
+    node: u64,
+    state: &'static str,
+}
+
+pub(crate) async fn run(globals: &Globals, Command::Node(verb): Command) -> Result<(), CliError> {
+    match verb {
+        Verb::Add(args) => add(globals, args).await,
+        Verb::List => list(globals).await,
+        Verb::Drain { node, wait } => drain(globals, node, wait).await,
+        Verb::CancelTokens => {
+            let client = globals.client_for(Function::ClusterAdministration)?;
+            let cancelled = client.cancel_join(v1::CancelJoinRequest { node: 0 }).await?.cancelled;
+            globals.output.show(&Cancelled { cancelled }, |it| format!("Unused tokens cancelled: {}", it.cancelled))
+        }
+    }
+}
+
+async fn add(globals: &Globals, AddArgs { port, region, zone, host, valid_minutes }: AddArgs) -> Result<(), CliError> {
+    let context = globals.acting_for(Function::ClusterAdministration)?;
+    let mut secret = [0; 32];
+    SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut secret);
+    let [region, zone, port, host] = [region, zone, port, host].map(Option::unwrap_or_default);
+    let request = v1::CreateJoinTokenRequest {
+        token_sha256: token::digest(&secret),
+        valid_seconds: valid_minutes * 60,
+        site: Some(v1::JoinSite { region, zone, port }),
+        host,
+    };
+    let answer = match context.client(globals.context_path()?)?.create_join_token(request).await {
+        Err(error) if error.is_unknown_call() => {
+            let remedy =
+                "upgrade it, or start the new node with --join and run `portcullis placement apply --add ADDRESS`";
+            return Err(CliError::Failed(format!("this cluster's release has no join tokens: {remedy}")));
+        }
+        answer => answer?,
+    };
+    let authority = answer.authority.unwrap_or_default();
+    // The pin is of a CA that the operator trusts, whatever a node says.
+    let trusted = context.tls.as_ref().map(|tls| certificates_in(&tls.ca)).transpose()?.unwrap_or_default();
+    let Some(ca) = trusted.iter().find(|ca| ca.sha256[..] == authority.ca_sha256[..]) else {
+        let text = format!("the authority at {} has a CA that your context does not trust", authority.address);
+        return Err(CliError::Failed(text));
+    };
+    let token = Token { authority: authority.address, ca_sha256: ca.sha256, secret }.to_text();
+    let expires_at = answer.expires_at;
+    note(format!(
+        "In an empty folder, before {expires_at}, run `portcullis join TOKEN` and then `portcullis serve`. The token works \
+         once and gives the root key: keep it secret."
+    ));
+    globals.output.show(&Minted { token, expires_at }, |it| it.token.clone())
+}
+
+async fn list(globals: &Globals) -> Result<(), CliError> {
+    let client = globals.client_for(Function::ClusterStatus)?;
+    let placement = Placement::from(client.placement_status().await?);
+    // Unlike the members, these need a quorum.
+    let joins = match client.joins().await {
+        Ok(joins) => joins,
+        Err(error) => {
+            if !error.is_unknown_call() {
+                note(format!("warning: joining nodes, tokens and the authority are not shown: {error}"));
+            }
+            v1::JoinsResponse::default()
+        }
+    };
+    globals.output.show(&Nodes::new(placement, joins), Nodes::to_text)
+}
+
+async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError> {
+    let (context, path) = (globals.acting_for(Function::ClusterAdministration)?, globals.context_path()?);
+    let client = context.client(path)?;
+    let functions = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(&client, functions, "it first reads the placement").await?;
+    // First, or the cluster could admit the node again.
+    let was_joining = match client.cancel_join(v1::CancelJoinRequest { node }).await {
+        Ok(answer) => answer.cancelled > 0,
+        // A group that is down must not keep a dead node in the others.
+        Err(error) if error.is_unknown_call() || error.kind == client::ErrorKind::Unavailable => false,
+        Err(error) => return Err(error.into()),
+    };
+    let now = Placement::from(client.placement_status().await?);
+    let started = match now.nodes.iter().find(|it| it.node == node) {
+        None if was_joining => None,
+        None => return Err(CliError::Usage(format!("node {node} is not a member; see `portcullis node list`"))),
+        Some(found) => {
+            if !found.alive && found.port.is_some() {
+                note(unchecked_spools(node));
+            }
+            remove(&client, &now, node).await?
+        }
+    };
+    let is_removed = match started {
+        Some(placement) => follow(placement, (context, path), &[], wait).await?.state != "under-way",
+        None => true,
+    };
+    globals.output.show(&Drained { node, state: if is_removed { "removed" } else { "draining" } }, |_| match is_removed {
+        true => format!(
+            "Node {node} is removed. Stop it and erase its folder, which holds the root key. Then revoke its certificate: \
+             `portcullis pki revoke DIR node/{node}`."
+        ),
+        false => format!("Node {node} is being drained; see `portcullis placement status`."),
+    })
+}
+
+/// Returns the placement that removes the node, unless it is removed at once.
+async fn remove(client: &Client, now: &Placement, node: u64) -> Result<Option<Placement>, CliError> {
+    if client.shares().await?.partial {
+        return Ok(Some(
+            client.rebalance(v1::RebalanceRequest { drain: vec![node], ..Default::default() }).await?.into(),
+        ));
+    }
+    let route = route(now, node).map_err(CliError::Failed)?;
+    if let Some(left) = route.fewer_voters {
+        note(format!("warning: no core node can take over, so the groups are left with {left} voters; add a node"));
+    }
+    match route.placed_voters {
+        Some(voters) => {
+            // 0 keeps the last number without marking it as an operator's choice.
+            let voters = if voters == now.voters.unwrap_or(3) { 0 } else { voters };
+            let request = v1::PlacementRequest { voters, remove: vec![node], ..Default::default() };
+            Ok(Some(client.apply_placement(request).await?.into()))
+        }
+        None => Ok(client.remove_node(v1::RemoveNodeRequest { node }).await.map(|_| None)?),
+    }
+}
+
+/// How a node leaves a fully replicated cluster.
+#[derive(Debug, PartialEq, Eq)]
+struct Route {
+    /// By a placement with so many voters. None: directly, and no other node changes.
+    placed_voters: Option<u32>,
+    /// The voters that are left, if they are fewer than before.
+    fewer_voters: Option<u32>,
+}
+
+fn route(now: &Placement, node: u64) -> Result<Route, String> {
+    let is_up = |id: u64| id != node && now.nodes.iter().any(|it| it.node == id && it.alive);
+    let cores = now.nodes.iter().filter(|it| is_up(it.node) && it.port.is_none()).count() as u32;
+    let voters = now.groups.iter().map(|group| group.voters.len()).max().unwrap_or(1) as u32;
+    let (is_under_way, own) = (now.state == "under-way", now.groups.iter().filter(|it| it.voters.contains(&node)));
+    if !is_under_way && own.clone().next().is_none() {
+        return Ok(Route { placed_voters: None, fewer_voters: None });
+    }
+    let wanted = if is_under_way { now.voters.unwrap_or(voters) } else { voters | 1 }.min(7);
+    if cores >= wanted {
+        return Ok(Route { placed_voters: Some(wanted), fewer_voters: None });
+    }
+    // Two voters that remain both keep every write, where a placement would leave it to one.
+    let keeps_quorum = |voters: &[u64]| voters.iter().filter(|it| is_up(**it)).count() * 2 > voters.len() - 1;
+    if !is_under_way && own.clone().all(|group| keeps_quorum(&group.voters)) {
+        return Ok(Route { placed_voters: None, fewer_voters: Some(voters - 1) });
+    }
+    match cores {
+        1.. if is_under_way || voters <= 1 => {
+            let odd = (cores - 1) | 1;
+            Ok(Route { placed_voters: Some(odd), fewer_voters: Some(odd) })
+        }
+        _ => Err(format!("the cluster cannot work without node {node}: start or add other core nodes first")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `nodes` has a letter for each node from 1: `c` for a core node, `p` for a port, and `x` for a core node that is down.
+    fn drain_in(state: &str, nodes: &str, voters: &[u64], node: u64) -> Option<(Option<u32>, Option<u32>)> {
+        let node_of = |(kind, node): (char, u64)| {
+            let port = if kind == 'p' { "2404" } else { "" };
+            v1::PlacedNode { node, alive: kind != 'x', port: port.into(), ..Default::default() }
+        };
+        let now = Placement::from(v1::PlacementResponse {
+            state: state.into(),
+            voters: if state == "none" { 0 } else { 3 },
+            nodes: nodes.chars().zip(1..).map(node_of).collect(),
+            groups: vec![v1::PlacedGroup { voters: voters.to_vec(), ..Default::default() }],
+            ..Default::default()
+        });
+        route(&now, node).ok().map(|route| (route.placed_voters, route.fewer_voters))
+    }
+
+    #[test]
+    fn a_drain_keeps_as_many_voters_as_it_can() {
+        assert_eq!(drain_in("reached", "cccp", &[1, 2, 3], 4), Some((None, None)), "a learner");
+        assert_eq!(drain_in("reached", "ccxc", &[1, 2, 3], 3), Some((Some(3), None)), "a learner takes over");
+        assert_eq!(drain_in("none", "cccccc", &[1, 2, 3, 4, 5], 1), Some((Some(5), None)));
+        assert_eq!(drain_in("reached", "ccxp", &[1, 2, 3], 3), Some((None, Some(2))), "a port does not");
+        assert_eq!(drain_in("none", "cc", &[1], 1), Some((Some(1), None)), "the only voter hands over");
+        assert_eq!(drain_in("under-way", "ccx", &[1, 2], 3), Some((Some(1), Some(1))), "it died while joining");
+    }
+
+    #[test]
+    fn a_drain_that_would_stop_the_cluster_is_refused() {
+        assert_eq!(drain_in("none", "cp", &[1], 1), None);
+        assert_eq!(drain_in("reached", "ccx", &[1, 2, 3], 2), None);
+    }
+}

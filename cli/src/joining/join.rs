@@ -1,0 +1,141 @@
+//! Turns a token and an empty folder into the folder of a new node. The key is written first and `portcullis.toml` last,
+//! so a join that is interrupted can be repeated, and only from this folder.
+
+use std::path::Path;
+
+use cli_base::error::CliError;
+use cli_base::files::{replace_secret, write_atomically};
+use cli_base::output::note;
+use rcgen::KeyPair;
+use serde::Serialize;
+
+use super::split_address;
+use super::token::Token;
+use super::wire::{self, Answer, Joined, Request};
+use crate::install::config::{Config, Kind, Section, absolute};
+use crate::install::first_start::FirstStart;
+use crate::install::folder::{CA, CERTIFICATE, Folder, REVOKED, create_private};
+use crate::install::keys::RENEW_FROM;
+use crate::install::ports::Ports;
+use crate::install::sections::{self, OWN_BACKUP};
+use crate::pki::requests::{new_key, request_for, text_of, write_identity};
+
+/// The node's key, while the join is unfinished.
+const PENDING_KEY: &str = "join.key";
+const OWN_SPOOLS: [&str; 2] = ["node/spool-1", "node/spool-2"];
+/// Members that are tried for the first start. Each one that is down costs 10 s.
+const CONTACTS_MAX: usize = 5;
+
+/// What the joiner chooses itself.
+pub(crate) struct Choices {
+    /// In place of the cluster's backup place.
+    pub(crate) backup_place: Option<String>,
+    /// None or two.
+    pub(crate) spools: Vec<String>,
+}
+
+/// The new node.
+#[derive(Serialize)]
+pub(crate) struct NewNode {
+    pub(crate) node: u64,
+    pub(crate) address: String,
+    pub(crate) port: Option<String>,
+}
+
+pub(crate) async fn run(dir: &Path, token: &Token, choices: &Choices) -> Result<NewNode, CliError> {
+    create_private(dir)?;
+    let folder = Folder(absolute(dir)?);
+    let (_lock, key_file) = (folder.lock()?, folder.0.join(PENDING_KEY));
+    let exists = |path: &Path| path.symlink_metadata().is_ok();
+    let is_repeat = exists(&key_file);
+    let occupied = [Some(folder.config()), (!is_repeat).then(|| folder.of(Kind::Node))];
+    if let Some(path) = occupied.into_iter().flatten().find(|path| exists(path)) {
+        let text = format!("{} exists, and is never overwritten; join in an empty folder", path.display());
+        return Err(CliError::Failed(text));
+    }
+    let (host, _) = split_address(&token.authority).ok_or_else(wire::unexpected)?;
+    let free_ports = Ports::free(host)?.iter().map(|ports| ports.api).collect();
+    if !is_repeat {
+        replace_secret(&key_file, new_key()?.serialize_pem().as_bytes())?;
+    }
+    let key = KeyPair::from_pem(&text_of(&key_file)?);
+    let key = key.map_err(|error| CliError::Failed(format!("{}: {error}", key_file.display())))?;
+    let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports };
+    let outcome = match wire::ask((token.authority.as_str(), &[token.ca_sha256][..]), None, &request).await {
+        Ok(Answer::Joined(joined)) => install(&folder, token, (&*joined, &key), choices).await,
+        Ok(_) => Err(wire::unexpected()),
+        Err(error) => Err(error),
+    };
+    match &outcome {
+        Err(error) if !wire::is_refusal(error) => {
+            note("The token may be spent. Run the same command again in this folder: it alone can finish the join.");
+        }
+        // The key may belong to an earlier token.
+        Err(_) if is_repeat => {}
+        _ => std::fs::remove_file(&key_file).map_err(|error| CliError::path(&key_file, error))?,
+    }
+    outcome
+}
+
+async fn install(
+    folder: &Folder,
+    token: &Token,
+    (joined, key): (&Joined, &KeyPair),
+    choices: &Choices,
+) -> Result<NewNode, CliError> {
+    let dir = folder.create(Kind::Node)?;
+    write_identity(&dir.join(CERTIFICATE), &joined.certificate, key)?;
+    write_atomically(&dir.join(CA), joined.ca.as_bytes())?;
+    write_atomically(&dir.join(REVOKED), joined.revoked.as_bytes())?;
+    let (host, port) = split_address(&joined.address).ok_or_else(wire::unexpected)?;
+    let mut node =
+        sections::node(joined.node, host, &Ports::starting_at(port)).with(RENEW_FROM, token.authority.as_str());
+    add_places(folder, joined, choices, &mut node)?;
+    joined.inherited.apply(&dir, &mut node)?;
+    for (key, label) in [("region", &joined.region), ("zone", &joined.zone), ("port-code", &joined.port)] {
+        if !label.is_empty() {
+            node.set(key, label.as_str());
+        }
+    }
+    let config = Config { dir: folder.0.clone(), context: None, sections: vec![node] };
+    start_once(&config, &joined.members).await?;
+    config.create()?;
+    let port = Some(joined.port.clone()).filter(|port| !port.is_empty());
+    Ok(NewNode { node: joined.node, address: joined.address.clone(), port })
+}
+
+/// Gives a core node its backup place, and a port its spools.
+fn add_places(folder: &Folder, joined: &Joined, choices: &Choices, node: &mut Section) -> Result<(), CliError> {
+    let is_port = !joined.port.is_empty();
+    match choices.backup_place.as_ref().or(joined.inherited.backup_place.as_ref().filter(|_| !is_port)) {
+        Some(shared) => node.set("backup-dir", sections::backup_place(shared, joined.node)?),
+        None if is_port => node.remove("backup-dir"),
+        None => create_private(&folder.0.join(OWN_BACKUP))?,
+    }
+    let mut spools = choices.spools.iter().map(|dir| sections::place(dir)).collect::<Result<Vec<String>, _>>()?;
+    if is_port && spools.is_empty() {
+        note(
+            "note: both spools are in this folder. On two devices (--spool-dir), offline events survive a failed disk.",
+        );
+        spools = OWN_SPOOLS.map(String::from).to_vec();
+    }
+    if !spools.is_empty() {
+        spools.iter().try_for_each(|dir| create_private(&folder.0.join(dir)))?;
+        node.set("spool-dir", spools);
+    }
+    Ok(())
+}
+
+/// Lets the node store its identity, so that its file needs no `join`. It listens where the cluster does not look: a node
+/// that is about to stop must not become a voter.
+async fn start_once(config: &Config, members: &[String]) -> Result<(), CliError> {
+    let mut failure = wire::unexpected();
+    for member in members.iter().take(CONTACTS_MAX) {
+        match FirstStart::begin(config, &[format!("--join={member}"), "--bind=127.0.0.1:0".to_string()]).await {
+            Ok(node) => return node.stop().await,
+            Err(error @ CliError::Usage(_)) => return Err(error),
+            Err(error) => failure = error,
+        }
+    }
+    Err(failure)
+}

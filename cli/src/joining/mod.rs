@@ -1,0 +1,14 @@
+//! Join tokens, the authority that redeems them, and the renewal of certificates (decision 111).
+
+pub(crate) mod join;
+pub(crate) mod renew;
+pub(crate) mod server;
+pub(crate) mod settings;
+pub(crate) mod token;
+mod wire;
+
+/// The host of `HOST:PORT`, without brackets, and the port.
+pub(crate) fn split_address(address: &str) -> Option<(&str, u16)> {
+    let (host, port) = address.rsplit_once(':')?;
+    Some((host.trim_matches(['[', ']']), port.parse().ok()?)).filter(|(host, _)| !host.is_empty())
+}

@@ -1,0 +1,147 @@
+//! Keeps a certificate and a revocation list current. Programs reload both files by themselves.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use channel::authority::{Details, RevocationList};
+use cli_base::error::CliError;
+use cli_base::files::{is_same_file, write_atomically};
+use cli_base::output::note;
+use cli_base::system::SystemClock;
+use model::base::time::{Clock, UnixMillis};
+use rcgen::KeyPair;
+
+use super::wire::{self, Answer, Request};
+use crate::install::folder::{CA, CERTIFICATE, KEY, REVOKED};
+use crate::pki::requests::{certificates_in, digest_of, new_key, request_for, text_of, write_identity};
+
+/// The pause between requests for the revocation list.
+const LOOK: Duration = Duration::from_secs(10);
+/// The pauses after a renewal that failed, and after one that was refused, which is an audit event.
+const RETRY: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(3_600));
+
+/// The files of one holder, and the authority that renews them.
+pub(crate) struct Credentials {
+    pub(crate) authority: String,
+    pub(crate) certificate: PathBuf,
+    pub(crate) key: PathBuf,
+    pub(crate) ca: PathBuf,
+}
+
+/// A third of the validity has passed, which leaves two thirds for an outage of the authority.
+fn is_due(not_before: UnixMillis, not_after: UnixMillis, now: UnixMillis) -> bool {
+    now.since(not_before) >= not_after.since(not_before) / 3
+}
+
+impl Credentials {
+    fn present(&self) -> Result<Details, CliError> {
+        Ok(certificates_in(&self.certificate)?.swap_remove(0))
+    }
+
+    async fn ask(&self, identity: Option<(&Path, &Path)>, request: &Request) -> Result<Answer, CliError> {
+        let pins = Vec::from_iter(certificates_in(&self.ca)?.iter().map(|ca| ca.sha256));
+        wire::ask((self.authority.as_str(), pins.as_slice()), identity, request).await
+    }
+
+    /// Replaces the certificate with one rename. The key changes only if it is in the same file, since two files cannot be
+    /// replaced together.
+    pub(crate) async fn renew(&self) -> Result<Details, CliError> {
+        let (present, is_one_file) = (self.present()?, is_same_file(&self.certificate, &self.key));
+        if present.not_after <= SystemClock.now() {
+            let (file, at) = (self.certificate.display(), present.not_after.rfc3339_seconds());
+            return Err(wire::refused(format!("{file} expired at {at}; `portcullis pki rotate` issues another one")));
+        }
+        let unreadable = |error: rcgen::Error| CliError::Failed(format!("{}: {error}", self.key.display()));
+        let key = if is_one_file { new_key()? } else { KeyPair::from_pem(&text_of(&self.key)?).map_err(unreadable)? };
+        let (identity, request) = ((self.certificate.as_path(), self.key.as_path()), request_for(&key)?);
+        let Answer::Renewed { certificate } = self.ask(Some(identity), &Request::Renew { request }).await? else {
+            return Err(wire::unexpected());
+        };
+        let fits = |new: &Details| {
+            (&new.names, &new.hosts, new.key_sha256) == (&present.names, &present.hosts, digest_of(&key))
+        };
+        let new = Details::all_in(&certificate).into_iter().next().filter(fits).ok_or_else(wire::unexpected)?;
+        match is_one_file {
+            true => write_identity(&self.certificate, &certificate, &key)?,
+            false => write_atomically(&self.certificate, certificate.as_bytes())?,
+        }
+        Ok(new)
+    }
+}
+
+/// The credentials in the folder of a section.
+pub(crate) struct Keeper {
+    credentials: Credentials,
+    list: PathBuf,
+}
+
+impl Keeper {
+    pub(crate) fn new(authority: String, dir: &Path) -> Self {
+        let (certificate, key, ca) = (dir.join(CERTIFICATE), dir.join(KEY), dir.join(CA));
+        Self { credentials: Credentials { authority, certificate, key, ca }, list: dir.join(REVOKED) }
+    }
+
+    /// Never returns. A fault is logged when it first appears.
+    pub(crate) async fn keep(&self) {
+        let (mut next_renewal, mut last_fault) = (Instant::now(), None);
+        loop {
+            let fault = self.update_list().await.err().map(|error| error.to_string());
+            match (&last_fault, &fault) {
+                (_, Some(text)) if fault != last_fault => note(format!("warning: no current revocation list: {text}")),
+                (Some(_), None) => note("the revocation list is current again"),
+                _ => {}
+            }
+            last_fault = fault;
+            if Instant::now() >= next_renewal
+                && let Err(error) = self.renew_if_due().await
+            {
+                note(format!("warning: the certificate was not renewed: {error}"));
+                next_renewal = Instant::now() + if wire::is_refusal(&error) { RETRY.1 } else { RETRY.0 };
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+
+    /// Returns the certificate that is in the folder afterwards.
+    pub(crate) async fn renew_if_due(&self) -> Result<Details, CliError> {
+        let present = self.credentials.present()?;
+        if !is_due(present.not_before, present.not_after, SystemClock.now()) {
+            return Ok(present);
+        }
+        let new = self.credentials.renew().await?;
+        note(format!("renewed the certificate until {}", new.not_after.rfc3339_seconds()));
+        Ok(new)
+    }
+
+    /// Takes only a newer list of the same CA, so that an authority from a backup withdraws no revocation.
+    pub(crate) async fn update_list(&self) -> Result<(), CliError> {
+        let fault = |text: &str| CliError::Failed(format!("{}: {text}", self.list.display()));
+        let held = RevocationList::only_in(&text_of(&self.list)?);
+        let held = held.ok_or_else(|| fault("must hold one list; give the lists of other CAs their own files"))?;
+        let Answer::List { list } = self.credentials.ask(None, &Request::List { number: held.number }).await? else {
+            return Err(wire::unexpected());
+        };
+        let Some(text) = list else { return Ok(()) };
+        let offered = RevocationList::only_in(&text).ok_or_else(wire::unexpected)?;
+        if offered.issuer != held.issuer {
+            return Err(fault("is of another CA than the authority's list"));
+        }
+        if offered.number < held.number {
+            return Err(fault("is newer than the authority's list; copy it into the authority's folder"));
+        }
+        write_atomically(&self.list, text.as_bytes())?;
+        note(format!("stored revocation list {}", offered.number));
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_renewed_after_a_third_of_its_validity() {
+        let due = [0, 100, 129, 130, 500].map(|now| is_due(UnixMillis(100), UnixMillis(190), UnixMillis(now)));
+        assert_eq!(due, [false, false, false, true, true]);
+    }
+}

@@ -1,0 +1,295 @@
+//! The authority: the only process that reads the CA's key. It issues nothing that the cluster has not allowed and
+//! audited. Everything runs in one task, so that strangers can use at most one core.
+
+use std::cell::RefCell;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use channel::authority::{Acceptor, Details, RevocationList};
+use channel::{Files, Secured, Settings};
+use cli_base::error::CliError;
+use cli_base::output::note;
+use cli_base::system::{SystemClock, SystemEntropy};
+use client::{Client, ClientError, Config, Discovery, ErrorKind, Tcp, v1};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use model::access::admission::Buckets;
+use model::base::ids::NodeId;
+use model::base::time::{Clock, UnixMillis};
+use model::crypto::certificate::{Bearer, CertificateName};
+use rcgen::PublicKey;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::{sleep, timeout};
+
+use super::settings::Source;
+use super::wire::{self, Answer, EXCHANGE, Joined, REQUEST_BYTES_MAX, Request};
+use super::{split_address, token};
+use crate::pki::Authority;
+use crate::pki::requests::{certificates_in, digest_of, key_of, text_of};
+
+const CONNECTIONS_MAX: usize = 256;
+/// For the handshake and the request. With the rate of connections, it keeps one address from taking every place.
+const REQUEST_DEADLINE: Duration = Duration::from_secs(5);
+/// The addresses or names that one limit remembers.
+const LIMITED_MAX: usize = 10_000;
+/// The pause between looks at the authority's own certificate, and after a refused announcement.
+const LOOK: Duration = Duration::from_secs(60);
+const RETRY: Duration = Duration::from_secs(1);
+/// The authority replaces its own certificate this often, and announces itself again.
+const REFRESH_MS: u64 = 24 * 60 * 60 * 1_000;
+
+/// Each allows a burst, and then one more per interval.
+struct Limits {
+    connections: Buckets<IpAddr>,
+    joins: Buckets<IpAddr>,
+    /// Each attempt is an audit event.
+    all_joins: Buckets<()>,
+    /// By the certificate's name.
+    renewals: Buckets<String>,
+    /// Each certificate is a row of the ledger.
+    certificates: Buckets<String>,
+}
+
+impl Limits {
+    fn new() -> Self {
+        const MILLISECOND: u64 = 1_000_000;
+        Self {
+            connections: Buckets::each(50 * MILLISECOND, 100, LIMITED_MAX),
+            joins: Buckets::each(3_000 * MILLISECOND, 20, LIMITED_MAX),
+            all_joins: Buckets::each(200 * MILLISECOND, 100, 1),
+            renewals: Buckets::each(10_000 * MILLISECOND, 10, LIMITED_MAX),
+            certificates: Buckets::each(3_600_000 * MILLISECOND, 10, LIMITED_MAX),
+        }
+    }
+}
+
+pub(crate) struct Server {
+    dir: PathBuf,
+    source: Source,
+    announcement: v1::JoinAuthority,
+    client: Client,
+    entropy: SystemEntropy,
+    acceptor: RefCell<Acceptor>,
+    limits: RefCell<Limits>,
+    /// One join at a time, so that each sees the ids of those before it.
+    joining: tokio::sync::Mutex<()>,
+    started: Instant,
+}
+
+impl Server {
+    /// `address` is where others reach it. Fails if a file that a join needs is unreadable.
+    pub(crate) fn open(dir: &Path, address: String, nodes: Vec<String>, source: Source) -> Result<Self, CliError> {
+        let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
+        let authority = Authority::open(dir)?;
+        source.read()?;
+        let (identity, acceptor) = new_identity(&authority, &entropy)?;
+        let (authorities, revoked) = (authority.certificate(), vec![authority.list()]);
+        let ca_sha256 = certificates_in(&authorities)?[0].sha256.to_vec();
+        let files = Files { certificate: identity.clone(), key: identity, authorities, revoked };
+        let network = Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK, clock: Arc::new(SystemClock) });
+        let network = network.map_err(|error| CliError::Failed(error.to_string()))?;
+        let Bearer::Service(agency, system) = CertificateName::authority(authority.ledger().cluster)?.bearer else {
+            return Err(CliError::Failed("the authority's name is not that of a system".into()));
+        };
+        let config = Config::new(nodes, system.as_str(), agency.as_str(), "none", "administration");
+        let client = Client::connect(config, Arc::new(network), Arc::new(SystemClock), Arc::new(entropy))?;
+        let client = client.with_discovery(Discovery::SavedIn(dir.join("members.json")));
+        tokio::spawn(client.keep_learning());
+        Ok(Self {
+            dir: dir.to_path_buf(),
+            source,
+            announcement: v1::JoinAuthority { address, ca_sha256 },
+            client,
+            entropy,
+            acceptor: RefCell::new(acceptor),
+            limits: RefCell::new(Limits::new()),
+            joining: tokio::sync::Mutex::new(()),
+            started: Instant::now(),
+        })
+    }
+
+    /// Never returns.
+    pub(crate) async fn serve(&self, listener: TcpListener) {
+        tokio::join!(self.keep_accepting(listener), self.keep_announced());
+    }
+
+    async fn keep_accepting(&self, listener: TcpListener) {
+        let mut open = FuturesUnordered::new();
+        loop {
+            let has_room = open.len() < CONNECTIONS_MAX;
+            let accepted = tokio::select! {
+                accepted = listener.accept(), if has_room => accepted,
+                Some(()) = open.next() => continue,
+            };
+            match accepted {
+                Ok((stream, peer)) => {
+                    let from = peer.ip().to_canonical();
+                    if self.limits.borrow_mut().connections.take(&from, self.now(), 0).is_ok() {
+                        open.push(self.converse(stream, from));
+                    }
+                }
+                Err(error) => {
+                    note(format!("cannot accept a connection: {error}"));
+                    sleep(RETRY).await;
+                }
+            }
+        }
+    }
+
+    async fn keep_announced(&self) {
+        let (mut issued, mut is_announced, mut last_fault) = (SystemClock.now(), false, String::new());
+        loop {
+            let outcome = self.refresh(&mut issued, &mut is_announced).await;
+            let is_away = matches!(&outcome, Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable);
+            let fault = outcome.err().map(|error| error.to_string()).unwrap_or_default();
+            if !fault.is_empty() && fault != last_fault {
+                note(format!("warning: the authority cannot announce itself to the cluster: {fault}"));
+            }
+            last_fault = fault;
+            sleep(if is_away { RETRY } else { LOOK }).await;
+        }
+    }
+
+    async fn refresh(&self, issued: &mut UnixMillis, is_announced: &mut bool) -> Result<(), CliError> {
+        if SystemClock.now().since(*issued) >= REFRESH_MS {
+            let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, &self.entropy)?;
+            self.acceptor.replace(acceptor);
+            (*issued, *is_announced) = (SystemClock.now(), false);
+        }
+        if !*is_announced {
+            self.client.announce_authority(self.announcement.clone()).await?;
+            *is_announced = true;
+        }
+        Ok(())
+    }
+
+    /// Connections that fail before their request are not logged: anybody can make them.
+    async fn converse(&self, stream: TcpStream, from: IpAddr) {
+        let acceptor = self.acceptor.borrow().clone();
+        let hear = async {
+            stream.set_nodelay(true)?;
+            let (mut connection, shown) = acceptor.accept(stream).await?;
+            let request = wire::receive::<Request>(&mut connection, REQUEST_BYTES_MAX).await;
+            Ok::<_, std::io::Error>((connection, shown, request))
+        };
+        let Ok(Ok((mut connection, shown, request))) = timeout(REQUEST_DEADLINE, hear).await else { return };
+        let reply = async {
+            let answer = match request {
+                Ok(request) => self.answer(request, shown, from).await,
+                Err(error) => Err(wire::refused(format!("the authority cannot read the request: {error}"))),
+            };
+            let answer = answer.unwrap_or_else(|error| match wire::is_refusal(&error) {
+                true => Answer::Refused { text: error.to_string() },
+                false => Answer::Failed { text: error.to_string() },
+            });
+            // A client that is slow to read holds its place no longer than one that is slow to write.
+            timeout(REQUEST_DEADLINE, wire::send(&mut connection, &answer)).await
+        };
+        // The client repeats a request whose answer is lost.
+        let _ = timeout(EXCHANGE, reply).await;
+    }
+
+    async fn answer(&self, request: Request, shown: Option<Details>, from: IpAddr) -> Result<Answer, CliError> {
+        match request {
+            Request::Join { secret, request, free_ports } => {
+                self.limit(|limits, now| limits.joins.take(&from, now, 0))?;
+                self.limit(|limits, now| limits.all_joins.take(&(), now, 0))?;
+                let joined = self.join(&secret, &proved_key(&request)?, (from, free_ports)).await;
+                match &joined {
+                    Ok(joined) => note(format!("issued the certificate of node {} at {}", joined.node, joined.address)),
+                    Err(error) => note(format!("no certificate for a joiner at {from}: {error}")),
+                }
+                Ok(Answer::Joined(Box::new(joined?)))
+            }
+            Request::Renew { request } => {
+                let present = shown.ok_or_else(|| wire::refused("a renewal needs the present certificate".into()))?;
+                let name = present.names.join(" ");
+                self.limit(|limits, now| limits.renewals.take(&name, now, 0))?;
+                let renewed = self.renew(&present, &proved_key(&request)?).await;
+                match &renewed {
+                    Ok(_) => note(format!("renewed {name} for {from}")),
+                    Err(error) => note(format!("no renewal of {name} for {from}: {error}")),
+                }
+                Ok(Answer::Renewed { certificate: renewed? })
+            }
+            Request::List { number } => {
+                let list = text_of(&self.dir.join("revoked.pem"))?;
+                let is_known = RevocationList::only_in(&list).is_some_and(|list| list.number == number);
+                Ok(Answer::List { list: (!is_known).then_some(list) })
+            }
+        }
+    }
+
+    async fn join(
+        &self,
+        secret: &[u8; 32],
+        key: &PublicKey,
+        (from, free_ports): (IpAddr, Vec<u16>),
+    ) -> Result<Joined, CliError> {
+        let _turn = self.joining.lock().await;
+        // The caller is a stranger so far, and learns nothing of this machine's files.
+        let (mut authority, inherited) =
+            Authority::open(&self.dir).and_then(|it| Ok((it, self.source.read()?))).map_err(|error| {
+                note(format!("error: {error}"));
+                CliError::Failed("it cannot read its files; see its log".into())
+            })?;
+        let request = v1::RedeemJoinTokenRequest {
+            token_sha256: token::digest(secret),
+            key_sha256: digest_of(key).to_vec(),
+            source: from.to_string(),
+            free_ports: free_ports.into_iter().map(u32::from).collect(),
+            highest_node: authority.highest_node(),
+        };
+        let v1::RedeemJoinTokenResponse { node, address, site, members } =
+            self.client.redeem_join_token(request).await.map_err(of_the_cluster)?;
+        let (host, _) = split_address(&address).ok_or_else(wire::unexpected)?;
+        let certificate = authority.certify_joiner((NodeId(node), host), key, SystemClock.now(), &self.entropy)?;
+        let v1::JoinSite { region, zone, port } = site.unwrap_or_default();
+        let (ca, revoked) = (text_of(&authority.certificate())?, text_of(&authority.list())?);
+        Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited })
+    }
+
+    async fn renew(&self, present: &Details, key: &PublicKey) -> Result<String, CliError> {
+        let mut authority = Authority::open(&self.dir)?;
+        let name = match authority.holder_of(present) {
+            Ok(name) => name.to_string(),
+            Err(CliError::Failed(text)) => return Err(wire::refused(text)),
+            Err(error) => return Err(error),
+        };
+        let request = v1::AllowRenewalRequest { name: name.clone(), serial: present.serial.clone() };
+        self.client.allow_renewal(request).await.map_err(of_the_cluster)?;
+        self.limit(|limits, now| limits.certificates.take(&name, now, 0))?;
+        authority.renew(present, key, SystemClock.now(), &self.entropy)
+    }
+
+    fn limit(&self, take: impl FnOnce(&mut Limits, u64) -> Result<u64, u64>) -> Result<(), CliError> {
+        let taken = take(&mut self.limits.borrow_mut(), self.now());
+        let seconds = |wait: u64| wait.div_ceil(1_000_000_000);
+        taken.map(drop).map_err(|wait| CliError::Failed(format!("too many requests; try again in {} s", seconds(wait))))
+    }
+
+    fn now(&self) -> u64 {
+        u64::try_from(self.started.elapsed().as_nanos()).unwrap_or(u64::MAX)
+    }
+}
+
+fn new_identity(authority: &Authority, entropy: &SystemEntropy) -> Result<(PathBuf, Acceptor), CliError> {
+    let identity = authority.issue_own(SystemClock.now(), entropy)?;
+    let acceptor = Acceptor::read(&identity, &authority.certificate());
+    Ok((identity, acceptor.map_err(|error| CliError::Failed(error.to_string()))?))
+}
+
+fn proved_key(request: &str) -> Result<PublicKey, CliError> {
+    key_of(request)
+        .ok_or_else(|| wire::refused("the certificate request is malformed, or its signature is wrong".into()))
+}
+
+/// Only an invalid request is known to have changed nothing.
+fn of_the_cluster(error: ClientError) -> CliError {
+    match error.kind {
+        ErrorKind::Invalid => wire::refused(error.to_string()),
+        _ => CliError::Failed(format!("the cluster did not decide: {error}")),
+    }
+}

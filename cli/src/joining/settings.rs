@@ -1,0 +1,141 @@
+//! What a new node takes over from an existing one: the root key file, and the settings that must agree on all nodes.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use cli_base::error::CliError;
+use cli_base::files::replace_secret;
+use serde::{Deserialize, Serialize};
+
+use crate::install::config::{Config, Kind, Section};
+use crate::install::folder::ROOT_KEY;
+use crate::pki::requests::text_of;
+
+const NUMBERS: [&str; 11] = [
+    "heartbeat-ms",
+    "election-timeout-ms",
+    "repair-after-seconds",
+    "split-above-mib",
+    "journal-mib",
+    "island-hours",
+    "rate-factor",
+    "witness-every",
+    "backup-hours",
+    "backup-log-seconds",
+    "backup-keep",
+];
+const TEXTS: [&str; 2] = ["region", "card-policy"];
+/// The same path on every machine.
+const PLACES: [&str; 4] = ["key-service", "archive", "archive-copy", "witness-ca"];
+/// Copied into the node's folder, under the name of their key.
+const FILES: [&str; 2] = ["witnesses", "oidc-providers"];
+
+/// Where the authority finds them. They are read at each join, so an edit or a new root key needs no restart.
+pub(crate) struct Source {
+    /// A configuration file with a `[node]` section.
+    pub(crate) config: PathBuf,
+    /// None: the `key-file` of that section.
+    pub(crate) root_key: Option<PathBuf>,
+    pub(crate) backup_place: Option<String>,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Inherited {
+    /// The file as it is, so a key that a key service protects stays wrapped.
+    root_key: String,
+    /// The place under which each core node has its own backups.
+    pub(super) backup_place: Option<String>,
+    numbers: BTreeMap<String, u64>,
+    texts: BTreeMap<String, Vec<String>>,
+    files: BTreeMap<String, String>,
+}
+
+impl Source {
+    pub(super) fn read(&self) -> Result<Inherited, CliError> {
+        let config = Config::read(&self.config)?;
+        let (Some(node), Some(key_file)) = (config.section(Kind::Node), config.path(Kind::Node, "key-file")) else {
+            let remedy = "name a copy of a node's portcullis.toml";
+            return Err(CliError::flag(
+                "--node-settings",
+                format!("{} has no [node]: {remedy}", self.config.display()),
+            ));
+        };
+        let root_key = text_of(self.root_key.as_ref().unwrap_or(&key_file))?;
+        let mut inherited = Inherited { root_key, backup_place: self.backup_place.clone(), ..Inherited::default() };
+        for key in NUMBERS {
+            inherited
+                .numbers
+                .extend(node.text(key).and_then(|text| Some((key.to_string(), text.parse::<u64>().ok()?))));
+        }
+        for key in TEXTS.into_iter().filter(|key| node.text(key).is_some()) {
+            inherited.texts.insert(key.to_string(), node.texts(key));
+        }
+        for key in PLACES {
+            let place = config.path(Kind::Node, key);
+            inherited.texts.extend(place.map(|place| (key.to_string(), vec![place.display().to_string()])));
+        }
+        for key in FILES {
+            if let Some(path) = config.path(Kind::Node, key) {
+                inherited.files.insert(key.to_string(), text_of(&path)?);
+            }
+        }
+        Ok(inherited)
+    }
+}
+
+impl Inherited {
+    /// Writes the files into the node's folder, and sets the keys of its section.
+    pub(super) fn apply(&self, dir: &Path, node: &mut Section) -> Result<(), CliError> {
+        let check = |key: &str, known: &[&str]| match known.contains(&key) {
+            true => Ok(()),
+            false => Err(CliError::Failed(format!("the cluster has the setting `{key}`; upgrade this machine first"))),
+        };
+        replace_secret(&dir.join(ROOT_KEY), self.root_key.as_bytes())?;
+        for (key, number) in &self.numbers {
+            check(key, &NUMBERS)?;
+            if !key.starts_with("backup-") || node.text("backup-dir").is_some() {
+                node.set(key, *number);
+            }
+        }
+        for (key, texts) in &self.texts {
+            check(key, &[&TEXTS[..], &PLACES[..]].concat())?;
+            match &texts[..] {
+                [text] => node.set(key, text.as_str()),
+                _ => node.set(key, texts.clone()),
+            }
+        }
+        for (key, text) in &self.files {
+            check(key, &FILES)?;
+            replace_secret(&dir.join(key), text.as_bytes())?;
+            node.set(key, format!("{}/{key}", Kind::Node.name()));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_node_takes_the_shared_settings_and_none_of_the_other_machine() {
+        let (old, new) = (tempfile::tempdir().expect("directory"), tempfile::tempdir().expect("directory"));
+        let text = "[node]\nnode-id = 1\nlisten = 'a:1'\nhttp = 'a:2'\ndata-dir = 'data'\nkey-file = 'kept'\nzone = 'a'\n\
+                    heartbeat-ms = 100\nbackup-keep = 9\nkey-service = '/run/kms'\narchive = 's3://b/p'\nwitnesses = 'w'\n\
+                    card-policy = ['1.2', '1.3']\n";
+        for (name, content) in [("portcullis.toml", text), ("kept", "{\"ciphertext\":\"00\"}"), ("w", "witness")] {
+            std::fs::write(old.path().join(name), content).expect("writes");
+        }
+        let source = Source { config: old.path().join("portcullis.toml"), root_key: None, backup_place: None };
+        let (mut inherited, mut node) = (source.read().expect("reads"), Section::new(Kind::Node));
+        inherited.apply(new.path(), &mut node).expect("applies");
+
+        let keys = ["heartbeat-ms", "key-service", "archive", "witnesses", "card-policy", "zone", "backup-keep"];
+        let expected = ["100", "/run/kms", "s3://b/p", "node/witnesses", "1.2 1.3", "", ""];
+        assert_eq!(keys.map(|key| node.texts(key).join(" ")), expected);
+        assert_eq!(text_of(&new.path().join(ROOT_KEY)).expect("reads"), "{\"ciphertext\":\"00\"}");
+
+        inherited.files.insert("../elsewhere".into(), String::new());
+        assert!(inherited.apply(new.path(), &mut node).is_err());
+    }
+}

@@ -1,0 +1,109 @@
+//! The join token: a prefix, then in base64url the CA's digest, the secret, the authority's address and a checksum.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use sha2::{Digest, Sha256};
+
+use super::split_address;
+
+/// The product and the version of the format.
+const FAMILY: &str = "pcl";
+const PREFIX: &str = "pcl1_";
+const CHECK_BYTES: usize = 4;
+const TEXT_BYTES_MAX: usize = 1_024;
+
+/// It has no `Debug`, so that its secret reaches no log.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Token {
+    /// HOST:PORT.
+    pub(crate) authority: String,
+    pub(crate) ca_sha256: [u8; 32],
+    pub(crate) secret: [u8; 32],
+}
+
+/// No message quotes the text.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum TokenError {
+    #[error("is not a join token, which starts with {PREFIX}; `portcullis node add` prints one")]
+    NotAToken,
+    #[error("was made by a newer release; upgrade this machine")]
+    Newer,
+    #[error("is truncated or mistyped; copy all of it again")]
+    Damaged,
+}
+
+/// What the cluster stores of a secret.
+pub(crate) fn digest(secret: &[u8; 32]) -> Vec<u8> {
+    Sha256::digest(secret).to_vec()
+}
+
+impl Token {
+    pub(crate) fn to_text(&self) -> String {
+        let mut bytes = [&self.ca_sha256[..], &self.secret[..], self.authority.as_bytes()].concat();
+        let check = Sha256::digest(&bytes);
+        bytes.extend_from_slice(&check[..CHECK_BYTES]);
+        format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(bytes))
+    }
+
+    /// White space is ignored, since terminals and mail wrap long lines.
+    pub(crate) fn parse(text: &str) -> Result<Self, TokenError> {
+        let text: String = text.trim_start_matches('\u{feff}').split_whitespace().collect();
+        let Some(body) = text.strip_prefix(PREFIX).filter(|_| text.len() <= TEXT_BYTES_MAX) else {
+            let version = text.strip_prefix(FAMILY).and_then(|rest| rest.split_once('_')?.0.parse::<u32>().ok());
+            return Err(if version > Some(1) { TokenError::Newer } else { TokenError::NotAToken });
+        };
+        URL_SAFE_NO_PAD.decode(body).ok().and_then(|bytes| Self::from_bytes(&bytes)).ok_or(TokenError::Damaged)
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (content, check) = bytes.split_last_chunk::<CHECK_BYTES>()?;
+        let (ca_sha256, rest) = content.split_first_chunk::<32>()?;
+        let (secret, authority) = rest.split_first_chunk::<32>()?;
+        let authority = std::str::from_utf8(authority).ok()?;
+        let is_whole = Sha256::digest(content)[..CHECK_BYTES] == check[..] && split_address(authority).is_some();
+        is_whole.then(|| Self { authority: authority.to_string(), ca_sha256: *ca_sha256, secret: *secret })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn token(authority: &str) -> Token {
+        Token { authority: authority.into(), ca_sha256: [0xfb; 32], secret: [2; 32] }
+    }
+
+    #[test]
+    fn a_token_reads_as_it_is_written_even_if_it_was_wrapped() {
+        for authority in ["127.0.0.1:7002", "[fd00::1]:7002", "authority.example:443"] {
+            let text = token(authority).to_text();
+            assert!(text.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it)), "a shell needs no quotes");
+            let wrapped = format!("\u{feff} {}\r\n  {}\n", &text[..60], &text[60..]);
+            for text in [text, wrapped] {
+                assert!(Token::parse(&text) == Ok(token(authority)), "{authority}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_truncation_and_every_changed_character_is_noticed() {
+        let text = token("127.0.0.1:7002").to_text();
+        for at in PREFIX.len()..text.len() {
+            let other = if &text[at..=at] == "A" { "B" } else { "A" };
+            for damaged in [text[..at].to_string(), format!("{}{other}{}", &text[..at], &text[at + 1..])] {
+                assert_eq!(Token::parse(&damaged).err(), Some(TokenError::Damaged), "at {at}");
+            }
+        }
+        assert_eq!(Token::parse(&token("no-port").to_text()).err(), Some(TokenError::Damaged));
+    }
+
+    #[test]
+    fn other_text_is_no_token() {
+        for text in
+            ["", "pcl", "token.txt", "K10abc::server:def", "пароль", format!("{PREFIX}{}", "A".repeat(2_000)).as_str()]
+        {
+            assert_eq!(Token::parse(text).err(), Some(TokenError::NotAToken), "{text}");
+        }
+        assert_eq!(Token::parse("pcl2_AAAA").err(), Some(TokenError::Newer));
+    }
+}

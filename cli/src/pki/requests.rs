@@ -1,0 +1,224 @@
+//! Certificates whose key does not stay in the CA's directory: for folders of an installation, for joiners, and renewals.
+
+use std::path::{Path, PathBuf};
+
+use channel::authority::Details;
+use cli_base::error::CliError;
+use cli_base::files::{read_text, replace_secret, write_atomically};
+use model::base::ids::NodeId;
+use model::base::time::{Entropy, UnixMillis};
+use model::crypto::certificate::{Bearer, CertificateName};
+use rcgen::{CertificateParams, CertificateSigningRequestParams, KeyPair, PublicKey, PublicKeyData};
+use sha2::{Digest, Sha256};
+
+use super::{Authority, DAY_MS, DAYS_MAX, Issued, Order, failed};
+use crate::install::folder::{CA, CERTIFICATE, REVOKED};
+
+/// The validity of a certificate that renews itself.
+pub(crate) const RENEWED_DAYS: u64 = 90;
+/// The validity of the authority's own certificate, which it replaces daily.
+const OWN_DAYS: u64 = 7;
+
+/// A request for a certificate, which proves that the sender has this key.
+pub(crate) fn request_for(key: &KeyPair) -> Result<String, CliError> {
+    CertificateParams::default().serialize_request(key).and_then(|request| request.pem()).map_err(failed)
+}
+
+/// The key of a request, if its signature is valid. Any names in the request are ignored.
+pub(crate) fn key_of(request: &str) -> Option<PublicKey> {
+    CertificateSigningRequestParams::from_pem(request).ok().map(|request| request.public_key)
+}
+
+pub(crate) fn digest_of(key: &impl PublicKeyData) -> [u8; 32] {
+    Sha256::digest(key.der_bytes()).into()
+}
+
+pub(crate) fn new_key() -> Result<KeyPair, CliError> {
+    KeyPair::generate().map_err(failed)
+}
+
+/// Writes certificates and their key to one file, so that no reader finds one without the other.
+pub(crate) fn write_identity(path: &Path, certificates: &str, key: &KeyPair) -> Result<(), CliError> {
+    replace_secret(path, format!("{certificates}{}", key.serialize_pem()).as_bytes())
+}
+
+pub(crate) fn text_of(path: &Path) -> Result<String, CliError> {
+    read_text(path).map_err(|error| CliError::path(path, error))
+}
+
+/// The certificates in a file; at least one.
+pub(crate) fn certificates_in(path: &Path) -> Result<Vec<Details>, CliError> {
+    let all = Details::all_in(&text_of(path)?);
+    if all.is_empty() {
+        Err(CliError::Failed(format!("{}: holds no valid certificate", path.display())))
+    } else {
+        Ok(all)
+    }
+}
+
+impl Authority {
+    /// Issues into the folder of a section or a person, with the CA's certificate and its revocation list.
+    pub(crate) fn issue_into(
+        &mut self,
+        order: &Order,
+        dir: &Path,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<Issued, CliError> {
+        let (_lock, key) = (self.lock()?, new_key()?);
+        let (issued, certificate) = self.certify(order, &key, now, entropy)?;
+        write_atomically(&dir.join(CA), text_of(&self.certificate())?.as_bytes())?;
+        write_atomically(&dir.join(REVOKED), text_of(&self.list())?.as_bytes())?;
+        write_identity(&dir.join(CERTIFICATE), &certificate, &key)?;
+        Ok(issued)
+    }
+
+    /// Gives the authority's process a new identity, and returns its file. It is not in the ledger: whoever can read it
+    /// can read the CA's key.
+    pub(crate) fn issue_own(&self, now: UnixMillis, entropy: &dyn Entropy) -> Result<PathBuf, CliError> {
+        let bearer = CertificateName::authority(self.ledger.cluster)?.bearer;
+        let (key, path) = (new_key()?, self.dir.join("authority.pem"));
+        let (_, certificate) = self.sign(&Order { bearer, hosts: Vec::new(), days: OWN_DAYS }, &key, now, entropy)?;
+        write_identity(&path, &format!("{certificate}{}\n", text_of(&self.certificate())?.trim_end()), &key)?;
+        Ok(path)
+    }
+
+    /// The highest node id that has had a certificate, or 0.
+    pub(crate) fn highest_node(&self) -> u64 {
+        let node = |issued: &Issued| match issued.name.parse::<CertificateName>().ok()?.bearer {
+            Bearer::Node(node) => Some(node.0),
+            _ => None,
+        };
+        self.ledger.issued.iter().filter_map(node).max().unwrap_or(0)
+    }
+
+    /// The certificate of a node that joins. An id gets one key only, whatever the cluster says; a repeated join gets the
+    /// same certificate again.
+    pub(crate) fn certify_joiner(
+        &mut self,
+        (node, host): (NodeId, &str),
+        key: &PublicKey,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<String, CliError> {
+        let (_lock, bearer) = (self.lock()?, Bearer::Node(node));
+        let (name, file) = (self.name(&bearer), self.pair(&bearer).certificate);
+        if self.ledger.newest(&name).is_none() {
+            let order = Order { bearer, hosts: vec![host.to_string()], days: RENEWED_DAYS };
+            let (_, certificate) = self.certify(&order, key, now, entropy)?;
+            write_atomically(&file, certificate.as_bytes())?;
+            return Ok(certificate);
+        }
+        let certificate = read_text(&file).unwrap_or_default();
+        let is_own = Details::all_in(&certificate).first().is_some_and(|it| it.key_sha256 == digest_of(key));
+        if is_own && self.ledger.good(&name, now).is_some() {
+            return Ok(certificate);
+        }
+        Err(CliError::Failed(format!(
+            "the certificate of node {node} was revoked, or has another key; get a new token"
+        )))
+    }
+
+    /// The holder of a certificate of this CA, unless it is revoked.
+    pub(crate) fn holder_of(&mut self, present: &Details) -> Result<CertificateName, CliError> {
+        let _lock = self.lock()?;
+        self.holder(present)
+    }
+
+    fn holder(&self, present: &Details) -> Result<CertificateName, CliError> {
+        let name = match &present.names[..] {
+            [name] => name.parse::<CertificateName>().ok().filter(|name| name.cluster == self.ledger.cluster),
+            _ => None,
+        };
+        let name = name.ok_or_else(|| CliError::Failed("the certificate names no holder of this cluster".into()))?;
+        let revoked = match self.ledger.issued.iter().find(|issued| issued.serial == present.serial) {
+            Some(issued) => issued.revoked,
+            // A ledger from a backup lacks the later certificates. Any revocation under the name may have meant this one.
+            None => self.ledger.of(&name).find_map(|issued| issued.revoked),
+        };
+        match revoked {
+            Some(at) => Err(CliError::Failed(format!("the certificate was revoked at {}", at.rfc3339_seconds()))),
+            None => Ok(name),
+        }
+    }
+
+    /// A certificate with the names and the length of one that its holder has proved. The old one stays valid.
+    pub(crate) fn renew(
+        &mut self,
+        present: &Details,
+        key: &PublicKey,
+        now: UnixMillis,
+        entropy: &dyn Entropy,
+    ) -> Result<String, CliError> {
+        let _lock = self.lock()?;
+        let (name, hosts) = (self.holder(present)?, present.hosts.clone());
+        if self.ledger.issued.iter().all(|issued| issued.serial != present.serial) {
+            let (serial, name, not_after) = (present.serial.clone(), name.to_string(), present.not_after);
+            self.ledger.issued.push(Issued { serial, name, hosts: hosts.clone(), not_after, revoked: None });
+        }
+        let days = (present.not_after.since(present.not_before) / DAY_MS).clamp(1, DAYS_MAX);
+        Ok(self.certify(&Order { bearer: name.bearer, hosts, days }, key, now, entropy)?.1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use cli_base::system::SystemEntropy;
+    use model::base::ids::ClusterId;
+
+    use super::*;
+
+    const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
+
+    fn proved_key() -> PublicKey {
+        key_of(&request_for(&new_key().expect("a key")).expect("a request")).expect("signed")
+    }
+
+    fn details(certificate: &str) -> Details {
+        Details::all_in(certificate).remove(0)
+    }
+
+    #[test]
+    fn a_node_id_gets_one_key_and_a_renewal_keeps_names_and_length() {
+        let (dir, entropy) = (tempfile::tempdir().expect("directory"), SystemEntropy::open().expect("entropy"));
+        let mut authority = Authority::create(dir.path(), ClusterId([7; 16]), NOW).expect("creates");
+        let (key, node) = (proved_key(), (NodeId(2), "10.0.0.2"));
+        let first = authority.certify_joiner(node, &key, NOW, &entropy).expect("issues");
+        assert_eq!(authority.certify_joiner(node, &key, NOW, &entropy).expect("repeats"), first);
+        assert!(authority.certify_joiner(node, &proved_key(), NOW, &entropy).is_err());
+        assert_eq!(authority.highest_node(), 2);
+
+        let (old, later, key) = (details(&first), NOW.after(40 * DAY_MS), proved_key());
+        let new = details(&authority.renew(&old, &key, later, &entropy).expect("renews"));
+        assert_eq!(
+            (&new.names, &new.hosts, new.key_sha256),
+            (&old.names, &vec!["10.0.0.2".to_string()], digest_of(&key))
+        );
+        assert_eq!(new.not_after, later.after(RENEWED_DAYS * DAY_MS));
+
+        // By another process, as `pki revoke` does while the authority runs.
+        Authority::open(dir.path()).expect("opens").revoke("node/2", later).expect("revokes");
+        let error = authority.renew(&new, &proved_key(), later, &entropy).expect_err("revoked");
+        assert!(error.to_string().contains("revoked"), "{error}");
+        assert!(key_of("-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n").is_none());
+    }
+
+    #[test]
+    fn a_ledger_from_a_backup_renews_later_certificates_and_keeps_the_revocations_of_a_newer_list() {
+        let (dir, entropy) = (tempfile::tempdir().expect("directory"), SystemEntropy::open().expect("entropy"));
+        let mut authority = Authority::create(dir.path(), ClusterId([7; 16]), NOW).expect("creates");
+        let ledger = dir.path().join("issued.json");
+        let backup = std::fs::read(&ledger).expect("reads");
+        let [kept, revoked] = [2, 3].map(|node| {
+            details(&authority.certify_joiner((NodeId(node), "a"), &proved_key(), NOW, &entropy).expect("issues"))
+        });
+        authority.revoke("node/3", NOW).expect("revokes");
+        std::fs::write(&ledger, backup).expect("restores");
+
+        assert!(authority.renew(&kept, &proved_key(), NOW, &entropy).is_ok());
+        assert!(authority.renew(&revoked, &proved_key(), NOW, &entropy).is_err());
+        assert_eq!(authority.revoke("node/2", NOW).expect("revokes").len(), 2);
+        let list = channel::authority::RevocationList::only_in(&text_of(&authority.list()).expect("reads"));
+        assert_eq!(list.map(|list| (list.number, list.revoked.len())), Some((3, 3)));
+    }
+}

@@ -7,6 +7,8 @@ pub mod files;
 mod gateway;
 #[doc(hidden)]
 pub mod invitation;
+#[doc(hidden)]
+pub mod invitees;
 pub mod report_file;
 mod screens;
 mod server;

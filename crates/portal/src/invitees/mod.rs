@@ -1,0 +1,186 @@
+//! New users as a form, flags or a spreadsheet describe them, and the accounts that are proposed for them.
+
+mod sheet;
+#[cfg(test)]
+mod sheet_test;
+
+use client::{convert, v1};
+use model::access::people::Ceremony;
+use model::access::principal::{BackgroundKind, Category};
+use model::access::team::BuiltInRole;
+use model::base::error::Invalid;
+use model::base::ids::{check_code, to_hex};
+use model::base::limits::AUTHORITY_CHARS_MAX;
+use model::base::text::text;
+use model::base::time::{Entropy, UnixMillis};
+use model::records::record::Dataset;
+pub use sheet::{Sheet, SheetError, links_file, read};
+
+/// Stands for a date that the signer who records standing vouches for.
+const ATTESTED: &str = "attested";
+const NONE: &str = "none";
+
+/// A new user. An empty field takes its default. Errors name a field as its column does.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Invitee {
+    pub user: String,
+    /// A built-in role, or else one of the cluster's own.
+    pub role: String,
+    pub ports: Vec<String>,
+    pub name: String,
+    pub contact: String,
+    pub badge: String,
+    pub agency: String,
+    pub control_officer: String,
+    pub supervisors: Vec<String>,
+    pub category: String,
+    pub datasets: Vec<String>,
+    pub certificates: Vec<String>,
+    /// `bi` or `anaci`.
+    pub investigation: String,
+    /// A date or `attested`.
+    pub investigated: String,
+    /// A date, `attested` or `none`.
+    pub course: String,
+    /// A date, `attested` or `none`.
+    pub ncic: String,
+    /// `national` or `foreign-service`.
+    pub nationality: String,
+    pub justification: String,
+}
+
+/// The defaults that come from the person who proposes.
+#[derive(Debug, Clone, Copy)]
+pub struct Proposer<'a> {
+    pub agency: &'a str,
+    pub port: &'a str,
+    /// Normally the proposer.
+    pub control_officer: &'a str,
+}
+
+/// The secret of a new invitation.
+pub fn new_secret(entropy: &dyn Entropy) -> String {
+    to_hex(&entropy.sixteen())
+}
+
+/// What a proposal holds instead of the secret.
+pub fn digest_of(secret: &str) -> Vec<u8> {
+    Ceremony::of(secret.as_bytes()).digest.to_vec()
+}
+
+fn or(value: &str, default: &str) -> String {
+    (if value.is_empty() { default } else { value }).to_string()
+}
+
+fn one_of(field: &str, value: &str, codes: &[&str]) -> Result<(), Invalid> {
+    if value.is_empty() || codes.contains(&value) {
+        return Ok(());
+    }
+    Err(Invalid::new(field, format!("must be one of {}", codes.join(", "))))
+}
+
+fn past_date(field: &str, value: &str, words: &[&str], now: UnixMillis) -> Result<(), Invalid> {
+    if value.is_empty() || words.contains(&value) {
+        return Ok(());
+    }
+    let reason = match UnixMillis::read(field, value) {
+        Ok(date) if date <= now => return Ok(()),
+        Ok(_) => "is in the future".to_string(),
+        Err(_) => format!("must be a date such as 2026-05-31, or {}", words.join(" or ")),
+    };
+    Err(Invalid::new(field, reason))
+}
+
+impl Invitee {
+    fn built_in_role(&self) -> Option<BuiltInRole> {
+        BuiltInRole::from_code(&table::keyword(&self.role))
+    }
+
+    fn personal(&self) -> v1::Personal {
+        let (name, contact, badge) = (or(&self.name, &self.user), self.contact.clone(), self.badge.clone());
+        v1::Personal { name, contact, badge, ..Default::default() }
+    }
+
+    /// Everything that is wrong with it, as far as that needs no cluster.
+    pub fn problems(&self, now: UnixMillis) -> Vec<Invalid> {
+        let categories = Vec::from_iter(Category::ALL.iter().map(|it| it.code()));
+        let investigations = Vec::from_iter(BackgroundKind::ALL.iter().map(|it| it.code()));
+        let mut checks = vec![
+            check_code("user", &self.user),
+            self.check_role(),
+            self.check_personal(),
+            one_of("category", &self.category, &categories),
+            one_of("investigation", &self.investigation, &investigations),
+            past_date("investigated", &self.investigated, &[ATTESTED], now),
+            past_date("course", &self.course, &[ATTESTED, NONE], now),
+            past_date("ncic", &self.ncic, &[ATTESTED, NONE], now),
+            one_of("nationality", &self.nationality, &["national", "foreign-service"]),
+        ];
+        let optional = [("agency", &self.agency), ("control_officer", &self.control_officer)];
+        checks.extend(optional.into_iter().filter(|it| !it.1.is_empty()).map(|(field, code)| check_code(field, code)));
+        checks.extend(self.ports.iter().map(|port| check_code("port", port)));
+        checks.extend(self.supervisors.iter().map(|user| check_code("supervisor", user)));
+        let datasets = Vec::from_iter(Dataset::ALL.iter().map(|it| it.code()));
+        checks.extend(self.datasets.iter().map(|dataset| one_of("dataset", dataset, &datasets)));
+        if !self.justification.is_empty() {
+            checks.push(text("justification", &self.justification, AUTHORITY_CHARS_MAX, false));
+        }
+        checks.into_iter().filter_map(Result::err).collect()
+    }
+
+    fn check_role(&self) -> Result<(), Invalid> {
+        match self.built_in_role() {
+            Some(role) if role.needs_port() && self.ports.is_empty() => {
+                Err(Invalid::new("port", format!("is missing; the role {role} works at a port")))
+            }
+            Some(_) => Ok(()),
+            None => check_code("role", &self.role),
+        }
+    }
+
+    fn check_personal(&self) -> Result<(), Invalid> {
+        // The user's ID stands in for a missing name, and has a check of its own.
+        let personal = v1::Personal { name: or(&self.name, "-"), ..self.personal() };
+        match convert::people::personal_from(Some(personal)) {
+            Ok(_) => Ok(()),
+            Err(error) => Err(Invalid::new(error.field.trim_start_matches("personal."), error.reason)),
+        }
+    }
+
+    /// The account to propose. It has at least one station. With a secret, it comes with an invitation.
+    pub fn account(&self, proposer: Proposer<'_>, secret: Option<&str>) -> v1::ProposedAccount {
+        let mut account = v1::ProposedAccount {
+            user: self.user.clone(),
+            agency: or(&self.agency, proposer.agency),
+            category: self.category.clone(),
+            control_officer: or(&self.control_officer, proposer.control_officer),
+            supervisors: self.supervisors.clone(),
+            stations: if self.ports.is_empty() { vec![proposer.port.to_string()] } else { self.ports.clone() },
+            datasets: self.datasets.clone(),
+            certificates: self.certificates.clone(),
+            personal: Some(self.personal()),
+            standing: Some(v1::ProposedStanding {
+                investigation: self.investigation.clone(),
+                completed: self.investigated.clone(),
+                course: self.course.clone(),
+                ncic: self.ncic.clone(),
+                foreign_service_national: self.nationality == "foreign-service",
+            }),
+            justification: self.justification.clone(),
+            invitation: secret.map(digest_of).unwrap_or_default(),
+            ..Default::default()
+        };
+        if let Some(role) = self.built_in_role() {
+            account.built_in_role = role.to_string();
+            // The job is the need to know. A role of the cluster's own has no description.
+            account.justification = or(&self.justification, role.description());
+        } else {
+            account.roles = vec![self.role.clone()];
+            account.category = or(&self.category, Category::General.code());
+            if account.datasets.is_empty() {
+                account.datasets.push(Dataset::Tecs.to_string());
+            }
+        }
+        account
+    }
+}

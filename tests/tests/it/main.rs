@@ -90,6 +90,7 @@ mod shards;
 mod sign_on;
 mod signed;
 mod slots;
+mod small_team;
 mod snapshot;
 mod sources;
 mod status;

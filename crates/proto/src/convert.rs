@@ -45,6 +45,8 @@ pub mod people;
 mod people_test;
 mod people_to;
 mod personal;
+#[doc(hidden)]
+pub mod proposals;
 pub mod reference;
 pub mod retention;
 mod sources;

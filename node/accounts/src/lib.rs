@@ -7,6 +7,7 @@
 mod disclosures;
 mod people;
 mod portal;
+mod proposals;
 mod sessions;
 mod wiring;
 

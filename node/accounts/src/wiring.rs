@@ -10,6 +10,7 @@ use crate::people::agreements::AgreementService;
 use crate::people::register::GovernanceService;
 use crate::people::users::UserService;
 use crate::portal::PortalService;
+use crate::proposals::ProposalService;
 use crate::sessions::SessionService;
 
 /// The services that the node serves.
@@ -20,6 +21,7 @@ pub struct Services {
     pub disclosures: Arc<DisclosureService>,
     pub sessions: Arc<SessionService>,
     pub portal: Arc<PortalService>,
+    pub proposals: Arc<ProposalService>,
 }
 
 impl Services {
@@ -87,6 +89,14 @@ impl Services {
             reader: core.reader.clone(),
             writer: core.writer.clone(),
         });
-        Self { users, agreements, governance, disclosures, sessions, portal }
+        let proposals = Arc::new(ProposalService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            writer: core.writer.clone(),
+            people,
+        });
+        Self { users, agreements, governance, disclosures, sessions, portal, proposals }
     }
 }

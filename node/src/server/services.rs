@@ -66,6 +66,7 @@ impl Services {
             personnel: accounts.governance.personnel_server(),
             placement: admin.placement.placement_server(),
             primary: core.primary.primary_server(),
+            proposals: accounts.proposals.proposals_server(),
             readiness: accounts.users.readiness_server(),
             recovery: admin.recovery.recovery_server(),
             redress: cases.cases.redress_server(),

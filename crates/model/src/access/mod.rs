@@ -15,6 +15,8 @@ pub mod interface;
 pub mod people;
 pub mod policy_bundle;
 pub mod principal;
+#[doc(hidden)]
+pub mod proposal;
 pub mod reference;
 pub mod session;
 #[doc(hidden)]

@@ -41,6 +41,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     }
     let effects = fence::guard(view, dispatch(view, context, envelope)?)?;
     let effects = super::edit_lookout::follow(view, &envelope.command, effects)?;
+    let effects = super::proposal::expire(view, context.time, &envelope.command, effects)?;
     super::log_changes::append(view, context, &envelope.command, effects)
 }
 

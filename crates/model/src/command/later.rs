@@ -31,6 +31,9 @@ crate::numbered! {
         473 => EnterPass(super::retention::progress::EnterPass),
         474 => ChangeItemHold(Box<super::retention::items::ChangeItemHold>),
         475 => ExpireItem(Box<super::retention::items::ExpireItem>),
+        480 => Propose(Box<super::proposal::Propose>),
+        481 => ApproveProposal(Box<super::proposal::ApproveProposal>),
+        482 => CloseProposal(Box<super::proposal::CloseProposal>),
     }
 }
 
@@ -59,5 +62,8 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::EnterPass(command) => super::retention::progress::enter(view, command),
         Later::ChangeItemHold(command) => super::retention::items::change_hold(view, context, envelope, command),
         Later::ExpireItem(command) => super::retention::items::expire(view, context, envelope, command),
+        Later::Propose(command) => super::proposal::propose(view, context, envelope, command),
+        Later::ApproveProposal(command) => super::proposal::approve(view, context, envelope, command),
+        Later::CloseProposal(command) => super::proposal::close(view, context, envelope, command),
     }
 }

@@ -37,6 +37,8 @@ pub mod move_slots;
 pub mod notices;
 pub mod people;
 pub mod place;
+#[doc(hidden)]
+pub mod proposal;
 pub mod publish;
 pub mod put_table;
 pub mod record_crossings;

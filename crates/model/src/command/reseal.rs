@@ -14,7 +14,7 @@ use crate::crypto::sealed::Sealed;
 pub use crate::keys::body::Body;
 use crate::records::life::PendingEdit;
 use crate::storage::Slotted;
-use crate::storage::tables::{ENTRIES, JOB_PARTS, PENDING_EDITS};
+use crate::storage::tables::{ENTRIES, JOB_PARTS, PENDING_EDITS, PROPOSED_USERS};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -109,6 +109,11 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
                     && anew.replaces(&mut profile.personal)
                 {
                     writes.push(Write::PutProfile(Box::new(profile)));
+                }
+                if let Some(mut proposed) = PROPOSED_USERS.read(view, user)?
+                    && proposed.personal.as_mut().is_some_and(|personal| anew.replaces(personal))
+                {
+                    writes.push(PROPOSED_USERS.put(user, &proposed)?);
                 }
             }
             Body::Password(user) | Body::Codes(user) => {

@@ -238,6 +238,10 @@ specify! { Later, it;
     EnterPass: Level::REPAIR, Reapplied, Small, [], unsigned;
     ChangeItemHold: Level::REPAIR, Remembered, Small, [], unsigned;
     ExpireItem: Level::REPAIR, Reapplied, Small, [], unsigned;
+    Propose: Level::REPAIR, Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
+        signed(Act::propose(&it.bundle));
+    ApproveProposal: Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text));
+    CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
 }
 
 impl Level {

@@ -12,6 +12,8 @@ pub mod outcome;
 mod overlay;
 pub mod people_view;
 #[doc(hidden)]
+pub mod proposals;
+#[doc(hidden)]
 pub mod purges;
 mod reads;
 mod rows;

@@ -4,6 +4,7 @@ use std::marker::PhantomData;
 
 use super::archive::RowKey;
 use super::expiry::{ExpiryBuild, Filed};
+use super::proposals::{Proposal, ProposedUser};
 use super::purges::{PurgeProgress, PurgeStage};
 use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
@@ -250,6 +251,14 @@ declare! {
     [0x93] TEAM: () => Team, Group, Plain, Always;
     /// By the subject of a change that takes two people. Only under the small-team profile.
     [0x94] CONSENTS: RecordId => Consent, Group, Plain, UntilRestore;
+
+    // Proposals. From feature level 13. A restore must not revive one that was withdrawn.
+    [0x95] PROPOSALS: RecordId => Proposal, Group, Monthly, UntilRestore;
+    /// By expiry, id and proposer. The value is 1 once the proposal is closed.
+    [0x96] PROPOSAL_INDEX: (UnixMillis, RecordId, UserId) => u64, Group, Plain, UntilRestore;
+    /// Its tag is below that of `PROFILES`, so that key rotation cannot miss a ciphertext that an approval moves there.
+    [0x3e] PROPOSED_USERS: UserId => ProposedUser, Group,
+        Rotated(|it| Vec::from_iter(it.personal.map(|sealed| (Body::Account(it.user), sealed)))), UntilRestore;
 
     // Partner interfaces.
     [0xb2] INTERFACES: String => Interface, Group, Plain, Always;

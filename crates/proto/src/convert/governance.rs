@@ -76,7 +76,7 @@ pub fn section(code: &str) -> Result<Section, Invalid> {
     coded!(Section, "section", code)
 }
 
-fn listed_from(it: &v1::ListedAgency) -> Result<ListedAgency, Invalid> {
+pub(super) fn listed_from(it: &v1::ListedAgency) -> Result<ListedAgency, Invalid> {
     let kind = coded!(AgencyKind, "kind", it.kind)?;
     let listed = ListedAgency { id: agency("id", &it.id)?, name: it.name.clone(), kind };
     Item::Agency(listed.clone()).validate().map(|()| listed)

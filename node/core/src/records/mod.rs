@@ -274,9 +274,15 @@ impl Records {
 
     /// Decrypts an account holder's personal data.
     pub fn open_personal(&self, profile: &Profile) -> Result<Personal, ApiError> {
-        let failed = |error: String| ApiError::Internal(format!("account {}: {error}", profile.user));
-        let scope = Scope::Account(Party::User(profile.user.clone()).object());
-        let plain = self.keys.open(scope, &profile.personal).map_err(|error| failed(error.to_string()))?;
+        self.open_holder(&profile.user, &profile.personal)
+    }
+
+    /// The same for an account that may not exist yet.
+    #[doc(hidden)]
+    pub fn open_holder(&self, user: &UserId, personal: &Sealed) -> Result<Personal, ApiError> {
+        let failed = |error: String| ApiError::Internal(format!("account {user}: {error}"));
+        let scope = Scope::Account(Party::User(user.clone()).object());
+        let plain = self.keys.open(scope, personal).map_err(|error| failed(error.to_string()))?;
         codec::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 

@@ -66,11 +66,13 @@ pub fn decide(view: &dyn View, context: Context, command: &PurgeAccounts) -> Rea
     };
     let schedule = view.state().schedule().map_err(unreadable)?;
     let (mut writes, mut facts, mut changes, mut counts) = (Vec::new(), Vec::new(), Vec::new(), BTreeMap::new());
+    let mut purged = BTreeSet::new();
     for user in users {
         let Some(account) = view.profile(user)? else { continue };
         if expired(view.state(), &account, &schedule, order.scope.on).map_err(unreadable)?.is_some_and(|it| !it.is_held)
         {
             writes.extend(erase(view, user)?);
+            purged.insert(user.clone());
             facts.push(Fact::Account((
                 user.clone(),
                 AccountRetention { purged: Some(context.time), ..Default::default() },
@@ -84,6 +86,7 @@ pub fn decide(view: &dyn View, context: Context, command: &PurgeAccounts) -> Rea
         }
     }
     if let Some(first) = changes.first() {
+        writes.extend(crate::command::proposal::forget(view, &purged)?);
         facts.extend(tallies(view, context, *purge, counts)?);
         writes.extend(ledger::record(view, facts)?);
         let events = told(event, Verdict::Changed, None, Vec::new()).split(&changes);

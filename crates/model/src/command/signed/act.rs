@@ -2,6 +2,7 @@
 
 mod governance;
 mod interface;
+mod proposal;
 
 use std::fmt::{Display, Write};
 

@@ -1,0 +1,155 @@
+//! Stores proposals within their limits, and deletes them when they expire.
+
+use std::collections::BTreeSet;
+
+use crate::access::proposal::{Bundle, OPEN_PER_PERSON_MAX, STORED_MAX};
+use crate::base::error::RefusalCode;
+use crate::base::ids::{RecordId, UserId};
+use crate::base::time::UnixMillis;
+use crate::command::Command;
+use crate::command::later::Later;
+use crate::command::people::ground::{Step, unfit};
+use crate::command::people::user::SealedPersonal;
+use crate::crypto::merkle::Hash;
+use crate::crypto::sealed::Sealed;
+use crate::storage::proposals::{Closed, Ending, Proposal, ProposedUser};
+use crate::storage::tables::{PROPOSAL_INDEX, PROPOSALS, PROPOSED_USERS};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
+
+/// Expired proposals that one entry deletes.
+const EXPIRED_MAX: usize = 16;
+
+fn index_key(proposal: &Proposal) -> (UnixMillis, RecordId, UserId) {
+    (proposal.expires, proposal.id, proposal.proposed.by.clone())
+}
+
+/// The users for whom a proposal has rows.
+fn reserved(proposal: &Proposal) -> Vec<&UserId> {
+    match proposal.bundle {
+        Bundle::Accounts(_) | Bundle::Invitation(_) => proposal.bundle.users(),
+        _ => Vec::new(),
+    }
+}
+
+/// The rows of a new proposal's users.
+pub(super) fn users(proposal: &Proposal, personal: &[SealedPersonal]) -> Read<Vec<Write>> {
+    let row = |user: &UserId, invitation: Option<Hash>, personal: Option<Sealed>| {
+        let (proposal, expires) = (proposal.id, proposal.expires);
+        PROPOSED_USERS.put(user, &ProposedUser { user: user.clone(), proposal, expires, invitation, personal })
+    };
+    if let Bundle::Invitation((user, digest)) = &proposal.bundle {
+        return Ok(vec![row(user, Some(*digest), None)?]);
+    }
+    let accounts = proposal.bundle.accounts().iter().zip(personal);
+    accounts.map(|(account, personal)| row(&account.user, account.invitation, Some(personal.sealed.clone()))).collect()
+}
+
+pub(super) fn put(proposal: &Proposal) -> Read<Vec<Write>> {
+    let closed = u64::from(proposal.closed.is_some());
+    Ok(vec![PROPOSALS.put(&proposal.id, proposal)?, PROPOSAL_INDEX.put(&index_key(proposal), &closed)?])
+}
+
+/// Stores a closed proposal, without its personal data.
+pub(super) fn put_closed(view: &dyn View, proposal: &Proposal) -> Read<Vec<Write>> {
+    let mut writes = release_users(view, proposal)?;
+    writes.extend(put(proposal)?);
+    Ok(writes)
+}
+
+/// A later proposal may have taken over the row of a user.
+fn release_users(view: &dyn View, proposal: &Proposal) -> Read<Vec<Write>> {
+    let mut writes = Vec::new();
+    for user in reserved(proposal) {
+        if PROPOSED_USERS.read(view, user)?.is_some_and(|row| row.proposal == proposal.id) {
+            writes.push(PROPOSED_USERS.delete(user));
+        }
+    }
+    Ok(writes)
+}
+
+fn delete(view: &dyn View, id: RecordId) -> Read<Vec<Write>> {
+    let Some(proposal) = PROPOSALS.read(view, &id)? else { return Ok(Vec::new()) };
+    let mut writes = release_users(view, &proposal)?;
+    writes.extend([PROPOSALS.delete(&id), PROPOSAL_INDEX.delete(&index_key(&proposal))]);
+    Ok(writes)
+}
+
+/// Checks that a new proposal may be stored, and returns the writes that must come before it.
+pub(super) fn make_room(view: &dyn View, new: &Proposal) -> Step<Vec<Write>> {
+    let (proposer, now) = (&new.proposed.by, new.proposed.at);
+    for user in reserved(new) {
+        if let Some(row) = PROPOSED_USERS.read(view, user)?.filter(|row| now < row.expires) {
+            let text =
+                format!("the open proposal {} is about this user; close it first (account {user})", row.proposal);
+            return Err(unfit(RefusalCode::WrongState, text));
+        }
+    }
+    let all = view.state().proposals()?;
+    let own: Vec<RecordId> =
+        all.iter().filter(|it| it.proposer == *proposer && it.is_open(now)).map(|it| it.id).collect();
+    if own.len() >= OPEN_PER_PERSON_MAX {
+        let text = format!("you have {OPEN_PER_PERSON_MAX} open proposals; have some approved, or withdraw them");
+        return Err(unfit(RefusalCode::WrongState, text));
+    }
+    let mut writes = Vec::new();
+    if all.len() >= STORED_MAX {
+        let Some(oldest) = all.iter().find(|it| !it.is_open(now)) else {
+            let text = format!("the cluster has {STORED_MAX} open proposals; approve or reject some first");
+            return Err(unfit(RefusalCode::WrongState, text));
+        };
+        writes.extend(delete(view, oldest.id)?);
+    }
+    // Anybody may propose a key, so each person has at most one such proposal open.
+    if matches!(new.bundle, Bundle::SigningKey(_)) {
+        for id in &own {
+            if let Some(mut earlier) = PROPOSALS.read(view, id)?.filter(|it| matches!(it.bundle, Bundle::SigningKey(_)))
+            {
+                earlier.closed = Some(Closed { ending: Ending::Withdrawn, stamp: new.proposed.clone(), reason: None });
+                earlier.version += 1;
+                writes.extend(put(&earlier)?);
+            }
+        }
+    }
+    Ok(writes)
+}
+
+/// Deletes expired proposals along with a command of any session or proposal, so that no worker is needed. There are
+/// none below feature level 13, so earlier entries apply as they did.
+pub(in crate::command) fn expire(
+    view: &dyn View,
+    now: UnixMillis,
+    command: &Command,
+    effects: Effects,
+) -> Read<Effects> {
+    let sweeps = matches!(
+        command,
+        Command::BeginSession(_)
+            | Command::BeginPasswordSession(_)
+            | Command::BeginSingleSignOn(_)
+            | Command::SeenSessions(_)
+            | Command::Later(Later::Propose(_))
+    );
+    if !sweeps {
+        return Ok(effects);
+    }
+    let oldest = PROPOSAL_INDEX.scan(view.state()).keys(EXPIRED_MAX, |(expires, id, _)| (expires, id));
+    let mut writes = Vec::new();
+    for (_, id) in oldest.map_err(unreadable)?.into_iter().filter(|(expires, _)| *expires <= now) {
+        writes.extend(delete(view, id)?);
+    }
+    // The command's own writes come last, since it may take over the row of a user.
+    writes.extend(effects.writes);
+    Ok(Effects { writes, outcome: effects.outcome })
+}
+
+/// Deletes every proposal about one of these purged accounts.
+pub(in crate::command) fn forget(view: &dyn View, purged: &BTreeSet<UserId>) -> Read<Vec<Write>> {
+    let mut writes = Vec::new();
+    for row in view.state().proposals().map_err(unreadable)? {
+        let proposal = PROPOSALS.read(view, &row.id)?;
+        if proposal.is_some_and(|it| it.bundle.users().into_iter().any(|user| purged.contains(user))) {
+            writes.extend(delete(view, row.id)?);
+        }
+    }
+    Ok(writes)
+}

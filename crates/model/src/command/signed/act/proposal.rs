@@ -1,0 +1,141 @@
+//! The statements that propose and approve a bundle. Both hold the same description of it.
+
+use std::collections::BTreeSet;
+use std::fmt::Display;
+
+use super::Act;
+use crate::access::governance::Item;
+use crate::access::proposal::{Account, Bundle, Eligibility, Partner, When, fingerprint};
+use crate::access::team::BuiltInRole;
+use crate::base::ids::{RecordId, to_hex};
+use crate::command::governance::Change;
+use crate::storage::proposals::Proposal;
+
+// Like all statements, these texts can never change: entries are verified again whenever they are applied again.
+const ATTESTED: &str = "the signer who records standing vouches for each investigation, course and nationality below, \
+                        and attests those without a date as of the day of their signature";
+const ADMINISTRATOR: &str = "administrator and national control officer, who may assign every function";
+const COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
+
+impl Act {
+    /// Proposes a bundle. A new signing key is proposed without a signature, since its holder may have no other key.
+    #[doc(hidden)]
+    pub fn propose(bundle: &Bundle) -> Option<Self> {
+        match bundle {
+            Bundle::SigningKey(_) => None,
+            _ => Some(Self::new("make a proposal").bundle(bundle)),
+        }
+    }
+
+    /// Approves a proposal by its text. Replicas refuse any text but that of [`Self::proposal_text`].
+    #[doc(hidden)]
+    pub fn approve_proposal(id: RecordId, text: &str) -> Self {
+        let mut act = Self::new("approve a proposal").with("proposal", id);
+        act.0.push_str(text);
+        act
+    }
+
+    /// The text that a proposal's approvers read and sign.
+    #[doc(hidden)]
+    pub fn proposal_text(proposal: &Proposal) -> String {
+        Self(String::new()).with("proposed by", &proposal.proposed.by).bundle(&proposal.bundle).0
+    }
+
+    fn bundle(self, bundle: &Bundle) -> Self {
+        match bundle {
+            Bundle::Accounts(accounts) => {
+                let act = self.with("change", "create accounts").with("accounts", accounts.len());
+                accounts.iter().fold(act.with("standing", ATTESTED), Self::account)
+            }
+            Bundle::Partner(partner) => self.with("change", "add a partner").partner(partner),
+            Bundle::SigningKey((user, key)) => self
+                .with("change", "register a signing key")
+                .with("user", user)
+                .with("key", to_hex(key))
+                .with("fingerprint", fingerprint(key))
+                .with("check", COMPARED),
+            Bundle::Invitation((user, digest)) => self
+                .with("change", "issue an invitation, with which its bearer sets the account's password")
+                .with("user", user)
+                .with("invitation digest", to_hex(digest)),
+            Bundle::Delegation(users) => {
+                self.with("change", "appoint administrators, who may assign every function").all("users", users)
+            }
+            Bundle::Profile(on) => {
+                self.with("change", "set the profile").with("profile", if *on { "small-team" } else { "standard" })
+            }
+        }
+    }
+
+    /// A line of codes, unless there are none.
+    fn any<T: Display>(self, name: &str, codes: &BTreeSet<T>) -> Self {
+        if codes.is_empty() { self } else { self.all(name, codes) }
+    }
+
+    fn account(self, account: &Account) -> Self {
+        // Without `..`: a new field must be decided on here.
+        let Account {
+            user,
+            agency,
+            category,
+            control_officer,
+            supervisors,
+            stations,
+            datasets,
+            certificates,
+            eligibility: Eligibility { investigation, completed, course, ncic, foreign_service_national },
+            built_in_role,
+            roles,
+            justification,
+            invitation,
+        } = account;
+        let when = |when: When| match when {
+            When::Attested(()) => "attested".to_string(),
+            When::At(at) => at.to_string(),
+        };
+        self.with("account", user)
+            .with("  agency", agency)
+            .with("  category", category)
+            .each("  built-in role", built_in_role)
+            .each("  appointment", (*built_in_role == Some(BuiltInRole::Administrator)).then_some(ADMINISTRATOR))
+            .any("  roles", roles)
+            .any("  stations", stations)
+            .any("  datasets", datasets)
+            .with("  control officer", control_officer)
+            .any("  supervisors", supervisors)
+            .each("  certificate", certificates)
+            .with("  investigation", format!("{investigation}, adjudicated favourably"))
+            .with("  investigation completed", when(*completed))
+            .each("  course passed", course.map(when))
+            .each("  ncic test passed", ncic.map(when))
+            .with("  nationality", if *foreign_service_national { "foreign service national" } else { "national" })
+            .each("  need to know", justification)
+            .each("  invitation digest", invitation.map(|digest| to_hex(&digest)))
+    }
+
+    /// Each part reads as it does when it is signed alone.
+    fn partner(self, partner: &Partner) -> Self {
+        let Partner { agency, accepts_level_one, agreement, terms, charter, interfaces, api_key } = partner;
+        let head = self
+            .with("agency", &agency.id)
+            .with("name, if it is new", &agency.name)
+            .with("kind, if none is on record", agency.kind)
+            .each("the agency accepts", accepts_level_one.then_some("that all users see its level 1 records"))
+            .with("agreement", "drafted, reviewed and approved by the signers")
+            .each("API key", api_key.as_ref().map(|_| "issued by the signers; the proposer has its secret"));
+        let charter = charter.iter().map(|it| Self::describe(&Change::Put((Item::Charter(it.clone()), 0))));
+        std::iter::once(Self::draft_agreement((&agency.id, agreement), terms, 0))
+            .chain(charter)
+            .chain(interfaces.iter().map(|it| Self::put_interface(it, 0)))
+            .chain(api_key.iter().map(Self::issue_api_key))
+            .fold(head, Self::part)
+    }
+
+    fn part(mut self, part: Self) -> Self {
+        for (at, line) in part.0.split_inclusive('\n').enumerate() {
+            self.0.push_str(if at == 0 { "" } else { "  " });
+            self.0.push_str(line);
+        }
+        self
+    }
+}

@@ -1,0 +1,152 @@
+//! Reads proposals and invitations. A missing or hidden proposal is a refusal that scores no denial points.
+
+use std::collections::BTreeSet;
+
+use model::access::function::Function;
+use model::access::people::Profile;
+use model::access::proposal::ACCOUNTS_MAX;
+use model::audit::event::ResultRef;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::{RecordId, UserId};
+use model::base::time::UnixMillis;
+use model::command::proposal::{Status, UNKNOWN, status};
+use model::crypto::sealed::Sealed;
+use model::storage::Overlay;
+use model::storage::proposals::Proposal;
+use model::storage::tables::{PROPOSALS, PROPOSED_USERS};
+use node_core::gate::Admitted;
+use node_core::runtime::error::ApiError;
+use node_core::services::reading::audit_reference;
+use node_core::services::requests::page_size;
+use node_core::services::writing::handlers::Reply;
+use proto::convert::proposals::{holder_to, invitation_from};
+use proto::v1 as message;
+use raft::machine::State;
+
+use super::shown::proposal_to;
+use super::{GET, INVITATION, LIST, ProposalService};
+
+/// A place in the list: a proposal's expiry and id.
+type Place = (UnixMillis, RecordId);
+type Seen = (Proposal, Status);
+
+/// The caller's view of the directory at one moment.
+struct Reading<'a> {
+    state: State<'a>,
+    /// None if the caller has no account.
+    person: Option<Profile>,
+    functions: &'a BTreeSet<Function>,
+    now: UnixMillis,
+}
+
+impl<'a> Reading<'a> {
+    fn new(state: State<'a>, admitted: &Admitted, functions: &'a BTreeSet<Function>) -> Result<Self, ApiError> {
+        let person = state.0.profile(&admitted.caller.user)?.filter(|it| it.agency == admitted.caller.agency);
+        Ok(Self { state, person, functions, now: admitted.at })
+    }
+
+    fn get(&self, id: RecordId) -> Result<Option<Seen>, ApiError> {
+        let (Some(person), Some(proposal)) = (&self.person, PROPOSALS.get(self.state.0, &id)?) else { return Ok(None) };
+        let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
+        Ok(seen.map_err(|error| ApiError::Internal(error.to_string()))?.map(|status| (proposal, status)))
+    }
+
+    /// Each proposal is rehearsed, so a page also ends once it holds as many accounts as one proposal may.
+    fn page(&self, after: Option<Place>, size: usize, with_closed: bool) -> Result<(Vec<Seen>, bool), ApiError> {
+        let (mut page, mut accounts) = (Vec::new(), 0);
+        for row in self.state.0.proposals()? {
+            if Some((row.expires, row.id)) <= after || !(with_closed || row.is_open(self.now)) {
+                continue;
+            }
+            if page.len() >= size || accounts >= ACCOUNTS_MAX {
+                return Ok((page, true));
+            }
+            if let Some((proposal, status)) = self.get(row.id)? {
+                accounts += proposal.bundle.accounts().len();
+                page.push((proposal, status));
+            }
+        }
+        Ok((page, false))
+    }
+
+    /// The encrypted personal data that an open proposal holds.
+    fn holders(&self, proposal: &Proposal) -> Result<Vec<(UserId, Sealed)>, ApiError> {
+        let mut holders = Vec::new();
+        for account in proposal.bundle.accounts() {
+            let row = PROPOSED_USERS.get(self.state.0, &account.user)?;
+            let row = row.filter(|row| row.proposal == proposal.id && proposal.is_open(self.now));
+            holders.extend(row.and_then(|row| Some((row.user, row.personal?))));
+        }
+        Ok(holders)
+    }
+}
+
+fn reference(proposal: &Proposal) -> ResultRef {
+    audit_reference(proposal.id, proposal.version)
+}
+
+fn place_from(token: &str) -> Result<Option<Place>, Invalid> {
+    if token.is_empty() {
+        return Ok(None);
+    }
+    let place = token.split_once('.').and_then(|(at, id)| Some((UnixMillis(at.parse().ok()?), id.parse().ok()?)));
+    place.map(Some).ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))
+}
+
+impl ProposalService {
+    pub(super) async fn get_proposal(
+        &self,
+        admitted: &Admitted,
+        request: message::GetProposalRequest,
+    ) -> Reply<message::GetProposalResponse> {
+        let (id, functions) = (request.id.parse::<RecordId>()?, self.functions(admitted)?);
+        let sees_holders = self.gate.authority().is_none() || self.gate.may_use(admitted, Function::UserView);
+        let read = |state: State<'_>| -> Result<_, ApiError> {
+            let reading = Reading::new(state, admitted, &functions)?;
+            let (proposal, status) =
+                reading.get(id)?.ok_or_else(|| Refusal::new(RefusalCode::UnknownObject, UNKNOWN))?;
+            let holders = if sees_holders { reading.holders(&proposal)? } else { Vec::new() };
+            Ok((proposal, status, holders))
+        };
+        let (proposal, status, holders) = self.shards.directory(admitted, |state| Ok(read(state))).await??;
+        let mut shown = proposal_to(&proposal, status, admitted.at);
+        for (user, sealed) in holders {
+            shown.holders.push(holder_to(user.to_string(), &self.records.open_holder(&user, &sealed)?));
+        }
+        let body = message::GetProposalResponse { proposal: Some(shown), audit: None };
+        self.people.release_powers(GET, admitted, body, vec![reference(&proposal)]).await
+    }
+
+    pub(super) async fn list_proposals(
+        &self,
+        admitted: &Admitted,
+        request: message::ListProposalsRequest,
+    ) -> Reply<message::ListProposalsResponse> {
+        let (after, size) = (place_from(&request.page_token)?, page_size(request.page_size)?);
+        let functions = self.functions(admitted)?;
+        let read = |state: State<'_>| -> Result<_, ApiError> {
+            Reading::new(state, admitted, &functions)?.page(after, size, request.include_closed)
+        };
+        let (page, more) = self.shards.directory(admitted, |state| Ok(read(state))).await??;
+        let last = page.last().filter(|_| more);
+        let next_page_token = last.map(|(it, _)| format!("{}.{}", it.expires.0, it.id)).unwrap_or_default();
+        let results = page.iter().map(|(proposal, _)| reference(proposal)).collect();
+        let proposals =
+            page.into_iter().map(|(proposal, status)| proposal_to(&proposal, status, admitted.at)).collect();
+        let body = message::ListProposalsResponse { proposals, next_page_token, audit: None };
+        self.people.release_powers(LIST, admitted, body, results).await
+    }
+
+    /// Anybody at a terminal can claim a name, so only the digest of the secret opens this answer.
+    pub(super) async fn invitation(
+        &self,
+        admitted: &Admitted,
+        request: message::CheckInvitationRequest,
+    ) -> Reply<message::CheckInvitationResponse> {
+        let digest = invitation_from(&request.invitation)?;
+        let read = |state: State<'_>| state.0.invitation(&admitted.caller.user, &digest, admitted.at);
+        let state = self.shards.directory(admitted, read).await?.to_string();
+        let body = message::CheckInvitationResponse { state, audit: None };
+        self.people.release_powers(INVITATION, admitted, body, Vec::new()).await
+    }
+}

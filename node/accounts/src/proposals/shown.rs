@@ -1,0 +1,152 @@
+//! A proposal as its message, with the sentences that the command line and the portal show. Only its text is signed.
+
+use std::fmt::Display;
+
+use model::access::proposal::{Account, Bundle, Partner, When, fingerprint};
+use model::base::time::UnixMillis;
+use model::command::proposal::{Need, Status};
+use model::command::signed::Act;
+use model::records::record::Stamp;
+use model::storage::proposals::{Proposal, Signer};
+use proto::v1 as message;
+
+fn joined<T: Display>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
+    items.into_iter().map(|it| it.to_string()).collect::<Vec<_>>().join(separator)
+}
+
+fn stamp_to(stamp: &Stamp) -> message::StampRecord {
+    message::StampRecord { by: stamp.by.to_string(), at: stamp.at.rfc3339_seconds() }
+}
+
+/// The users or the agency that a bundle is about.
+pub(super) fn subjects(bundle: &Bundle) -> Vec<String> {
+    match bundle {
+        Bundle::Partner(partner) => vec![partner.agency.id.to_string()],
+        _ => bundle.users().into_iter().map(ToString::to_string).collect(),
+    }
+}
+
+pub(super) fn proposal_to(proposal: &Proposal, status: Status, now: UnixMillis) -> message::Proposal {
+    let Status { needs, problem, lapsed, may_approve, completes, may_reject, may_withdraw } = status;
+    let (bundle, closed) = (&proposal.bundle, proposal.closed.as_ref());
+    let signer = |it: &Signer| message::ProposalSigner {
+        user: it.user.to_string(),
+        at: it.at.rfc3339_seconds(),
+        lapsed: lapsed.contains(&it.user),
+    };
+    let state = match closed {
+        Some(closed) => closed.ending.code(),
+        None if proposal.is_open(now) => "open",
+        None => "expired",
+    };
+    message::Proposal {
+        id: proposal.id.to_string(),
+        kind: bundle.kind().into(),
+        state: state.into(),
+        proposed: Some(stamp_to(&proposal.proposed)),
+        expires: proposal.expires.rfc3339_seconds(),
+        subjects: subjects(bundle),
+        summary: summary(bundle),
+        changes: changes(bundle),
+        text: Act::proposal_text(proposal),
+        signers: proposal.signers.iter().map(signer).collect(),
+        needs: needs.iter().map(need_to).collect(),
+        problem: problem.unwrap_or_default(),
+        may_approve,
+        completes,
+        may_reject,
+        may_withdraw,
+        closed: closed.map(|it| stamp_to(&it.stamp)),
+        reason: closed.and_then(|it| it.reason.clone()).unwrap_or_default(),
+        fingerprint: if let Bundle::SigningKey((_, key)) = bundle { fingerprint(key) } else { String::new() },
+        holders: Vec::new(),
+    }
+}
+
+fn need_to(Need { function, users }: &Need) -> message::ProposalNeed {
+    let who = if users.is_empty() { "another person of the operating agency".into() } else { joined(users, " or ") };
+    message::ProposalNeed {
+        function: function.to_string(),
+        users: users.iter().map(ToString::to_string).collect(),
+        text: format!("{function}, by {who}"),
+    }
+}
+
+fn summary(bundle: &Bundle) -> String {
+    match bundle {
+        Bundle::Accounts(accounts) => match accounts.as_slice() {
+            [account] => format!("Create the account {}{}", account.user, roles(account)),
+            _ => format!("Create {} accounts", accounts.len()),
+        },
+        Bundle::Partner(it) => format!("Add the agreement {} with {}", it.agreement, it.agency.id),
+        Bundle::SigningKey((user, _)) => format!("Register a signing key for {user}"),
+        Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
+        Bundle::Delegation([first, second]) => format!("Make {first} and {second} administrators"),
+        Bundle::Profile(on) => format!("Switch the small-team profile {}", if *on { "on" } else { "off" }),
+    }
+}
+
+fn changes(bundle: &Bundle) -> Vec<String> {
+    let consequence = match bundle {
+        Bundle::Accounts(accounts) => return of_accounts(accounts),
+        Bundle::Partner(partner) => return of_partner(partner),
+        Bundle::SigningKey((user, key)) => {
+            format!("Ask {user}, in person or by telephone, whether its fingerprint is {}.", fingerprint(key))
+        }
+        Bundle::Invitation(_) => "Whoever has its link can set the account's password within three days.".into(),
+        Bundle::Delegation(_) => "Each may then assign every function. Missing built-in roles are created.".into(),
+        Bundle::Profile(true) => "Two administrators are then enough for every two-person rule.".into(),
+        Bundle::Profile(false) => "Administrators then lose the duties of registrars and supervisors.".into(),
+    };
+    vec![format!("{}. {consequence}", summary(bundle))]
+}
+
+fn roles(account: &Account) -> String {
+    let built_in = account.built_in_role.iter().map(ToString::to_string);
+    let roles: Vec<String> = built_in.chain(account.roles.iter().map(ToString::to_string)).collect();
+    if roles.is_empty() { String::new() } else { format!(" as {}", roles.join(" and ")) }
+}
+
+fn of_accounts(accounts: &[Account]) -> Vec<String> {
+    let sentence = |it: &Account| {
+        let stations =
+            if it.stations.is_empty() { String::new() } else { format!(" at {}", joined(&it.stations, ", ")) };
+        let invitation = if it.invitation.is_some() { ", with an invitation" } else { "" };
+        let Account { user, agency, control_officer, .. } = it;
+        format!("Create the account {user} of {agency}{}{stations}, under {control_officer}{invitation}.", roles(it))
+    };
+    let is_attested = |Account { eligibility: it, .. }: &Account| {
+        [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
+    };
+    let mut sentences: Vec<String> = accounts.iter().map(sentence).collect();
+    if accounts.iter().any(is_attested) {
+        let text = "The signer who records standing attests investigation, course and nationality as of that day.";
+        sentences.push(text.into());
+    }
+    sentences
+}
+
+fn of_partner(partner: &Partner) -> Vec<String> {
+    let Partner { agency, agreement, terms, .. } = partner;
+    let (id, functions, datasets) = (&agency.id, joined(&terms.functions, ", "), joined(&terms.datasets, ", "));
+    let mut sentences = vec![
+        format!("Create the {} agency {id} ({}), if it is new.", agency.kind, agency.name),
+        format!(
+            "Put the agreement {agreement} in force until {}: {functions}, over {datasets}, at level {}.",
+            terms.expires.rfc3339_seconds(),
+            joined(&terms.levels, ", ")
+        ),
+    ];
+    if partner.accepts_level_one {
+        sentences.push(format!("Record that {id} accepts that all users see its level 1 records."));
+    }
+    for it in &partner.interfaces {
+        let verb = if it.enabled { "Enable" } else { "Declare, disabled," };
+        let address = if it.address.is_empty() { String::new() } else { format!(" at {}", it.address) };
+        sentences.push(format!("{verb} the {} interface {}{address}.", it.transport, it.name));
+    }
+    if let Some(key) = &partner.api_key {
+        sentences.push(format!("Issue an API key for {} until {}.", key.system, key.expires.rfc3339_seconds()));
+    }
+    sentences
+}

@@ -273,7 +273,12 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
     let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
          --enrolment); issued to";
-    change(globals, args.user, wanted, &args.versioned, told).await
+    let issued = change(globals, args.user, wanted, &args.versioned, told).await;
+    if matches!(&issued, Err(CliError::Client(error)) if error.code == "second-person") {
+        // Only the second person's secret will work.
+        std::fs::remove_file(&args.secret).map_err(|error| CliError::path(&args.secret, error))?;
+    }
+    issued
 }
 
 /// Puts a signing key on record.

@@ -115,3 +115,31 @@ fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_
         );
     });
 }
+
+#[test]
+fn listing_everything_stops_before_the_quota_is_spent() {
+    let functions = [Function::AccessPolicies, Function::LookoutCreate, Function::RecordList, Function::RecordView];
+    let cluster = Cluster::gated_with(&[("ann", functions.as_slice())]);
+    let handle = cluster.signed_on("ann");
+    cluster.run(1, async |channel| {
+        let ann = Person::new(&channel, "ann").in_session(&handle, "desk");
+        let budgets = r#"{"desk": 10, "sparing": 3}"#.to_string();
+        let put = v1::PutBudgetsRequest { request_id: new_id().to_string(), budgets, expected_version: 0 };
+        call!(&ann, access_policies_client::AccessPoliciesClient.put_budgets(put)).unwrap();
+        call!(&ann, access_policies_client::AccessPoliciesClient.get_budgets(v1::GetBudgetsRequest {})).unwrap();
+        let mut unseen = BTreeSet::new();
+        for number in 0..12 {
+            let message = create(&format!("Target Listed {number}"));
+            unseen.insert(call!(&ann, lookouts_client::LookoutsClient.create(message)).unwrap().id);
+        }
+        let all = v1::ListLookoutsRequest { page_size: 1_000, ..Default::default() };
+        let page = call!(&ann, lookouts_client::LookoutsClient.list(all.clone())).unwrap();
+        assert_eq!(page.lookouts.len(), 8);
+        unseen.retain(|id| page.lookouts.iter().all(|shown| shown.id != *id));
+        let next = v1::ListLookoutsRequest { page_token: page.next_page_token, ..all };
+        let stopped = call!(&ann, lookouts_client::LookoutsClient.list(next));
+        assert!(stopped.as_ref().is_err_and(|status| status.message().contains("2 records")), "{stopped:?}");
+        assert_eq!(refused(stopped), "budget-spent");
+        view(&ann, unseen.first().unwrap()).await.unwrap();
+    });
+}

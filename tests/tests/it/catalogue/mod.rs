@@ -32,7 +32,6 @@ fn run(site: &Site, command: &str) -> Ran {
     site.playground.cli().run(&command.split(' ').collect::<Vec<_>>())
 }
 
-/// `Site::agree` would look each agency up first, and five misses suspend the registrar.
 fn register_agencies(site: &Site, entries: &[Entry]) {
     let registrar = site.client("registrar");
     for code in entries.iter().map(|it| &it.partner).collect::<BTreeSet<_>>() {

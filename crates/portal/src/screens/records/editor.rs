@@ -79,10 +79,10 @@ pub async fn hidden_from_creator(cx: &Cx, created: &Value) -> Option<Reply> {
     let labels = labels(cx.form()).ok().filter(|it| cx.form().get("level") == "3" && !it.is_empty())?;
     let me = cx.call(rpc::sessions::WHO_AM_I, json!({})).await.ok()?;
     let is_member = items(&me["classes"]).iter().any(|class| labels.contains(&format!("C:{}", text(class))));
-    let id = text(&created["id"]);
-    (!is_member).then(|| {
-        cx.done("/", format!("Created with the ID {id}. You are in none of its classes, so you cannot open it."))
-    })
+    let mut message =
+        format!("Created with the ID {}. You are in none of its classes, so you cannot open it.", text(&created["id"]));
+    message.extend(items(&created["warnings"]).iter().map(|it| format!(" {}", text(&it["text"]))));
+    (!is_member).then(|| cx.done("/", message))
 }
 
 impl Editor {

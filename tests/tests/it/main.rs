@@ -53,6 +53,7 @@ mod inspector;
 mod install;
 mod islands;
 mod jobs;
+mod join;
 mod keys;
 mod kill;
 mod kill_audit;

@@ -6,6 +6,7 @@ mod backups;
 mod catching_up;
 mod documents;
 mod growth;
+mod joining;
 mod journal;
 mod lane;
 mod placement;

@@ -1,0 +1,221 @@
+//! Growing a cluster with tokens, and renewing its certificates.
+
+use std::fs::{self, File};
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use model::base::time::Clock;
+use portcullis_tests::{Cli, Installation, MovedClock, Program, SystemClock, binary, wait_for};
+use serde_json::{Value, json};
+
+const SOON: Duration = Duration::from_secs(90);
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+fn founded() -> Installation {
+    let mut first = Installation::init(&["--controls", "off"]);
+    first.serve();
+    first
+}
+
+fn token(cli: &Cli, flags: &[&str]) -> String {
+    cli.json(&[["node", "add"].as_slice(), flags].concat())["token"].as_str().unwrap().to_string()
+}
+
+/// A folder that has joined, and does not serve yet.
+fn joined(cli: &Cli, flags: &[&str]) -> Installation {
+    let folder = Installation::empty();
+    folder.run(&["join", &token(cli, flags)]).ok();
+    folder
+}
+
+/// Waits until the nodes have these ids, states and numbers of votes, and no placement is under way.
+fn expect_nodes(cli: &Cli, expected: Value) -> Value {
+    wait_for(&format!("the nodes are {expected}"), SOON, || {
+        let list = cli.run(&["node", "list"]).lines().pop()?;
+        println!("{list}");
+        let row = |it: &Value| json!([it["node"], it["state"], it["voter_in"].as_array().unwrap().len()]);
+        let rows: Value = list["nodes"].as_array()?.iter().map(row).collect();
+        (rows == expected && list["placement"] != "under-way").then_some(list)
+    })
+}
+
+fn groups(cli: &Cli) -> usize {
+    cli.json(&["node", "list"])["groups"].as_array().unwrap().len()
+}
+
+fn text(dir: &Path, file: &str) -> String {
+    fs::read_to_string(dir.join(file)).unwrap()
+}
+
+fn authority_of(installation: &Installation) -> String {
+    wait_for("the authority has announced itself", SOON, || {
+        Some(installation.cli().json(&["node", "list"])["authority"].as_str()?.to_string())
+    })
+}
+
+#[test]
+fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
+    let mut first = founded();
+    let (cli, all) = (first.cli(), groups(&first.cli()));
+    let mut others = [joined(&cli, &[]), joined(&cli, &["--zone", "b"])];
+    assert!(!text(&others[0].dir(), "portcullis.toml").contains("\njoin"), "the first-start setting is not kept");
+
+    others[0].serve();
+    expect_nodes(&cli, json!([[1, "up", all], [2, "up", 0], [3, "joining", 0]]));
+    others[1].serve();
+    let list = expect_nodes(&cli, json!([[1, "up", all], [2, "up", all], [3, "up", all]]));
+    assert_eq!(list["nodes"][2]["zone"], "b");
+
+    let (written, goal) = (AtomicUsize::new(0), AtomicUsize::new(usize::MAX));
+    let ids = std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            let mut ids = Vec::new();
+            while ids.len() < goal.load(Ordering::SeqCst) {
+                let create = ["lookout", "create", "--name", "Imre Kovacs", "--action", "refer", "--reason", "test"];
+                ids.push(cli.json(&create)["id"].as_str().unwrap().to_string());
+                written.store(ids.len(), Ordering::SeqCst);
+            }
+            ids
+        });
+        wait_for("two writes", SOON, || (written.load(Ordering::SeqCst) >= 2 || writer.is_finished()).then_some(()));
+        first.kill_section("node");
+        // Or `serve` would start it again.
+        goal.store(written.load(Ordering::SeqCst) + 4, Ordering::SeqCst);
+        first.stop();
+        writer.join().unwrap()
+    });
+    for id in &ids {
+        cli.json(&["lookout", "get", id]);
+    }
+    expect_nodes(&cli, json!([[1, "down", all], [2, "up", all], [3, "up", all]]));
+    assert_eq!(cli.run(&["node", "drain", "1"]).ok().says(&["2 voters"]).json()["state"], "removed");
+    expect_nodes(&cli, json!([[2, "up", all], [3, "up", all]]));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_port_never_votes_and_a_node_that_lost_its_disk_does_not_return() {
+    let first = founded();
+    let (cli, all) = (first.cli(), groups(&first.cli()));
+    let (mut port, mut core) = (joined(&cli, &["--port", "2404"]), joined(&cli, &[]));
+    let files = [&port, &core].map(|it| text(&it.dir(), "portcullis.toml"));
+    assert_eq!(files.map(|it| (it.contains("spool-dir"), it.contains("backup-dir"))), [(true, false), (false, true)]);
+    port.serve();
+    core.serve();
+    let list = expect_nodes(&cli, json!([[1, "up", all], [2, "up", 0], [3, "up", 0]]));
+    assert_eq!((&list["nodes"][1]["kind"], &list["nodes"][1]["port"]), (&json!("port"), &json!("2404")));
+
+    core.stop();
+    fs::remove_dir_all(core.dir().join("node/data")).unwrap();
+    core.start();
+    wait_for("the node refuses its empty directory", SOON, || core.log().contains("is new").then_some(()));
+    for node in ["3", "2"] {
+        cli.json(&["node", "drain", node]);
+    }
+    expect_nodes(&cli, json!([[1, "up", all]]));
+    cli.run(&["node", "drain", "1"]).fails(1, &["cannot work without node 1"]);
+    cli.run(&["node", "drain", "9"]).fails(2, &["node 9 is not a member"]);
+    assert_eq!(Installation::empty().run(&["join", &token(&cli, &[])]).ok().json()["node"], 4, "an id is used once");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
+    let mut first = founded();
+    let (cli, all, scratch) = (first.cli(), groups(&first.cli()), tempfile::tempdir().unwrap());
+    let folders = ["a", "b"].map(|name| scratch.path().join(name));
+    folders.iter().for_each(|dir| fs::create_dir(dir).unwrap());
+    // Both take their ports from the range of the first node.
+    let [a, b] = &folders;
+    let (once, file) = (token(&cli, &[]), scratch.path().join("token"));
+    let file_name = file.to_str().unwrap();
+
+    fs::write(&file, &once[..once.len() - 9]).unwrap();
+    let piped = Cli::new().run_with(&["join", "-", "--dir", a.to_str().unwrap()], File::open(&file).unwrap().into());
+    piped.fails(2, &["token: is truncated"]);
+    first.run_in(a, &["join", "token.txt"]).fails(2, &["is not a join token"]);
+
+    // The token is spent, and then the backup place turns out to be a file.
+    fs::write(&file, format!("{once}\n")).unwrap();
+    first.run_in(a, &["join", &once, "--backup-place", file_name]).fails(1, &["again in this folder"]);
+    first.run_in(b, &["join", &once]).fails(7, &["already used by node 2"]);
+    assert_eq!(fs::read_dir(b).unwrap().count(), 0, "a refusal leaves nothing behind");
+    let second = first.run_in(a, &["join", "--token-file", file_name]).ok().json();
+    let before = ["portcullis.toml", "node/identity.pem"].map(|name| text(a, name));
+    let unused = token(&cli, &[]);
+    first.run_in(a, &["join", &unused]).fails(1, &["never overwritten"]);
+    assert_eq!(["portcullis.toml", "node/identity.pem"].map(|name| text(a, name)), before);
+    let third = first.run_in(b, &["join", &unused]).ok().json();
+    assert_eq!((&second["node"], &third["node"]), (&json!(2), &json!(3)));
+    assert_ne!(second["address"], third["address"], "neither runs, and they still get different ports");
+    cli.json(&["node", "drain", "2"]);
+    expect_nodes(&cli, json!([[1, "up", all], [3, "joining", 0]]));
+
+    let (cancelled, empty) = (token(&cli, &[]), Installation::empty());
+    assert_eq!(cli.json(&["node", "cancel-tokens"])["cancelled"], 1);
+    empty.run(&["join", &cancelled]).fails(7, &["cancelled"]);
+
+    let (good, address) = (token(&cli, &[]), authority_of(&first));
+    first.stop();
+    empty.run(&["join", &good]).fails(4, &["did not answer"]);
+    let (pki, settings) = (scratch.path().join("pki"), first.dir().join("portcullis.toml"));
+    Cli::new().json(&["pki", "init", pki.to_str().unwrap()]);
+    let mut command = Command::new(binary("portcullis"));
+    command.args(["authority", "serve", "--listen", &address, "--nodes", second["address"].as_str().unwrap()]);
+    let other = Program::spawn(
+        command.arg("--dir").arg(&pki).arg("--node-settings").arg(settings),
+        &scratch.path().join("log"),
+    );
+    wait_for("the other authority listens", SOON, || other.said().contains("The authority is at").then_some(()));
+    empty.run(&["join", &good]).fails(7, &["another cluster", "nothing was sent"]);
+    assert!(!other.said().contains("joiner"), "{}", other.said());
+}
+
+/// Gives a folder a certificate of which more than a third has passed, and returns the file's text.
+fn age(first: &Installation, node: u64, dir: &Path) -> String {
+    let clock = MovedClock::at(&SystemClock.now().before(40 * DAY_MS).rfc3339_seconds());
+    let script = format!("{}; exec \"$0\" pki rotate authority node --id {node} --days 90", clock.exported());
+    let status = Command::new("sh").args(["-c", &script]).arg(binary("portcullis")).current_dir(first.dir()).status();
+    assert!(status.unwrap().success());
+    let identity = ["pem", "key"].map(|ending| text(&first.dir(), &format!("authority/node-{node}.{ending}"))).concat();
+    fs::write(dir.join("node/aged.pem"), &identity).unwrap();
+    fs::rename(dir.join("node/aged.pem"), dir.join("node/identity.pem")).unwrap();
+    identity
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn certificates_renew_themselves_unless_their_holder_was_removed_or_revoked() {
+    let first = founded();
+    let (cli, all, authority) = (first.cli(), groups(&first.cli()), authority_of(&first));
+    let mut second = joined(&cli, &[]);
+    let aged = age(&first, 2, &second.dir());
+    second.serve();
+    let renewed =
+        wait_for("a renewal", SOON, || Some(text(&second.dir(), "node/identity.pem")).filter(|it| *it != aged));
+    let key = |identity: &str| identity.split_once("BEGIN PRIVATE KEY").unwrap().1.to_string();
+    assert_ne!(key(&renewed), key(&aged));
+    second.stop();
+    second.serve();
+    expect_nodes(&cli, json!([[1, "up", all], [2, "up", 0]]));
+
+    let (bob, before) = (first.cli_as("bob"), text(&first.dir(), "admins/bob/identity.pem"));
+    assert!(bob.json(&["pki", "renew"])["name"].as_str().unwrap().ends_with("/user/bob"));
+    assert_ne!(text(&first.dir(), "admins/bob/identity.pem"), before);
+    bob.json(&["whoami"]);
+    first.run(&["pki", "revoke", "authority", "user/bob"]).ok();
+    bob.run(&["pki", "renew", "--from", &authority]).fails(7, &["was revoked"]);
+    let list = text(&first.dir(), "authority/revoked.pem");
+    wait_for("the list spreads", SOON, || {
+        [first.dir(), second.dir()].iter().all(|dir| text(dir, "node/revoked.pem") == list).then_some(())
+    });
+
+    cli.json(&["node", "drain", "2"]);
+    second.stop();
+    let aged = age(&first, 2, &second.dir());
+    let renew = ["authority", "renew", "--once", "--from", authority.as_str(), "--dir", "node"];
+    second.run(&renew).fails(7, &["node 2 is not a member"]);
+    assert_eq!(text(&second.dir(), "node/identity.pem"), aged);
+}

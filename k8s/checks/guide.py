@@ -1,6 +1,7 @@
-"""Runs the `sh` blocks of docs/operate/install.md. The desk is a set of namespaces, with which all that it starts ends; stand-ins/ has what
+"""Runs the `sh` blocks of docs/operate/install-by-hand.md and kubernetes.md. The desk is a set of namespaces, with which all that it starts ends; stand-ins/ has what
 plays ssh, systemd and Kubernetes there."""
 
+import json
 import os
 import re
 import subprocess
@@ -8,9 +9,10 @@ import sys
 from pathlib import Path
 
 from . import live
-from .common import BIN, K8S, ROOT, Failed, Skipped, eventually, need, need_programs, run, scratch
+from .common import BIN, K8S, ROOT, Failed, Skipped, eventually, need, need_programs, none, run, scratch
 from .manifests import need_kustomize
 
+BY_HAND, PODS = "install-by-hand.md", "kubernetes.md"
 APART = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 # In memory, since the upper layer of a machine cannot lie within its lower one.
 DESK = """
@@ -25,12 +27,12 @@ mkdir "$WORLD/desk"
 """
 
 
-def lines(*sections):
-    text = (ROOT / "docs/operate/install.md").read_text()
+def lines(page, *sections):
+    text = (ROOT / "docs/operate" / page).read_text()
     parts = dict(re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", text, re.M | re.S))
     blocks = [re.findall(r"^```sh\n(.*?)^```", parts.get(section, ""), re.M | re.S) for section in sections]
     if not all(blocks):
-        raise Failed(f"docs/operate/install.md lacks lines in one of {sections}")
+        raise Failed(f"docs/operate/{page} lacks lines in one of {sections}")
     return "".join(block for section in blocks for block in section)
 
 
@@ -57,6 +59,18 @@ def follow(script):
             raise Failed("".join(log.readlines()[-15:]))
 
 
+def founders():
+    need("jq")
+    made = json.loads(run("jq", "-n", "-f", K8S / "founders.jq", "--arg", "cluster", "0", "--arg", "day", "0", "--argjson", "keys", "{}"))
+    functions = set(re.findall(r'\d+ "([a-z-]+)" =>', (ROOT / "crates/model/src/access/function.rs").read_text()))
+    roles = {role["id"]: set(role["functions"]) for role in made["roles"]}
+    officers = [it for it in made["founders"] if it["user"] in made["agency"]["national_control_officers"]]
+    faults = [f"{it['user']} differs in {name}" for it in officers for name in functions ^ set(it["assigns"])]
+    faults += [f"the role administrator differs in {name}" for name in (functions - {"ncic-query"}) ^ roles["administrator"]]
+    none(faults + ["the auditor cannot verify the log"] * ("cluster-status" not in roles["auditor"]))
+    return f"{len(officers)} control officers may assign all {len(functions)} functions"
+
+
 def machines():
     need("prometheus", "systemd-sysusers", "setpriv")
     return at_the_desk("machines")
@@ -70,15 +84,15 @@ def pods():
 def on_machines():
     for name in ("node-1", "node-2", "node-3", "watch"):
         run("machine", name)
-    follow(lines("Prepare", "Three machines", "Bootstrap", "Three machines: finish"))
-    # These appear with the first write or denial since a node's start, and the guide has neither.
+    follow(lines(BY_HAND, "Prepare", "Three machines", "Bootstrap", "Finish"))
+    # These appear with the first write or denial since a node's start, and the guide has neither after its restarts.
     unused = ("portcullis_index_records{", "portcullis_group_outbox_delivered_total", "portcullis_denied_total")
     answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused))
     return f"the guide's lines end with a cluster under TLS, three verified backups, and {answered} queries of panels that answer"
 
 
 def in_pods():
-    follow(lines("Prepare", "Kubernetes", "Bootstrap", "Kubernetes: finish"))
+    follow(lines(BY_HAND, "Prepare") + lines(PODS, "Start the nodes") + lines(BY_HAND, "Bootstrap") + lines(PODS, "Finish"))
     return "the guide's lines found a cluster of the manifests' own commands and volumes, restart it and verify a backup; probes answer"
 
 

@@ -4,7 +4,7 @@ metadata: {name: node}
 spec:
   replicas: 1
   serviceName: peers
-  # Else one `apply` would restart all nodes at once. docs/operate/install.md restarts one after the other.
+  # Else one `apply` would restart all nodes at once. docs/operate/kubernetes.md restarts one after the other.
   updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app.kubernetes.io/name: portcullis, app.kubernetes.io/component: node}

@@ -75,7 +75,7 @@ fn init_refuses_bad_options_and_an_occupied_folder_before_it_writes() {
         ("--set", "node.zones=a", "node.zones: unknown key"),
         // These fail after the first files are written.
         ("--set", "node.heartbeat-ms=5", "node.heartbeat-ms: invalid value"),
-        ("--certificates", "missing", "node-1"),
+        ("--certificates", "missing", "--certificates: "),
     ] {
         folder.try_init(&["--controls", "off", flag, value]).fails(2, &[cause]);
         assert_eq!(std::fs::read_dir(folder.dir()).unwrap().count(), 0, "{flag} {value}");

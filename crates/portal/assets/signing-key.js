@@ -23,6 +23,9 @@ async function createKey(name) {
 const [create, save, field, status] = ["create", "save", "key", "create-status"].map((id) => document.getElementById(id));
 if (create instanceof HTMLButtonElement && save instanceof HTMLAnchorElement && field instanceof HTMLTextAreaElement && status) {
   create.hidden = false;
+  const refusePrivateKey = () =>
+    field.setCustomValidity(field.value.includes("PRIVATE+KEY+") ? "This is a private key. Paste only the public one." : "");
+  field.addEventListener("input", refusePrivateKey);
   create.addEventListener("click", async () => {
     // A second key would not match the file that was saved first.
     create.disabled = true;
@@ -32,6 +35,7 @@ if (create instanceof HTMLButtonElement && save instanceof HTMLAnchorElement && 
       save.hidden = false;
       save.click();
       field.value = publicKey;
+      refusePrivateKey();
       field.focus();
       status.textContent = `The key is saved as ${save.download}. Check that you have the file before you continue.`;
     } catch {

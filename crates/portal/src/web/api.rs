@@ -70,6 +70,13 @@ impl Cx {
         self.call_as(self.session(), rpc.path, request)
     }
 
+    /// A typed request as [`Self::call`] takes it.
+    pub fn request_of<M: Message, R>(&self, rpc: Rpc<M, R>, request: &M) -> Result<Value, Error> {
+        let method = self.portal.methods.0.get(rpc.path).ok_or_else(|| Error::internal("unknown call"))?;
+        let request = DynamicMessage::decode(method.input(), &*request.encode_to_vec()).map_err(Error::internal)?;
+        request.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
+    }
+
     /// Lets the next write take the form's request id again, after a call that the node did not know.
     pub fn reuse_request_id(&self) {
         self.has_written.store(false, Ordering::Relaxed);

@@ -1,6 +1,7 @@
 //! Accounts, from request to closure.
 
 mod account;
+mod add;
 mod change;
 pub(super) mod input;
 mod list;
@@ -16,7 +17,7 @@ use model::access::function::Function::{UserRequest, UserView};
 use crate::web::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
-    training::routes(register::routes(routes))
+    training::routes(register::routes(add::routes(routes)))
         .get("/accounts", &[UserView], list::show)
         .get("/accounts/new/request", &[UserRequest], request::form)
         .post("/accounts/new/request", &[UserRequest], request::submit)

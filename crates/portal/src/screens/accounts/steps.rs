@@ -78,7 +78,7 @@ impl Authority {
             ("remove-datasets", Function::FunctionGrant, above && items(&account["datasets"]).len() > 1),
             ("approve", Function::UserApprove, state == "requested" && approves),
             ("certify", Function::UserCertify, above && active),
-            ("grant", Function::FunctionGrant, controls && active && !frozen),
+            ("grant", Function::FunctionGrant, (controls || self.in_small_team) && active && !frozen),
             ("revoke", Function::FunctionGrant, above && has_grants),
             ("affirm", Function::FunctionGrant, controls && frozen),
             ("ports", Function::FunctionGrant, controls),

@@ -1,0 +1,132 @@
+//! Adds the people of a spreadsheet: upload, review, sign.
+
+use model::access::proposal::ACCOUNTS_MAX;
+use model::base::time::UnixMillis;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use table::{Input, Options};
+
+use super::{Prepared, prepare, propose};
+use crate::invitees::{Invitee, Sheet, SheetError, read};
+use crate::screens::batch::reading::with_files;
+use crate::web::{Cx, Error, Reply};
+
+const UPLOAD: &str = "accounts/add_many.html";
+const REVIEW: &str = "accounts/add_review.html";
+const PURPOSE: &str = "invitees";
+/// The review's form carries the rows, and must stay within the limit of a form.
+const SEALED_BYTES_MAX: usize = 900_000;
+
+/// What the review's form carries, encrypted.
+#[derive(Serialize, Deserialize)]
+struct Reviewed {
+    prepared: Prepared,
+    /// Of each person, as a spreadsheet numbers it.
+    rows: Vec<u64>,
+}
+
+fn upload_values(problems: &[String]) -> Value {
+    json!({ "rows_max": ACCOUNTS_MAX, "problems": problems })
+}
+
+pub async fn form(cx: Cx) -> Reply {
+    cx.page(UPLOAD, upload_values(&[]))
+}
+
+pub async fn review(cx: Cx) -> Reply {
+    let (error, problems) = match read_upload(&cx).await {
+        Ok(Ok(sheet)) => return review_page(&cx, &sheet),
+        Ok(Err(SheetError::Problems(problems))) => {
+            let problems = Vec::from_iter(problems.iter().map(String::as_str).map(without_flags));
+            (Error::invalid("file", "has errors, so nobody was added"), problems)
+        }
+        Ok(Err(error)) => (Error::invalid("file", reason(error)), Vec::new()),
+        Err(error) => (error, Vec::new()),
+    };
+    cx.page_with_error(UPLOAD, upload_values(&problems), error)
+}
+
+async fn read_upload(cx: &Cx) -> Result<Result<Sheet, SheetError>, Error> {
+    let [file] = cx.form().files.as_slice() else { return Err(Error::invalid("file", "choose one file")) };
+    let (content, now) = (file.content.to_vec(), cx.now());
+    let date_order = cx.form().get("date_order").parse().ok();
+    let options = Options { date_order, this_year: year(now), ..Options::default() };
+    with_files(cx, move |_| Ok(read(&Input::from(content), &options, &Invitee::default(), now))).await
+}
+
+fn year(now: UnixMillis) -> Option<i16> {
+    now.rfc3339().get(..4)?.parse().ok()
+}
+
+fn review_page(cx: &Cx, sheet: &Sheet) -> Reply {
+    let prepared = prepare(cx, &cx.portal.random(), sheet.invitees.iter().map(|(_, invitee)| invitee))?;
+    let reviewed = Reviewed { prepared, rows: sheet.invitees.iter().map(|(row, _)| *row).collect() };
+    let sealed = cx.seal(PURPOSE, &reviewed)?;
+    if sealed.len() > SEALED_BYTES_MAX {
+        return cx.page_with_error(UPLOAD, upload_values(&[]), Error::invalid("file", "holds too much text; split it"));
+    }
+    let mut values = review_values(&reviewed, &sealed);
+    values["warnings"] = Value::from_iter(sheet.warnings.iter().map(String::as_str).map(without_flags));
+    cx.page(REVIEW, values)
+}
+
+fn review_values(reviewed: &Reviewed, sealed: &str) -> Value {
+    json!({ "people": reviewed.prepared.people, "rows": reviewed.rows, "sealed": sealed })
+}
+
+pub async fn submit(cx: Cx) -> Reply {
+    let sealed = cx.form().get("sealed");
+    let reviewed: Reviewed = cx.unseal(PURPOSE, sealed)?;
+    propose(&cx, &reviewed.prepared).await.or_else(|error| {
+        let error = in_row(error, &reviewed.rows);
+        cx.page_with_error(REVIEW, review_values(&reviewed, sealed), error)
+    })
+}
+
+/// Names the row instead of a place in the request, such as `accounts[2]`.
+fn in_row(error: Error, rows: &[u64]) -> Error {
+    let view = error.view();
+    let located = || {
+        let (place, field) = view["field"].as_str()?.strip_prefix("accounts[")?.split_once("].")?;
+        let row = rows.get(place.parse::<usize>().ok()?)?;
+        Some(format!("row {row}: {field}: {}", view["text"].as_str()?))
+    };
+    located().map_or(error, |reason| Error::invalid("file", reason))
+}
+
+/// The reader's advice names flags of the command line. Here the user changes the file.
+fn reason(error: SheetError) -> String {
+    use table::Error::{DataAboveHeader, HalfNames, NoHeader, SeveralSheets, Twice, UnknownColumns, UnreadSheet};
+    let SheetError::Table(error) = error else { return error.to_string() };
+    match error {
+        NoHeader(_) => "has no header row; it needs at least the columns user and role".into(),
+        DataAboveHeader { row, header } => format!("row {row} looks like data; move the header in row {header} to the top"),
+        UnknownColumns { headers, fields } => format!("remove or rename the columns {headers}; the known ones are {fields}"),
+        Twice { field, first, second } => format!("columns {first} and {second} are both read as `{field}`; remove one"),
+        HalfNames => "has only given names or only family names; add the other column, or call this one name".into(),
+        SeveralSheets(_) | UnreadSheet { .. } => "has more than one sheet with data; upload one at a time".into(),
+        other => without_flags(&other.to_string()),
+    }
+}
+
+fn without_flags(text: &str) -> String {
+    let phrases = [
+        (" or give its encoding with --encoding", ""),
+        ("that --date-order gives; correct the cell or the flag", "that you chose"),
+        ("; see --sheet", ""),
+    ];
+    let text = phrases.iter().fold(text.to_owned(), |text, (flag, words)| text.replace(flag, words));
+    crate::file_errors::without_flags(&text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_names_the_row_of_the_file() {
+        let text = |field: &str| in_row(Error::invalid(field, "is wrong"), &[2, 5]).view()["text"].take();
+        assert_eq!(text("accounts[1].stations"), "row 5: stations: is wrong");
+        assert_eq!([text("accounts[2].user"), text("bundle")], ["is wrong", "is wrong"]);
+    }
+}

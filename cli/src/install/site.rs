@@ -18,6 +18,9 @@ use crate::context::Globals;
 /// The nodes that a portal or gateway has learned, in its folder.
 pub(super) const MEMBERS: &str = "members.json";
 
+/// A copy of the portal's self-signed certificate, beside a context.
+pub(super) const PORTAL_CERTIFICATE: &str = "portal.pem";
+
 /// The content of `CONTEXT.site`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Addresses {
@@ -34,6 +37,8 @@ impl Addresses {
 #[derive(Debug, Default)]
 pub(crate) struct Site {
     pub(crate) portal: Option<String>,
+    /// The certificate to trust for the portal, besides the system's CAs, if it is self-signed.
+    pub(crate) portal_certificate: Option<PathBuf>,
     pub(crate) gateway_url: Option<String>,
     pub(crate) gateway_secrets: Option<PathBuf>,
     pub(crate) gateway_folders: Option<PathBuf>,
@@ -42,11 +47,13 @@ pub(crate) struct Site {
 impl Site {
     pub(crate) fn of(context: &Path) -> Self {
         let Addresses { portal } = read_json(&beside(context, ".site")).unwrap_or_default();
+        let portal_certificate = Some(context.with_file_name(PORTAL_CERTIFICATE)).filter(|file| file.is_file());
         let Some(config) = folder_of(context).and_then(|folder| Config::read(&folder.config()).ok()) else {
-            return Self { portal, ..Self::default() };
+            return Self { portal, portal_certificate, ..Self::default() };
         };
         Self {
             portal: config.section(Kind::Portal).and_then(sections::url).or(portal),
+            portal_certificate,
             gateway_url: config.section(Kind::Gateway).and_then(sections::url),
             gateway_secrets: config.path(Kind::Gateway, "secrets"),
             gateway_folders: config.path(Kind::Gateway, "folder-root"),

@@ -28,7 +28,7 @@ use crate::install::config::Kind;
 use crate::install::consent::ASK;
 use crate::install::folder::{CA, CERTIFICATE, CONTEXT, KEY, REVOKED, SIGNING_KEY, create_private};
 use crate::install::sections;
-use crate::install::site::Addresses;
+use crate::install::site::{Addresses, PORTAL_CERTIFICATE};
 use crate::pki::{Authority, Order, RENEWED_DAYS};
 use crate::signing_key;
 
@@ -177,8 +177,8 @@ async fn create_root_key(plan: &Plan<'_>, entropy: &SystemEntropy) -> Result<(),
     Ok(())
 }
 
-/// Writes a certificate for browsers, and returns its SHA-256. The cluster's CA does not sign it: a browser that trusted
-/// that CA would believe it about any site.
+/// Writes a certificate for browsers, and returns its SHA-256. If the cluster's CA signed it, clients would accept the
+/// portal as the node on the same host.
 fn self_signed(hosts: &[String], certificate: &Path, key_file: &Path) -> Result<String, CliError> {
     let failed = |error: rcgen::Error| CliError::Failed(format!("the portal's certificate cannot be made: {error}"));
     let now = OffsetDateTime::UNIX_EPOCH + Duration::from_secs(SystemClock.now().0 / 1_000);
@@ -215,5 +215,8 @@ fn context(plan: &Plan<'_>, user: &str, station: &str) -> Context {
 fn write_context(plan: &Plan<'_>, dir: &Path, context: &Context) -> Result<(), CliError> {
     let file = dir.join(CONTEXT);
     write_atomically(&file, context.to_text()?.as_bytes())?;
+    if let Ok(certificate) = read(plan.folder.of(Kind::Portal).join("https.pem")) {
+        write_atomically(&dir.join(PORTAL_CERTIFICATE), &certificate)?;
+    }
     Addresses { portal: plan.config.section(Kind::Portal).and_then(sections::url) }.write(&file)
 }

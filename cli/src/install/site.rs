@@ -110,7 +110,7 @@ pub(crate) fn share_members(context: &Path, endpoints: &[String]) {
     let servers = [Kind::Portal, Kind::Gateway].map(|kind| folder.of(kind).join(MEMBERS));
     let seeds = serde_json::json!(BTreeSet::from_iter(endpoints));
     let dated = |file: PathBuf| {
-        let bytes = read(&file).ok()?;
+        let bytes = file.is_file().then(|| read(&file))?.ok()?;
         let is_ours = serde_json::from_slice::<serde_json::Value>(&bytes).ok()?["seeds"] == seeds;
         is_ours.then_some((file.metadata().ok()?.modified().ok()?, bytes))
     };

@@ -80,7 +80,7 @@ pub enum Command {
     /// Run a primary inspection and record its outcome.
     #[command(subcommand)]
     Primary(primary::Command),
-    /// Query partner systems such as NCIC, and have their hits confirmed.
+    /// Connect and test partners; query systems such as NCIC.
     #[command(subcommand)]
     Partner(partner::Command),
     /// Run an interactive inspection lane in this terminal.

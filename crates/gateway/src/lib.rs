@@ -17,6 +17,8 @@ mod lease;
 mod link;
 mod monitor;
 mod outbound;
+#[doc(hidden)]
+pub mod probe;
 mod replay;
 mod secrets;
 mod server;

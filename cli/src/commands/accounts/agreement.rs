@@ -3,9 +3,11 @@
 use cli_base::error::CliError;
 use client::{convert, v1};
 use model::access::function::Function;
+use model::crypto::certificate::{Bearer, CertificateName};
 
 use super::{Versioned, or_none};
-use crate::context::Globals;
+use crate::context::{Context, Globals};
+use crate::signing_key;
 use crate::view::people::Page;
 use crate::view::people::agreement::Agreement;
 
@@ -75,8 +77,8 @@ pub struct Draft {
     /// The legal authority that the agency names.
     #[arg(long, value_name = "TEXT")]
     pub authority: String,
-    /// System covered by the agreement, as SYSTEM=CERTIFICATE (repeatable); isa only.
-    #[arg(long, value_name = "S=C")]
+    /// System covered by the agreement (repeatable); isa only. SYSTEM=CERTIFICATE gives its certificate name in full.
+    #[arg(long, value_name = "SYSTEM")]
     pub system: Vec<String>,
     /// Start: YYYY-MM-DD or a time.
     #[arg(long, value_name = "T")]
@@ -89,7 +91,7 @@ pub struct Draft {
 const DRAFT_HELP: &str = r#"Examples:
   portcullis agreement draft FBI moa-1 --kind moa --function subject-query --function record-view --dataset tecs --level 1 \
     --authority "28 U.S.C. 533" --effective 2027-01-01 --expires 2030-01-01
-  portcullis agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --system vetting=tsa-vetting \
+  portcullis agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
     --authority "49 U.S.C. 114" --effective 2027-01-01 --expires 2028-01-01"#;
 
 /// Runs one of them.
@@ -128,7 +130,7 @@ impl Named {
 }
 
 async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
-    let systems = args.system.iter().map(|text| system(text)).collect::<Result<_, _>>()?;
+    let systems = args.system.iter().map(|text| system(globals, &args.named.agency, text)).collect::<Result<_, _>>()?;
     let terms = Some(v1::AgreementTerms {
         kind: args.kind,
         functions: args.function,
@@ -152,12 +154,31 @@ async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
     named.versioned.send(globals, &client, expected_version, send, |put| named.told("drafted", put.version)).await
 }
 
-/// Parses `SYSTEM=CERTIFICATE`.
-fn system(text: &str) -> Result<v1::SystemPrincipal, CliError> {
-    let parts = text.split_once('=');
-    let (system, certificate) =
-        parts.ok_or_else(|| CliError::flag("--system", format!("`{text}` is not SYSTEM=CERTIFICATE")))?;
+/// Parses `SYSTEM` or `SYSTEM=CERTIFICATE`.
+fn system(globals: &Globals, agency: &str, text: &str) -> Result<v1::SystemPrincipal, CliError> {
+    let Some((system, certificate)) = text.split_once('=') else {
+        // Every identity of a context belongs to the same cluster.
+        let certificate = system_certificate(&globals.acting()?, agency, text)?;
+        return Ok(v1::SystemPrincipal { system: text.into(), certificate });
+    };
+    if certificate.parse::<CertificateName>().is_err() {
+        let remedy = format!("give --system {system}, without a certificate");
+        cli_base::output::note(format!("warning: no API key can be issued for the name {certificate}; {remedy}"));
+    }
     Ok(v1::SystemPrincipal { system: system.into(), certificate: certificate.into() })
+}
+
+/// The name that a system's certificates and API keys have in the context's cluster.
+pub(crate) fn system_certificate(context: &Context, agency: &str, system: &str) -> Result<String, CliError> {
+    let bearer = Bearer::Service(convert::people::agency("agency", agency)?, convert::people::user("system", system)?);
+    if agency.contains('/') || system.contains('/') {
+        return Err(CliError::Usage("the agency and the name of a system cannot hold `/`".into()));
+    }
+    // A smart card does not name the cluster, but its holder's signing key does.
+    let key = context.signing_key.as_deref().map(signing_key::read).transpose()?;
+    let of_key = key.and_then(|key| key.name().parse::<CertificateName>().ok()).map(|name| name.cluster);
+    let unknown = || CliError::Usage("the context has no certificate or signing key that names its cluster".into());
+    Ok(CertificateName { cluster: context.cluster()?.or(of_key).ok_or_else(unknown)?, bearer }.to_string())
 }
 
 async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliError> {

@@ -67,6 +67,8 @@ pub enum Command {
 const HELP: &str = r#"An account is visible to holders of user-view in its agency, in the operating agency and among its superiors. You
 cannot change your own account. See each command for the permissions it needs.
 Setting up an account:
+  portcullis user add lee --role officer --port 2404
+The same, one step at a time:
   portcullis user request officer --agency CBP --category general --control-officer sco --name "Ann Lee"
   portcullis user standing officer --background bi --completed 2026-05-01 --adjudicated
   portcullis user standing officer --course 2026-06-01

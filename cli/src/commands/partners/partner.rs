@@ -10,8 +10,8 @@ use crate::commands::screening::zone;
 use crate::context::Globals;
 use crate::view::partners::Federated;
 
-const HELP: &str = r#"These need ncic-query. `screen`, `primary inspect` and `lane` ask all partners except III by themselves.
-JSON: {"id","outcome","pending","partners":[{"partner","status","detail","hits":[]}],"unchecked":[],"expires_at","audit"}.
+const HELP: &str = r#"`ask`, `show` and `confirm` need ncic-query. `screen`, `primary inspect` and `lane` ask all partners except III by themselves.
+Their JSON: {"id","outcome","pending","partners":[{"partner","status","detail","hits":[]}],"unchecked":[],"expires_at","audit"}.
 "outcome" is hit, pending, incomplete or clear."#;
 
 /// The commands about federated queries.

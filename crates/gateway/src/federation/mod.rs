@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use self::answer::Failure;
-use self::partner::Partner;
+pub(crate) use self::partner::Partner;
 use crate::https::Endpoint;
 
 /// Queries at a time, and as many confirmations, which stay open much longer.

@@ -83,14 +83,35 @@ struct Settings {
     /// Lookouts and documents that the partner may remove or weaken in a day; 0: no limit.
     #[arg(long, value_name = "N")]
     change_limit: Option<u32>,
+    /// Make it a federated partner: ncic, iii, nlets, clets, cpic, personnel or other.
+    #[arg(long, alias = "query", value_name = "SERVICE")]
+    query_service: Option<String>,
+    /// How it is queried: adapter, or portcullis for another cluster's portal.
+    #[arg(long, value_name = "PROTOCOL")]
+    query_protocol: Option<String>,
+    /// How long a query may take: 100 to 30,000; 0: the default of 3,000.
+    #[arg(long, value_name = "N")]
+    query_deadline_ms: Option<u32>,
     /// Propose to enable it. An enabled interface stays enabled until `interface disable`.
     #[arg(long)]
     enable: bool,
 }
 
 impl Settings {
+    /// An empty service clears the query. Other settings without a service are kept, so that they are refused.
+    fn query(&self, base: Option<v1::InterfaceQuery>) -> Option<v1::InterfaceQuery> {
+        let base = base.filter(|_| self.query_service.as_deref() != Some("")).unwrap_or_default();
+        let query = v1::InterfaceQuery {
+            service: self.query_service.clone().unwrap_or(base.service),
+            protocol: self.query_protocol.clone().unwrap_or(base.protocol),
+            deadline_ms: self.query_deadline_ms.unwrap_or(base.deadline_ms),
+        };
+        (query != v1::InterfaceQuery::default()).then_some(query)
+    }
+
     fn apply(self, base: v1::Interface) -> v1::Interface {
         v1::Interface {
+            query: self.query(base.query),
             description: self.description.unwrap_or(base.description),
             partner: self.partner.unwrap_or(base.partner),
             agreement: self.agreement.unwrap_or(base.agreement),

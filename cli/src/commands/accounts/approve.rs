@@ -1,0 +1,249 @@
+//! `approve`: lists, shows, signs, rejects and withdraws proposals.
+
+use std::io::IsTerminal;
+
+use cli_base::error::CliError;
+use cli_base::output::{confirm, note};
+use client::{Client, ClientError, ErrorKind, v1};
+use model::base::error::RefusalCode;
+use model::base::ids::RecordId;
+use serde_json::{Value, json};
+
+use super::proposal::{Progress, get, list, paragraphs};
+use crate::context::Globals;
+use crate::messages::to_json;
+use crate::view::columns;
+
+const HELP: &str = r#"Without arguments it lists what waits for you. To approve, it shows the text that your key will sign, and asks.
+A proposal takes effect with the last signature that it needs, and expires after seven days. Needs feature level 13.
+
+In an installation's folder, the second administrator adds --as NAME.
+
+JSON: the list is {"waiting":[...],"others":[...]}. Otherwise {"proposals":[{"proposal","state","summary","needs",...}]};
+"state" is approved once it has taken effect.
+
+Examples:
+  portcullis approve
+  portcullis --as bob approve --all
+  portcullis approve ID --reject --reason "Wrong port""#;
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// List, approve, reject or withdraw proposals, such as new users and partners.
+    #[command(after_help = HELP)]
+    Approve(Args),
+}
+
+#[derive(Debug, clap::Args)]
+#[command(group(clap::ArgGroup::new("verb")))]
+pub(crate) struct Args {
+    /// The proposals.
+    #[arg(value_name = "ID")]
+    ids: Vec<RecordId>,
+    /// Every proposal that waits for you, except signing keys.
+    #[arg(long, conflicts_with_all = ["ids", "reject", "withdraw"])]
+    all: bool,
+    /// Sign without asking; required without a terminal.
+    #[arg(long, short)]
+    yes: bool,
+    /// Only show the proposals.
+    #[arg(long, group = "verb")]
+    show: bool,
+    /// Reject other people's proposals.
+    #[arg(long, group = "verb")]
+    reject: bool,
+    /// Withdraw your own proposals.
+    #[arg(long, group = "verb")]
+    withdraw: bool,
+    /// Why you reject them; the proposer sees it.
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Also list the closed proposals of the last seven days.
+    #[arg(long, conflicts_with_all = ["ids", "all"])]
+    closed: bool,
+}
+
+pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> Result<(), CliError> {
+    let is_listing = args.ids.is_empty() && !args.all;
+    if is_listing && (args.yes || args.show || args.reject || args.withdraw) {
+        return Err(CliError::Usage("name the proposals by ID, or approve them with --all".into()));
+    }
+    if args.reason.is_some() && !args.reject {
+        return Err(CliError::flag("--reason", "is only for --reject"));
+    }
+    let client = globals.client()?;
+    if is_listing {
+        return show_list(globals, list(&client, args.closed).await?);
+    }
+    let proposals = selected(&client, &args).await?;
+    if args.show {
+        let text = paragraphs(proposals.iter().map(|proposal| Some(review(proposal))));
+        return globals.output.show(&json!({ "proposals": rows(&proposals)? }), |_| or_nothing(text));
+    }
+    proposals.iter().try_for_each(|proposal| check_open(proposal, &args))?;
+    if !args.reject && !args.withdraw && !proposals.is_empty() {
+        ask(&client, &proposals, args.yes)?;
+    }
+    let (mut done, mut failure) = (Vec::new(), None);
+    for proposal in proposals {
+        let id = proposal.id.clone();
+        match decide(&client, proposal, &args).await {
+            Ok(progress) => done.push(progress),
+            Err(error) => {
+                note(format!("stopped at proposal {id}"));
+                failure = Some(error);
+                break;
+            }
+        }
+    }
+    if failure.is_none() || !done.is_empty() {
+        let text = Vec::from_iter(done.iter().map(outcome)).join("\n");
+        globals.output.show(&json!({ "proposals": done }), |_| or_nothing(text))?;
+    }
+    failure.map_or(Ok(()), |error| Err(error.into()))
+}
+
+fn or_nothing(text: String) -> String {
+    if text.is_empty() { "Nothing waits for you.".into() } else { text }
+}
+
+/// The proposals that the arguments name, each read whole.
+async fn selected(client: &Client, args: &Args) -> Result<Vec<v1::Proposal>, CliError> {
+    let mut ids = Vec::from_iter(args.ids.iter().map(ToString::to_string));
+    if args.all {
+        for proposal in list(client, false).await?.into_iter().filter(|proposal| proposal.may_approve) {
+            // A stolen session can propose a key, and only its fingerprint shows that.
+            if proposal.kind == "signing-key" {
+                let id = proposal.id;
+                note(format!("left out {id}: compare the key's fingerprint with its holder, then approve it by ID"));
+            } else {
+                ids.push(proposal.id);
+            }
+        }
+    }
+    let mut proposals = Vec::<v1::Proposal>::new();
+    for id in ids {
+        if proposals.iter().all(|proposal| proposal.id != id) {
+            proposals.push(get(client, &id).await?);
+        }
+    }
+    Ok(proposals)
+}
+
+/// Refuses before anything is signed. The nodes decide again.
+fn check_open(proposal: &v1::Proposal, args: &Args) -> Result<(), ClientError> {
+    let reason = if proposal.state != "open" {
+        format!("is {}", proposal.state)
+    } else if args.reject || args.withdraw || proposal.may_approve {
+        return Ok(());
+    } else if !proposal.problem.is_empty() {
+        format!("cannot take effect: {}", proposal.problem)
+    } else {
+        format!("needs another person's signature: {}", waits_for(proposal))
+    };
+    Err(ClientError {
+        kind: ErrorKind::Refused,
+        code: RefusalCode::WrongState.code().into(),
+        field: None,
+        text: format!("proposal {} {reason}", proposal.id),
+        outcome_unknown: false,
+        request_id: None,
+    })
+}
+
+/// Shows what will be signed, beside the question.
+fn ask(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
+    proposals.iter().for_each(|proposal| note(format!("{}\n", review(proposal))));
+    if is_agreed {
+        return Ok(());
+    }
+    if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
+        return Err(CliError::Usage("nothing was signed: cannot ask without a terminal; give --yes".into()));
+    }
+    let what = if proposals.len() == 1 { "this proposal".into() } else { format!("these {}", proposals.len()) };
+    confirm(&format!("Sign {what} as {}?", client.config().user))
+}
+
+async fn decide(client: &Client, proposal: v1::Proposal, args: &Args) -> Result<Progress, ClientError> {
+    let (request_id, id) = (String::new(), proposal.id.clone());
+    let state = if args.reject {
+        let reason = args.reason.clone().unwrap_or_default();
+        client.reject_proposal(v1::RejectProposalRequest { request_id, id, reason }).await?;
+        "rejected"
+    } else if args.withdraw {
+        client.withdraw_proposal(v1::WithdrawProposalRequest { request_id, id }).await?;
+        "withdrawn"
+    } else {
+        let text = proposal.text.clone();
+        let change = client.approve_proposal(v1::ApproveProposalRequest { request_id, id, text }).await?;
+        if change.change != "approved" {
+            return Ok(Progress::after(client, change).await);
+        }
+        "approved"
+    };
+    Ok(Progress { state: state.into(), needs: Vec::new(), ..Progress::from(proposal) })
+}
+
+fn outcome(progress: &Progress) -> String {
+    let Progress { summary, state, needs, .. } = progress;
+    match state.as_str() {
+        "open" => format!("Signed: {summary}\n  It still needs: {}", needs.join("; ")),
+        "approved" => format!("Approved and in effect: {summary}"),
+        "rejected" => format!("Rejected: {summary}"),
+        _ => format!("Withdrawn: {summary}"),
+    }
+}
+
+fn proposer(proposal: &v1::Proposal) -> &str {
+    proposal.proposed.as_ref().map_or("", |stamp| stamp.by.as_str())
+}
+
+fn waits_for(proposal: &v1::Proposal) -> String {
+    Vec::from_iter(proposal.needs.iter().map(|need| need.text.as_str())).join("; ")
+}
+
+fn status(proposal: &v1::Proposal) -> String {
+    match &proposal.closed {
+        Some(closed) if !proposal.reason.is_empty() => {
+            format!("{} by {}: {}", proposal.state, closed.by, proposal.reason)
+        }
+        Some(closed) => format!("{} by {}", proposal.state, closed.by),
+        None if proposal.state != "open" => proposal.state.clone(),
+        None if !proposal.problem.is_empty() => format!("cannot take effect: {}", proposal.problem),
+        None if proposal.completes => "your signature completes it".into(),
+        None => format!("needs {}", waits_for(proposal)),
+    }
+}
+
+/// A proposal in full. The signed text comes last, next to the question.
+fn review(proposal: &v1::Proposal) -> String {
+    let mut lines = vec![format!("Proposal {}: {}", proposal.id, proposal.summary)];
+    lines.extend(proposal.changes.iter().map(|change| format!("  {}", change.replace('\n', " "))));
+    for holder in &proposal.holders {
+        let v1::Personal { name, contact, badge, .. } = holder.personal.clone().unwrap_or_default();
+        let details = Vec::from_iter([name, contact, badge].into_iter().filter(|it| !it.is_empty()));
+        lines.push(format!("  Holder of {}: {}", holder.user, details.join(", ")));
+    }
+    let signers = proposal.signers.iter().filter(|signer| !signer.lapsed).map(|signer| signer.user.as_str());
+    lines.push(format!("  Signed by: {}", Vec::from_iter(signers).join(", ")));
+    lines.push(format!("  Status: {}", status(proposal)));
+    lines.push(format!("  Expires: {}", proposal.expires));
+    lines.push(format!("The text that is signed:\n{}", proposal.text.trim_end()));
+    lines.join("\n")
+}
+
+fn rows(proposals: &[v1::Proposal]) -> Result<Vec<Value>, CliError> {
+    proposals.iter().map(|proposal| to_json("Proposal", proposal)).collect()
+}
+
+fn show_list(globals: &Globals, proposals: Vec<v1::Proposal>) -> Result<(), CliError> {
+    let (waiting, others): (Vec<_>, Vec<_>) = proposals.into_iter().partition(|proposal| proposal.may_approve);
+    let section = |title: &str, proposals: &[v1::Proposal]| {
+        let row = |it: &v1::Proposal| vec![it.id.clone(), proposer(it).to_string(), it.summary.clone(), status(it)];
+        let table = columns(&["ID", "by", "proposal", "status"], proposals.iter().map(row));
+        (!proposals.is_empty()).then(|| format!("{title}\n{}", table.trim_end()))
+    };
+    let own = section("Waiting for you; run `portcullis approve ID` or `portcullis approve --all`:", &waiting);
+    let text = paragraphs([Some(or_nothing(own.unwrap_or_default())), section("Other proposals:", &others)]);
+    globals.output.show(&json!({ "waiting": rows(&waiting)?, "others": rows(&others)? }), |_| text)
+}

@@ -1,0 +1,93 @@
+//! `team`: the administrators and the small-team profile.
+
+use cli_base::error::CliError;
+use client::v1;
+use client::v1::propose_request::Bundle;
+use model::access::function::Function;
+use serde_json::json;
+
+use super::proposal::{Progress, propose};
+use crate::context::Globals;
+use crate::messages::to_json;
+use crate::view::columns;
+
+const HELP: &str = "\
+An administrator may assign every function. With the small-team profile, two administrators are enough for every \
+two-person rule. Both changes are proposals: a national control officer of the operating agency makes one, and a second \
+runs `portcullis approve`. Needs feature level 13.
+
+Examples:
+  portcullis team delegate --with bob --dry-run
+  portcullis team delegate --with bob
+  portcullis team profile small-team";
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Command {
+    /// Show or appoint the administrators, and choose the small-team profile.
+    #[command(subcommand, after_help = HELP)]
+    Team(Verb),
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Verb {
+    /// Show the profile and the administrators.
+    Show,
+    /// Propose to switch the profile.
+    Profile {
+        /// The new profile.
+        #[arg(value_parser = ["small-team", "standard"])]
+        profile: String,
+    },
+    /// Propose to make you and another national control officer administrators, and to create the built-in roles.
+    Delegate {
+        /// The other national control officer, who approves it.
+        #[arg(long, value_name = "USER")]
+        with: String,
+        /// Only show what would change.
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
+pub(crate) async fn run(globals: &Globals, Command::Team(verb): Command) -> Result<(), CliError> {
+    let (client, bundle) = match verb {
+        Verb::Show => {
+            let team = globals.client_for(Function::UserView)?.team().await?;
+            return globals.output.show(&to_json("TeamResponse", &team)?, |_| to_text(&team));
+        }
+        Verb::Profile { profile } => {
+            let bundle = Bundle::Profile(v1::ProposedProfile { small_team: profile == "small-team" });
+            (globals.client_for(Function::FunctionGrant)?, bundle)
+        }
+        Verb::Delegate { with, dry_run } => {
+            let client = globals.client_for(Function::FunctionGrant)?;
+            let users = vec![client.config().user.clone(), with];
+            if dry_run {
+                let changes = client.preview_delegation(v1::PreviewDelegationRequest { users }).await?.changes;
+                let text = if changes.is_empty() { "Nothing would change.".into() } else { changes.join("\n") };
+                return globals.output.show(&json!({ "changes": changes }), |_| text);
+            }
+            (client, Bundle::Delegation(v1::ProposedDelegation { users }))
+        }
+    };
+    globals.output.show(&propose(&client, bundle).await?, Progress::to_text)
+}
+
+fn to_text(team: &v1::TeamResponse) -> String {
+    let mut text = format!("Profile: {}", if team.small_team { "small-team" } else { "standard" });
+    if !team.switched_by.is_empty() {
+        text += &format!(", since {} (approved by {})", team.switched_at, team.switched_by);
+    }
+    if team.administrators.is_empty() {
+        return text + "\nThere are no administrators, or you lack user-view to see them.";
+    }
+    let row = |it: &v1::TeamAdministrator| {
+        let state = match (it.active, it.lacks.is_empty()) {
+            (false, _) => "suspended".to_string(),
+            (true, true) => "active".to_string(),
+            (true, false) => format!("blocked by {}", it.lacks.join(", ")),
+        };
+        vec![it.user.clone(), state, it.renew_by.clone()]
+    };
+    format!("{text}\n{}", columns(&["administrator", "state", "renew by"], team.administrators.iter().map(row)))
+}

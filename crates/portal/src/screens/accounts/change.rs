@@ -90,8 +90,10 @@ async fn apply(cx: &Cx) -> Reply {
             let (agency, port) = (text(&account["agency"]), text(&account["stations"][0]));
             let link = link(&cx.portal.settings.public_url, user, agency, port, &secret);
             let mut values = json!({ "secret": secret, "link": link, "user": user, "here": here });
-            // Under the small-team profile an administrator needs a second one.
-            if Team::of(cx).await?.small_team.contains(&cx.session()?.user) {
+            // Under the small-team profile a second administrator approves. If that can only be the holder, the node
+            // records the ordinary change for them to repeat.
+            let (team, me) = (Team::of(cx).await?.small_team, cx.session()?.user);
+            if team.contains(&me) && team.iter().any(|other| *other != me && other != user) {
                 let request = json!({ "invitation": { "user": user, "invitation": digest } });
                 values["proposal"] = cx.call(proposals::PROPOSE, request).await?;
             } else {

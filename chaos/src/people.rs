@@ -265,9 +265,11 @@ pub fn founding(world: &World) -> v1::FoundRequest {
                     if world.edits && *role == "supervisor" { &[&[LookoutApprove]] } else { &[] };
                 let feeding: &[&[Function]] =
                     if crate::topics::feeds::is_in(world) && *role == "policy" { &[&[InterfaceManage]] } else { &[] };
+                let proposes = crate::topics::proposals::is_in(world) && *role == "control";
+                let proposing: &[&[Function]] = if proposes { &[&[UserRequest]] } else { &[] };
                 v1::FoundingRole {
                     id: role.to_string(),
-                    functions: texts(&[*functions, more, issuing, approving, feeding].concat()),
+                    functions: texts(&[*functions, more, issuing, approving, feeding, proposing].concat()),
                 }
             })
             .collect(),

@@ -165,6 +165,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Withdrawn", withdrawn::judge),
         ("Fed", crate::topics::feeds::judge),
         ("Vetted", crate::topics::vetting::judge),
+        ("Proposed", crate::topics::proposals::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

@@ -6,6 +6,7 @@ pub mod feeds;
 pub mod group_removal;
 mod moves;
 pub mod ports;
+pub mod proposals;
 pub mod readmission;
 pub mod recovery;
 pub mod restore;
@@ -50,6 +51,7 @@ pub const ALL: &[&Topic] = &[
     &readmission::TOPIC,
     &archive::TOPIC,
     &restore::TOPIC,
+    &proposals::TOPIC,
 ];
 
 /// The topic with this name.
@@ -82,7 +84,8 @@ mod tests {
     #[test]
     fn every_topic_is_drawn_often_and_only_for_later_seeds() {
         assert!((FIRST_SEED - 300..FIRST_SEED).all(|seed| World::of(seed).topic.is_none()));
-        let worlds = Vec::from_iter((FIRST_SEED..FIRST_SEED + 1_000).map(World::of));
+        let seeds = (FIRST_SEED..FIRST_SEED + 1_000).chain(proposals::FIRST_SEED..proposals::FIRST_SEED + 300);
+        let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();
             assert!(drawn >= 5, "{}: {drawn}", topic.name);

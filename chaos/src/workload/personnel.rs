@@ -12,7 +12,7 @@ use v1::change_user_request::Change;
 use super::{CALL_DEADLINE, Desk, Means, Role, client_of, liaison};
 use crate::people;
 use crate::rng::{Rng, mix};
-use crate::topics::feeds;
+use crate::topics::{feeds, proposals};
 
 /// What strangers are given at times.
 const GIVEN: [Function; 2] = [Function::RecordList, Function::RecordHistory];
@@ -48,6 +48,9 @@ pub(super) async fn work(desk: Desk, means: Means) {
     }
     if feeds::is_in(&world) {
         drop(tokio::spawn(feeds::work(desk.beside(81), means, [&chief, &author, &approver].map(Client::clone))));
+    }
+    if proposals::is_in(&world) {
+        drop(tokio::spawn(proposals::work(desk.beside(83), [&author, &approver].map(Client::clone))));
     }
     let mut personnel = Personnel { desk, chief, author, approver, base: None };
     while personnel.desk.next().await {

@@ -9,6 +9,7 @@ mod follow_ups;
 mod offline;
 mod partners;
 mod party;
+mod proposals;
 mod purges;
 mod redress;
 pub mod retention;

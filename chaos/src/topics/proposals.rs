@@ -1,0 +1,170 @@
+//! Proposals: a control officer proposes accounts. Two registrars race to approve them, and the proposer to withdraw.
+//!
+//! Proposed: at every moment, either no account of a proposal exists, or all are active with their role and name the
+//! people who signed. An acknowledged approval has taken effect, and a proposal whose withdrawal was acknowledged never
+//! does. The audit log tells of each approval once, under the approver's name.
+
+use std::time::Duration;
+
+use client::{Client, ClientError, v1};
+use model::access::people::{AccountState, Party, Profile};
+use model::audit::event::EventKind;
+
+use super::Topic;
+use crate::history::{Answer, Call};
+use crate::oracles::Case;
+use crate::people;
+use crate::workload::Desk;
+use crate::world::World;
+
+/// Above every recorded seed of an injected bug, so that their worlds keep their topics.
+pub const FIRST_SEED: u64 = 32_001;
+const ROUNDS: u64 = 10;
+const ACCOUNTS: u64 = 3;
+const ROLE: &str = "stranger";
+
+const TOOK_EFFECT: &str = "proposal: took effect";
+const WITHDRAWN: &str = "proposal: withdrawn";
+const TOO_LATE: &str = "proposal: closed by another person first";
+
+pub const TOPIC: Topic = Topic {
+    name: "proposals",
+    fits: |world| world.seed >= FIRST_SEED && world.gated && !world.upgraded,
+    draw: |_, _| {},
+    marks: &[TOOK_EFFECT, WITHDRAWN, TOO_LATE],
+    bugs: &[],
+};
+
+/// Whether a world has this topic.
+pub(crate) fn is_in(world: &World) -> bool {
+    world.topic.as_deref() == Some(TOPIC.name)
+}
+
+fn users(round: u64) -> Vec<String> {
+    (0..ACCOUNTS).map(|number| format!("invited-{round}-{number}")).collect()
+}
+
+fn call(verb: &str, round: u64) -> Call {
+    Call::Operate { what: format!("{verb} proposal {round}") }
+}
+
+/// Works with the clients of the two who make policies, since an account has few sessions.
+pub(crate) async fn work(mut desk: Desk, registrars: [Client; 2]) {
+    for round in 0..ROUNDS {
+        tokio::time::sleep(Duration::from_millis(desk.rng.between(500, 5_000))).await;
+        if desk.office.over() {
+            return;
+        }
+        let delays = [(); 3].map(|()| Duration::from_millis(desk.rng.below(60)));
+        let withdraws = desk.rng.percent(50);
+        // A round that fails leaves its proposal open.
+        race(&desk, &registrars, round, delays, withdraws).await;
+    }
+}
+
+async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Duration; 3], withdraws: bool) -> Option<()> {
+    let account = |user: String| v1::ProposedAccount {
+        personal: Some(v1::Personal { name: format!("Simulated {user}"), ..Default::default() }),
+        user,
+        agency: people::AGENCY.into(),
+        category: "general".into(),
+        control_officer: desk.user.clone(),
+        stations: vec![people::STATION.into()],
+        datasets: vec!["tecs".into()],
+        roles: vec![ROLE.into()],
+        ..Default::default()
+    };
+    let accounts = v1::ProposedAccounts { accounts: users(round).into_iter().map(account).collect() };
+    let bundle = Some(v1::propose_request::Bundle::Accounts(accounts));
+    let proposing = desk.client.propose(v1::ProposeRequest { request_id: String::new(), bundle });
+    let id = desk.call(&desk.client, call("make", round), proposing, |_| Answer::Done).await?.id;
+    let reading = registrars[0].get_proposal(v1::GetProposalRequest { id: id.clone() });
+    let text = desk.call(&registrars[0], call("read", round), reading, |_| Answer::Done).await?.proposal?.text;
+
+    let approval = v1::ApproveProposalRequest { request_id: String::new(), id: id.clone(), text };
+    let approve = |number: usize| {
+        let approving = registrars[number].approve_proposal(approval.clone());
+        close(desk, &registrars[number], (call("approve", round), delays[number]), approving, TOOK_EFFECT)
+    };
+    let withdraw = async {
+        if withdraws {
+            let withdrawing =
+                desk.client.withdraw_proposal(v1::WithdrawProposalRequest { request_id: String::new(), id });
+            close(desk, &desk.client, (call("withdraw", round), delays[2]), withdrawing, WITHDRAWN).await;
+        }
+    };
+    futures_util::future::join3(approve(0), approve(1), withdraw).await;
+    Some(())
+}
+
+/// Makes a call that closes the proposal, after a delay.
+async fn close(
+    desk: &Desk,
+    client: &Client,
+    (call, delay): (Call, Duration),
+    answer: impl Future<Output = Result<v1::ChangeResponse, ClientError>>,
+    mark: &str,
+) {
+    tokio::time::sleep(delay).await;
+    let marked = async {
+        let told = answer.await;
+        match &told {
+            Ok(_) => desk.office.trace.mark(mark),
+            // A closed proposal is hidden from those who did not sign it.
+            Err(error) if error.code == "wrong-state" || error.code == "unknown-object" => {
+                desk.office.trace.mark(TOO_LATE)
+            }
+            Err(_) => {}
+        }
+        told
+    };
+    desk.call(client, call, marked, |_| Answer::Done).await;
+}
+
+/// Who approved an account, if it is complete and names those who signed.
+fn approver(account: &Profile) -> Option<&str> {
+    let AccountState::Active(approved) = &account.state else { return None };
+    let proposer = people::CONTROL[0];
+    let is_granted = account.roles.iter().any(|(role, given)| role.as_str() == ROLE && given.by.as_str() == proposer);
+    let is_complete = is_granted && account.requested.by.as_str() == proposer;
+    Some(approved.by.as_str()).filter(|by| is_complete && people::POLICY.contains(by))
+}
+
+pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
+    let (mut found, end) = (Vec::new(), case.run.trace.now_ms());
+    if !is_in(&case.run.world) {
+        return found;
+    }
+    for round in 0..ROUNDS {
+        let (users, mut opened) = (users(round), Vec::new());
+        for moment in case.powers.between(0, u64::MAX) {
+            opened = Vec::from_iter(users.iter().filter_map(|user| moment.account(user)).map(|it| &it.profile));
+            if !opened.is_empty() && (opened.len() < users.len() || opened.iter().any(|it| approver(it).is_none())) {
+                found.push((moment.at_ms, format!("proposal {round} has taken effect in part")));
+                break;
+            }
+        }
+        let acknowledged = |verb: &str| {
+            let wanted = call(verb, round);
+            case.operations.iter().filter(|it| it.call == wanted && it.answer().is_some()).count()
+        };
+        let (approvals, withdrawals) = (acknowledged("approve"), acknowledged("withdraw"));
+        let is_contradicted = if opened.is_empty() { approvals > 0 } else { withdrawals > 0 || approvals > 1 };
+        if is_contradicted {
+            let told = format!("{approvals} approvals and {withdrawals} withdrawals were acknowledged");
+            found.push((end, format!("proposal {round} opened {} accounts, but {told}", opened.len())));
+        }
+        // Events may still be in the outbox of a run that did not come to rest.
+        for account in opened.iter().filter(|_| case.run.closed) {
+            let object = Party::User(account.user.clone()).object();
+            let headers = case.evidence.events().map(|event| &event.leaf.header);
+            let approved = headers.filter(|it| it.kind() == Some(EventKind::UserApprove));
+            let named = approved.filter(|it| it.changes.iter().any(|changed| changed.id == object.0));
+            let by = Vec::from_iter(named.map(|it| it.user.as_str()));
+            if by != Vec::from_iter(approver(account)) {
+                found.push((end, format!("the audit log says that {by:?} approved {}", account.user)));
+            }
+        }
+    }
+    found
+}

@@ -40,7 +40,8 @@ Examples:
   portcullis user add --file people.xlsx --role officer"#;
 
 const INVITE_HELP: &str = r#"Run by the account's control officer or a national one. The new invitation replaces any earlier one, and whoever uses it
-sets the account's password. With the small-team profile, a second administrator approves it first.
+sets the account's password. With the small-team profile, a second administrator approves it first, and
+administrators invite themselves.
 
 Example:
   portcullis user invite lee"#;

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use model::access::interface::QueryService;
 use model::access::proposal::{Account, Bundle, Partner, When, fingerprint};
 use model::base::time::UnixMillis;
 use model::command::proposal::{Need, Status};
@@ -144,6 +145,9 @@ fn of_partner(partner: &Partner) -> Vec<String> {
         let verb = if it.enabled { "Enable" } else { "Declare, disabled," };
         let address = if it.address.is_empty() { String::new() } else { format!(" at {}", it.address) };
         sentences.push(format!("{verb} the {} interface {}{address}.", it.transport, it.name));
+        if it.enabled && it.query.is_some_and(|it| !matches!(it.service, QueryService::Iii | QueryService::Personnel)) {
+            sentences.push("No traveller then gets GO until it answers. Only holders of ncic-query can ask it.".into());
+        }
     }
     if let Some(key) = &partner.api_key {
         sentences.push(format!("Issue an API key for {} until {}.", key.system, key.expires.rfc3339_seconds()));

@@ -61,7 +61,7 @@ pub(crate) struct Args {
     /// The directory of the gateway's drop folders [default: the installation's].
     #[arg(long, value_name = "DIR")]
     folder_root: Option<PathBuf>,
-    /// The CAs of the server that gets the sample, PEM [default: the system's and the cluster's].
+    /// The CAs of the server that gets the sample, PEM [default: the system's and the installation's].
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
     /// How long to wait for the gateway at each step.
@@ -100,7 +100,8 @@ struct Tester<'a> {
     args: &'a Args,
     client: Client,
     site: Site,
-    cluster_ca: Option<PathBuf>,
+    /// The cluster's CA, and the portal's certificate if that is self-signed.
+    own_authorities: Vec<PathBuf>,
     /// Marks this run's samples.
     reference: String,
 }
@@ -108,12 +109,13 @@ struct Tester<'a> {
 pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> {
     let (context, path) = (globals.acting_for(Function::InterfaceManage)?, globals.context_path()?);
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
+    let site = Site::of(path);
     let tester = Tester {
         globals,
         args,
         client: context.client(path)?,
-        site: Site::of(path),
-        cluster_ca: context.tls.map(|tls| tls.ca),
+        own_authorities: context.tls.map(|tls| tls.ca).into_iter().chain(site.portal_certificate.clone()).collect(),
+        site,
         reference: format!("TEST{}", to_hex(&entropy.sixteen()[..5]).to_uppercase()),
     };
     let Steps(steps) = tester.all().await?;
@@ -169,7 +171,7 @@ impl Tester<'_> {
     }
 
     fn authorities(&self) -> Result<tempfile::NamedTempFile, String> {
-        sample::authorities(self.args.ca.as_deref(), self.cluster_ca.as_deref()).map_err(|it| format!("--ca: {it}"))
+        sample::authorities(self.args.ca.as_deref(), &self.own_authorities).map_err(|it| format!("--ca: {it}"))
     }
 
     async fn screening(&self, agreement: &v1::Agreement, steps: &mut Steps) -> Option<()> {
@@ -340,7 +342,7 @@ impl Tester<'_> {
             ..Default::default()
         };
         // The gateway does not trust the cluster's CA for a partner.
-        let authorities = sample::authorities(self.args.ca.as_deref(), None).map_err(|it| format!("--ca: {it}"))?;
+        let authorities = sample::authorities(self.args.ca.as_deref(), &[]).map_err(|it| format!("--ca: {it}"))?;
         let answer = gateway::probe::ask(interface, self.secrets()?, authorities.path(), &task).await;
         answer.map(|it| (it.status, it.detail)).map_err(|error| error.to_string())
     }

@@ -1,7 +1,7 @@
 //! The samples of `partner test`, and the ways to send them. None can store a record.
 
 use std::io::Write;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use cli_base::files::{read, read_up_to, write_atomically};
@@ -48,12 +48,12 @@ pub(super) fn match_request() -> Vec<u8> {
     json!({"queries": {"sample": {"schema": "Person", "properties": {"name": [NAME]}}}}).to_string().into_bytes()
 }
 
-/// A file of CAs: the one given, or else the system's and the cluster's.
-pub(super) fn authorities(given: Option<&Path>, cluster: Option<&Path>) -> std::io::Result<tempfile::NamedTempFile> {
+/// A file of CAs: the one given, or else the system's and the installation's own.
+pub(super) fn authorities(given: Option<&Path>, own: &[PathBuf]) -> std::io::Result<tempfile::NamedTempFile> {
     let mut file = tempfile::NamedTempFile::new()?;
     let parts = match given {
         Some(path) => vec![read(path)?],
-        None => [Some(Path::new(SYSTEM_CAS)), cluster].into_iter().flatten().flat_map(read).collect(),
+        None => own.iter().map(PathBuf::as_path).chain([Path::new(SYSTEM_CAS)]).flat_map(read).collect(),
     };
     file.write_all(&parts.join(&b'\n'))?;
     Ok(file)

@@ -7,7 +7,7 @@ use cli_base::files::write_secret;
 use cli_base::output::note;
 use cli_base::system::{SystemClock, SystemEntropy};
 use client::v1::propose_request::Bundle;
-use client::{Client, v1};
+use client::{Client, ErrorKind, v1};
 use lists::TableOptions;
 use model::access::function::Function;
 use model::access::principal::Category;
@@ -316,9 +316,13 @@ async fn add(
         }
         None => None,
     };
+    let names_own_role = accounts.iter().any(|account| !account.roles.is_empty());
     match propose(&client, Bundle::Accounts(v1::ProposedAccounts { accounts })).await {
         Ok(progress) => Ok(Invited { progress, invitations, file }),
         Err(mut error) => {
+            if names_own_role && error.kind == ErrorKind::NotFound {
+                note("`portcullis role built-in` and `portcullis role list` show the roles");
+            }
             if let Some(path) = &file {
                 let _ = std::fs::remove_file(path);
             }
@@ -345,7 +349,7 @@ async fn invite(
 ) -> Result<Invited, CliError> {
     let client = globals.client_with(Function::FunctionGrant, Function::UserView).await?;
     let account = client.get_user(v1::GetUserRequest { user: user.clone() }).await.inspect_err(|error| {
-        if error.kind == client::ErrorKind::NotFound {
+        if error.kind == ErrorKind::NotFound {
             note(format!("if {user} is still a proposal, withdraw it with `portcullis approve` and add {user} again"));
         }
     })?;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use super::State;
 use super::tables::{CREDENTIALS, PROPOSAL_INDEX, PROPOSED_USERS};
-use super::{Result, State};
 use crate::access::function::Function;
 use crate::access::proposal::{Bundle, STORED_MAX};
 use crate::audit::event::EventDraft;
@@ -116,7 +116,7 @@ crate::coded! {
 
 impl State<'_> {
     /// All stored proposals, oldest first.
-    pub fn proposals(&self) -> Result<Vec<Indexed>> {
+    pub fn proposals(&self) -> super::Result<Vec<Indexed>> {
         PROPOSAL_INDEX.scan(self).rows(STORED_MAX, |(expires, id, proposer), closed| Indexed {
             expires,
             id,
@@ -126,7 +126,7 @@ impl State<'_> {
     }
 
     /// The state of a user's enrolment secret, given its digest.
-    pub fn invitation(&self, user: &UserId, digest: &Hash, now: UnixMillis) -> Result<InvitationState> {
+    pub fn invitation(&self, user: &UserId, digest: &Hash, now: UnixMillis) -> super::Result<InvitationState> {
         let until = |end: UnixMillis, state| if now < end { state } else { InvitationState::Expired };
         let issued = CREDENTIALS.get(self, user)?.and_then(|credential| credential.enrolment);
         if let Some(issued) = issued.filter(|it| it.digest == *digest) {

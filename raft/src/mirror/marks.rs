@@ -85,7 +85,12 @@ pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
 fn vouch(groups: &Groups, directory: &Group) -> Result<bool, GroupError> {
     // In this order, so that the marks are at least as new as the moment.
     let Some((at, round_trip)) = directory.fresh_at() else { return Ok(false) };
-    let Some(marks) = directory.read(|state| WATCH_MARKS.get(state.0, &()))? else { return Ok(false) };
+    let (marks, split) = directory.read(|state| Ok((WATCH_MARKS.get(state.0, &())?, state.open_split()?)))?;
+    let Some(mut marks) = marks else { return Ok(false) };
+    // The new group of a split takes no slot before it is ready, and its first copy can take long to build.
+    if let Some((_, order)) = split.filter(|(split, _)| !split.is_ready) {
+        marks.0.remove(&order.to);
+    }
     let (routing, mut may_lack_a_slot) = (groups.routing()?, false);
     for (id, mark) in &marks.0 {
         let group = groups.get(*id).ok();

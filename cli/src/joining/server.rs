@@ -34,7 +34,7 @@ const CONNECTIONS_MAX: usize = 256;
 const REQUEST_DEADLINE: Duration = Duration::from_secs(5);
 /// The addresses or names that one limit remembers.
 const LIMITED_MAX: usize = 10_000;
-/// The pause between looks at the authority's own certificate, and after a refused announcement.
+/// The longest pause between looks at the authority's own certificate, and between refused announcements.
 const LOOK: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(1);
 /// The authority replaces its own certificate this often, and announces itself again.
@@ -140,6 +140,7 @@ impl Server {
 
     async fn keep_announced(&self) {
         let (mut issued, mut is_announced, mut last_fault) = (SystemClock.now(), false, String::new());
+        let mut pause = RETRY;
         loop {
             let outcome = self.refresh(&mut issued, &mut is_announced).await;
             let is_away = matches!(&outcome, Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable);
@@ -148,7 +149,9 @@ impl Server {
                 note(format!("warning: the authority cannot announce itself to the cluster: {fault}"));
             }
             last_fault = fault;
-            sleep(if is_away { RETRY } else { LOOK }).await;
+            sleep(pause).await;
+            // Each refusal is an audit event.
+            pause = if is_away { RETRY } else { (pause * 2).min(LOOK) };
         }
     }
 

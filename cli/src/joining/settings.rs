@@ -28,7 +28,11 @@ const TEXTS: [&str; 2] = ["region", "card-policy"];
 /// The same path on every machine.
 const PLACES: [&str; 4] = ["key-service", "archive", "archive-copy", "witness-ca"];
 /// Copied into the node's folder, under the name of their key.
-const FILES: [&str; 2] = ["witnesses", "oidc-providers"];
+const FILES: [&str; 2] = ["witnesses", PROVIDERS];
+const PROVIDERS: &str = "oidc-providers";
+/// The copies of the files that the providers file names and that a node reads. The second is followed by a number.
+const PROVIDERS_CA: &str = "oidc-ca";
+const PROVIDER_ACCOUNTS: &str = "oidc-accounts-";
 
 /// Where the authority finds them. They are read at each join, so an edit or a new root key needs no restart.
 pub(crate) struct Source {
@@ -79,11 +83,37 @@ impl Source {
                 inherited.files.insert(key.to_string(), text_of(&path)?);
             }
         }
+        if let Some(path) = config.path(Kind::Node, PROVIDERS) {
+            inherited.add_provider_files(&path)?;
+        }
         Ok(inherited)
     }
 }
 
+fn is_provider_file(name: &str) -> bool {
+    name == PROVIDERS_CA || name.strip_prefix(PROVIDER_ACCOUNTS).is_some_and(|number| number.parse::<u32>().is_ok())
+}
+
 impl Inherited {
+    /// Adds the CAs and accounts files of a providers file, and makes its copy name them. Secrets stay with the portal.
+    fn add_provider_files(&mut self, path: &Path) -> Result<(), CliError> {
+        let parsed = serde_json::from_str(text_of(path)?.trim_start_matches('\u{feff}'));
+        let mut file: serde_json::Value =
+            parsed.map_err(|error| CliError::Failed(format!("{}: {error}", path.display())))?;
+        let count = file["providers"].as_array().map_or(0, Vec::len);
+        let accounts =
+            (0..count).map(|at| (format!("/providers/{at}/accounts_file"), format!("{PROVIDER_ACCOUNTS}{}", at + 1)));
+        for (key, name) in accounts.chain([("/ca_file".to_string(), PROVIDERS_CA.to_string())]) {
+            if let Some(serde_json::Value::String(given)) = file.pointer_mut(&key) {
+                let text = text_of(&path.parent().unwrap_or(Path::new("")).join(given.as_str()))?;
+                self.files.insert(name.clone(), text);
+                *given = name;
+            }
+        }
+        self.files.insert(PROVIDERS.to_string(), format!("{file:#}\n"));
+        Ok(())
+    }
+
     /// Writes the files into the node's folder, and sets the keys of its section.
     pub(super) fn apply(&self, dir: &Path, node: &mut Section) -> Result<(), CliError> {
         let check = |key: &str, known: &[&str]| match known.contains(&key) {
@@ -105,9 +135,11 @@ impl Inherited {
             }
         }
         for (key, text) in &self.files {
-            check(key, &FILES)?;
+            if !is_provider_file(key) {
+                check(key, &FILES)?;
+                node.set(key, format!("{}/{key}", Kind::Node.name()));
+            }
             replace_secret(&dir.join(key), text.as_bytes())?;
-            node.set(key, format!("{}/{key}", Kind::Node.name()));
         }
         Ok(())
     }
@@ -116,6 +148,22 @@ impl Inherited {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_new_node_gets_the_accounts_of_single_sign_on_and_not_its_secret() {
+        let (old, new) = (tempfile::tempdir().expect("directory"), tempfile::tempdir().expect("directory"));
+        let providers = r#"{"providers": [{"name": "SSO", "issuer": "https://id.example", "client_id": "portal",
+            "agency": "CBP", "acr": [], "accounts_file": "people", "client_secret_file": "secret"}]}"#;
+        for (name, content) in [("sso.json", providers), ("people", "1f lee"), ("secret", "hidden")] {
+            std::fs::write(old.path().join(name), content).expect("writes");
+        }
+        let mut inherited = Inherited::default();
+        inherited.add_provider_files(&old.path().join("sso.json")).expect("reads");
+        assert!(inherited.files.values().all(|text| !text.contains("hidden")));
+        inherited.apply(new.path(), &mut Section::new(Kind::Node)).expect("applies");
+        let copy = channel::oidc::Providers::read(&new.path().join(PROVIDERS)).expect("is accepted");
+        assert_eq!(copy.named("SSO").expect("listed").2.account("1f"), Ok(Some("lee".to_string())));
+    }
 
     #[test]
     fn a_new_node_takes_the_shared_settings_and_none_of_the_other_machine() {

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -29,12 +29,12 @@ def need(*tools: str) -> None:
             raise Skipped(f"`{tool}` is not installed (scripts/setup --full)")
 
 
-def need_programs():
+def need_programs() -> None:
     if not ((BIN / "portcullis").exists() and (BIN / "portcullis-node").exists()):
         raise Skipped(f"the programs are not in {BIN} (cargo build --release --bins)")
 
 
-def none(faults):
+def none(faults: Iterable[str]) -> None:
     if faults := list(dict.fromkeys(faults)):
         raise Failed("\n  " + "\n  ".join(faults))
 

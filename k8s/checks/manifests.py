@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import subprocess
+from collections.abc import Iterator
 from typing import Any
 
 import yaml
@@ -26,16 +27,20 @@ def need_kustomize():
         raise Skipped("this kubectl has no kustomize 5: 1.27 or newer is needed")
 
 
-@functools.cache
-def overlays():
-    need_kustomize()
-    return {path.name: list(yaml.safe_load_all(run("kubectl", "kustomize", path))) for path in sorted(K8S.glob("overlays/*"))}
+def objects_of(text: str) -> list[Any]:
+    return [it for it in yaml.safe_load_all(text) if it]
 
 
 @functools.cache
-def client(name):
+def overlays() -> dict[str, list[Any]]:
     need_kustomize()
-    return list(yaml.safe_load_all(run("kubectl", "kustomize", K8S / name)))
+    return {path.name: objects_of(run("kubectl", "kustomize", path)) for path in sorted(K8S.glob("overlays/*"))}
+
+
+@functools.cache
+def client(name: str) -> list[Any]:
+    need_kustomize()
+    return objects_of(run("kubectl", "kustomize", K8S / name))
 
 
 def client_pod(name):
@@ -51,13 +56,14 @@ def template(workload: Any) -> Any:
     return (workload["spec"]["jobTemplate"] if workload["kind"] == "CronJob" else workload)["spec"]["template"]
 
 
-def schemas():
+def schema_faults(built: list[Any]) -> tuple[list[str], int, list[str]]:
+    """The faults, how many different objects were checked, and against which versions."""
     try:
         from kubernetes_validate import utils
     except ModuleNotFoundError:
         raise Skipped("Python has no kubernetes-validate (scripts/setup --full)") from None
     versions = list(dict.fromkeys(map(utils.major_minor, utils.all_versions())))[-SUPPORTED:]
-    objects = {json.dumps(it): it for built in [*overlays().values(), *map(client, CLIENTS)] for it in built if it["apiVersion"] != OPERATORS}
+    objects = {json.dumps(it): it for it in built if it["apiVersion"] != OPERATORS}
     faults = []
     for it in objects.values():
         for version in versions:
@@ -65,8 +71,13 @@ def schemas():
                 utils.validate(it, version, strict=True)
             except (utils.ValidationError, utils.SchemaNotFoundError) as error:
                 faults.append(f"{utils.kn(it)} in {version}: {error.message}")
+    return faults, len(objects), versions
+
+
+def schemas():
+    faults, count, versions = schema_faults([it for built in [*overlays().values(), *map(client, CLIENTS)] for it in built])
     none(faults)
-    return f"{len(objects)} objects of {', '.join(overlays())}, the portal and the gateway fit {', '.join(versions)}; not the operator's kinds, for lack of a schema"
+    return f"{count} objects of {', '.join(overlays())}, the portal and the gateway fit {', '.join(versions)}; not the operator's kinds, for lack of a schema"
 
 
 def selects(selector, labels):
@@ -76,7 +87,7 @@ def selects(selector, labels):
     )
 
 
-def pod_rules(pod):
+def pod_rules(pod: Any) -> Iterator[tuple[str, Any]]:
     outer = pod.get("securityContext", {})
     yield "not root", outer.get("runAsNonRoot") and outer.get("runAsUser")
     yield "seccomp", outer.get("seccompProfile") == {"type": "RuntimeDefault"}
@@ -176,7 +187,7 @@ def usage(program, *words):
     return "" if done.returncode else done.stdout
 
 
-def unknown(line):
+def unknown(line: str) -> list[str]:
     """What the programs do not know of a command line."""
     program, *words = line.split()
     path = []

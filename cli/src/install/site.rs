@@ -5,7 +5,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
-use cli_base::files::{directory_of, read, read_json, read_text, write_atomically};
+use cli_base::files::{read, read_json, read_text, write_atomically};
 use cli_base::output::json;
 use rustix::process::geteuid;
 use serde::{Deserialize, Serialize};

@@ -1,5 +1,7 @@
 //! The small-team profile in the checks that nodes make. `crates/model/src/command/team/` tests those of the directory.
 
+use model::access::session::banner_digest;
+use model::base::ids::to_hex;
 use portcullis_tests::Installation;
 
 const LOOKOUT: [&str; 8] = ["lookout", "create", "--name", "Jocasta Umarova", "--action", "refer", "--reason", "r"];
@@ -37,9 +39,10 @@ fn two_administrators_supervise_and_recover_each_other_and_one_alone_cannot() {
     bob.json(&["user", "certify", "ann"]);
 
     ann.json(&["user", "suspend", "bob", "--cause", "sco"]);
-    bob.run(&["login"]).fails(7, &["R23"]);
+    let login = ["login", "--acknowledge", &to_hex(&banner_digest())];
+    bob.run(&login).fails(7, &["R23"]);
     ann.json(&["user", "reinstate", "bob"]);
-    bob.run(&["login"]).ok();
+    bob.run(&login).ok();
     bob.json(&["user", "show", "ann"]);
 }
 

@@ -388,7 +388,10 @@ async fn change(
 
 fn reinstatement_status(user: &str, state: &str) -> String {
     match state {
-        "suspended" => format!("{user} stays suspended until both the control officer and a supervisor approve"),
+        "suspended" => format!(
+            "{user} stays suspended until both the control officer and a supervisor approve. Under the small-team \
+             profile an administrator can be either, and one of only two administrators completes it by signing in"
+        ),
         _ => format!("{user} is now {state}"),
     }
 }

@@ -208,7 +208,11 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         only(&all)?;
     }
     let sees_members = match &source {
-        Source::Cluster(client) => globals.has_function(client, Function::ClusterStatus).await?,
+        // The context may list a duty that the account has since lost.
+        Source::Cluster(client) => {
+            globals.has_function(client, Function::ClusterStatus).await?
+                && !client.status().await.is_err_and(|error| error.counts_against_account())
+        }
         Source::Export(_) | Source::StoppedNode(_) => true,
     };
     if !sees_members {

@@ -177,8 +177,8 @@ fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
 fn age(first: &Installation, node: u64, dir: &Path) -> String {
     let clock = MovedClock::at(&SystemClock.now().before(40 * DAY_MS).rfc3339_seconds());
     let script = format!("{}; exec \"$0\" pki rotate authority node --id {node} --days 90", clock.exported());
-    let status = Command::new("sh").args(["-c", &script]).arg(binary("portcullis")).current_dir(first.dir()).status();
-    assert!(status.unwrap().success());
+    let ran = Command::new("sh").args(["-c", &script]).arg(binary("portcullis")).current_dir(first.dir()).output();
+    assert!(ran.as_ref().is_ok_and(|it| it.status.success()), "{ran:?}");
     let identity = ["pem", "key"].map(|ending| text(&first.dir(), &format!("authority/node-{node}.{ending}"))).concat();
     fs::write(dir.join("node/aged.pem"), &identity).unwrap();
     fs::rename(dir.join("node/aged.pem"), dir.join("node/identity.pem")).unwrap();

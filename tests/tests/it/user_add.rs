@@ -29,7 +29,7 @@ fn two_administrators_invite_one_user_and_a_spreadsheet_with_every_control_on() 
     let run = |line: &str| installation.run(&words(line));
 
     run("user add lee --role officer").fails(2, &["--port: is missing"]);
-    run("user add lee --role oficer --port 2404").fails(3, &["no role oficer", "role built-in"]);
+    run("user add lee --role oficer --port 2404").fails(2, &["--role: there is no role oficer"]);
     let added = run("user add lee --role officer --port 2404").ok().json();
     let (id, invitation) = (added["proposal"].as_str().unwrap(), &added["invitations"][0]);
     let (portal, secret) = (installation.founded()["portal"].as_str().unwrap(), invitation["secret"].as_str().unwrap());

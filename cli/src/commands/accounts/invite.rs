@@ -1,5 +1,6 @@
 //! `user add` and `user invite`: propose accounts, and give their holders an invitation.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
@@ -292,9 +293,9 @@ async fn add(
     let who = client.who_am_i().await?;
     // Only a control officer may set a password for somebody else.
     let invites = who.category == Category::ControlOfficer.code();
-    let may_request = who.functions.iter().any(|function| function == Function::UserRequest.code());
+    let has = |function: Function| who.functions.iter().any(|code| code == function.code());
     let lacks_officer = sheet.invitees.iter().any(|(_, invitee)| invitee.control_officer.is_empty());
-    let control_officer = match !invites && may_request && lacks_officer {
+    let control_officer = match !invites && has(Function::UserRequest) && lacks_officer {
         true => own_control_officer(globals, &client).await?,
         false => who.user.clone(),
     };
@@ -308,6 +309,9 @@ async fn add(
         invitations.extend(secret.map(|secret| Invitation::new(portal, holder, secret)));
         accounts.push(account);
     }
+    if has(Function::UserView) {
+        check_roles(&client, args.file.as_deref(), &sheet, &accounts).await?;
+    }
     // Saved first: an invitation that is lost must be replaced one account at a time.
     let file = match links.filter(|_| invites) {
         Some((path, format)) => {
@@ -316,13 +320,9 @@ async fn add(
         }
         None => None,
     };
-    let names_own_role = accounts.iter().any(|account| !account.roles.is_empty());
     match propose(&client, Bundle::Accounts(v1::ProposedAccounts { accounts })).await {
         Ok(progress) => Ok(Invited { progress, invitations, file }),
         Err(mut error) => {
-            if names_own_role && error.kind == ErrorKind::NotFound {
-                note("`portcullis role built-in` and `portcullis role list` show the roles");
-            }
             if let Some(path) = &file {
                 let _ = std::fs::remove_file(path);
             }
@@ -332,6 +332,29 @@ async fn add(
             Err(error.into())
         }
     }
+}
+
+/// The nodes come to the role last, and would first ask for the justification that a misspelt built-in role lacks.
+async fn check_roles(
+    client: &Client,
+    file: Option<&Path>,
+    sheet: &Sheet,
+    accounts: &[v1::ProposedAccount],
+) -> Result<(), CliError> {
+    let mut seen = BTreeSet::new();
+    for ((row, _), account) in sheet.invitees.iter().zip(accounts) {
+        let Some(role) = account.roles.first().filter(|role| seen.insert(*role)) else { continue };
+        match client.get_role(v1::GetRoleRequest { role: role.clone(), version: 0 }).await {
+            Ok(_) => {}
+            Err(error) if error.kind == ErrorKind::NotFound => {
+                let place = file.map_or("--role".to_string(), |file| format!("{}: row {row}: role", file.display()));
+                let remedy = "see `portcullis role built-in` and `portcullis role list`";
+                return Err(CliError::Usage(format!("{place}: there is no role {role}; {remedy}")));
+            }
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
 }
 
 fn save_links(path: &Path, format: OutputFormat, sheet: &Sheet, invitations: &[Invitation]) -> Result<(), CliError> {

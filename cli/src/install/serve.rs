@@ -19,6 +19,8 @@ use crate::child::{Backoff, Signals};
 use crate::playground::probe::is_ready;
 
 const PROBE_EVERY: Duration = Duration::from_millis(100);
+/// Lets an authority in the same file listen first, so that a start logs no warning about it.
+const RENEWAL_DELAY: Duration = Duration::from_secs(2);
 /// Far more than can be pending: a process causes three events, and restarts after a pause.
 const EVENTS_MAX: usize = 1_024;
 
@@ -167,7 +169,12 @@ impl Supervisor<'_> {
         let mut refresh = None;
         for (section, renewal, program) in programs {
             if let Some(renewal) = renewal {
-                self.others.tasks.spawn(keep_running(renewal, None, self.others.stop.subscribe()));
+                let mut stop = self.others.stop.subscribe();
+                self.others.tasks.spawn(async move {
+                    if pause(RENEWAL_DELAY, &mut stop).await {
+                        keep_running(renewal, None, stop).await;
+                    }
+                });
             }
             if section.kind == Kind::Refresh {
                 refresh = Some((program, Duration::from_secs(60 * minutes(section))));

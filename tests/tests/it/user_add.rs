@@ -48,7 +48,7 @@ fn two_administrators_invite_one_user_and_a_spreadsheet_with_every_control_on() 
     std::fs::write(file("bad.csv"), "user,role,port\nkim,analyst,\nroe,officer,\n").unwrap();
     run("user add --file bad.csv").fails(2, &["row 3: port: is missing"]);
     std::fs::write(file("taken.csv"), "user,role\nkim,analyst\nbob,analyst\n").unwrap();
-    run("user add --file taken.csv").fails(7, &["there is an account", "row 3"]);
+    run("user add --file taken.csv").fails(7, &["this id exists", "row 3"]);
     assert!(!file("taken-invitations.csv").exists());
     write_workbook(
         &file("people.xlsx"),

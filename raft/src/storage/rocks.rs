@@ -470,8 +470,8 @@ fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
 fn compact_range(db: &DB, from: Option<&[u8]>, to: Option<&[u8]>) {
     let mut options = rocksdb::CompactOptions::default();
     options.set_exclusive_manual_compaction(false);
-    // It rewrites the last level too, except for the files that it has just written.
-    options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::ForceOptimized);
+    // `ForceOptimized` would write less, but it can leave old files of the range as they are.
+    options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::Force);
     db.compact_range_opt(from, to, &options);
 }
 

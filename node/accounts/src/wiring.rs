@@ -91,7 +91,9 @@ impl Services {
         });
         let proposals = Arc::new(ProposalService {
             gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
             records: parts.records.clone(),
+            work: parts.work,
             shards: core.shards.clone(),
             requests: core.requests.clone(),
             writer: core.writer.clone(),

@@ -19,6 +19,7 @@ use model::command::proposal::{ApproveProposal, CloseProposal, Propose, Signing,
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::records::Records;
 use node_core::rpcs;
+use node_core::runtime::env::Work;
 use node_core::runtime::error::ApiError;
 use node_core::services::requests::terms::number;
 use node_core::services::requests::{Call, Requests, request_id};
@@ -28,13 +29,16 @@ use node_core::services::writing::handlers::Reply;
 use proto::convert::proposals::{approval_from, bundle_from, holders_from};
 use proto::v1 as message;
 use proto::v1::propose_request::Bundle as Asked;
+use raft::groups::Groups;
 
 use crate::people::PeopleReader;
 
 /// Serves proposals.
 pub struct ProposalService {
     pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
     pub(crate) records: Records,
+    pub(crate) work: Work,
     pub(crate) shards: Arc<Shards>,
     pub(crate) requests: Arc<Requests>,
     pub(crate) writer: Arc<RecordWriter>,

@@ -7,7 +7,7 @@ use model::access::people::Profile;
 use model::access::proposal::ACCOUNTS_MAX;
 use model::audit::event::ResultRef;
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::{RecordId, UserId};
+use model::base::ids::{GroupId, RecordId, UserId};
 use model::base::time::UnixMillis;
 use model::command::proposal::{Status, UNKNOWN, status};
 use model::crypto::sealed::Sealed;
@@ -39,12 +39,7 @@ struct Reading<'a> {
     now: UnixMillis,
 }
 
-impl<'a> Reading<'a> {
-    fn new(state: State<'a>, admitted: &Admitted, functions: &'a BTreeSet<Function>) -> Result<Self, ApiError> {
-        let person = state.0.profile(&admitted.caller.user)?.filter(|it| it.agency == admitted.caller.agency);
-        Ok(Self { state, person, functions, now: admitted.at })
-    }
-
+impl Reading<'_> {
     fn get(&self, id: RecordId) -> Result<Option<Seen>, ApiError> {
         let (Some(person), Some(proposal)) = (&self.person, PROPOSALS.get(self.state.0, &id)?) else { return Ok(None) };
         let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
@@ -94,21 +89,38 @@ fn place_from(token: &str) -> Result<Option<Place>, Invalid> {
 }
 
 impl ProposalService {
+    /// Rehearsing a large bundle is slow, so it must not hold up a thread that serves lanes and Raft.
+    async fn read<T: Send + 'static>(
+        &self,
+        admitted: &Admitted,
+        read: impl FnOnce(&Reading<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let (functions, caller, now) = (self.functions(admitted)?, admitted.caller.clone(), admitted.at);
+        let directory = self.groups.get(GroupId::Directory)?.clone();
+        directory.linearize(admitted.left()?).await?;
+        let work = move || {
+            directory.read(|state| {
+                let person = state.0.profile(&caller.user)?.filter(|it| it.agency == caller.agency);
+                Ok(read(&Reading { state, person, functions: &functions, now }))
+            })
+        };
+        self.work.run(work).await.ok_or_else(|| ApiError::Internal("reading proposals failed".into()))??
+    }
+
     pub(super) async fn get_proposal(
         &self,
         admitted: &Admitted,
         request: message::GetProposalRequest,
     ) -> Reply<message::GetProposalResponse> {
-        let (id, functions) = (request.id.parse::<RecordId>()?, self.functions(admitted)?);
+        let id = request.id.parse::<RecordId>()?;
         let sees_holders = self.gate.authority().is_none() || self.gate.may_use(admitted, Function::UserView);
-        let read = |state: State<'_>| -> Result<_, ApiError> {
-            let reading = Reading::new(state, admitted, &functions)?;
+        let read = move |reading: &Reading<'_>| -> Result<_, ApiError> {
             let (proposal, status) =
                 reading.get(id)?.ok_or_else(|| Refusal::new(RefusalCode::UnknownObject, UNKNOWN))?;
             let holders = if sees_holders { reading.holders(&proposal)? } else { Vec::new() };
             Ok((proposal, status, holders))
         };
-        let (proposal, status, holders) = self.shards.directory(admitted, |state| Ok(read(state))).await??;
+        let (proposal, status, holders) = self.read(admitted, read).await?;
         let mut shown = proposal_to(&proposal, status, admitted.at);
         for (user, sealed) in holders {
             shown.holders.push(holder_to(user.to_string(), &self.records.open_holder(&user, &sealed)?));
@@ -123,11 +135,8 @@ impl ProposalService {
         request: message::ListProposalsRequest,
     ) -> Reply<message::ListProposalsResponse> {
         let (after, size) = (place_from(&request.page_token)?, page_size(request.page_size)?);
-        let functions = self.functions(admitted)?;
-        let read = |state: State<'_>| -> Result<_, ApiError> {
-            Reading::new(state, admitted, &functions)?.page(after, size, request.include_closed)
-        };
-        let (page, more) = self.shards.directory(admitted, |state| Ok(read(state))).await??;
+        let with_closed = request.include_closed;
+        let (page, more) = self.read(admitted, move |reading| reading.page(after, size, with_closed)).await?;
         let last = page.last().filter(|_| more);
         let next_page_token = last.map(|(it, _)| format!("{}.{}", it.expires.0, it.id)).unwrap_or_default();
         let results = page.iter().map(|(proposal, _)| reference(proposal)).collect();

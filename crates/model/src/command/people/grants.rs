@@ -9,7 +9,7 @@ use crate::access::people::Role;
 use crate::access::people::agency::check_count;
 use crate::access::people::duty::may_hold;
 use crate::access::people::profile::{AssignRight, Profile, ProposedAssign, Transaction};
-use crate::access::principal::Category;
+use crate::access::principal::{AgreementScope, Category};
 use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{AgencyId, RoleId};
 use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
@@ -24,13 +24,11 @@ pub fn grant(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) ->
     let mut after = before.clone();
     match grant {
         Grant::Role(id) => {
-            for function in role(view, id)?.functions {
-                may_assign(view, actor, before, function, None)?;
-            }
+            may_assign(view, actor, before, role(view, id)?.functions, None)?;
             after.roles.entry(id.clone()).or_insert(actor.stamp());
         }
         Grant::Function(function) => {
-            may_assign(view, actor, before, *function, None)?;
+            may_assign(view, actor, before, [*function], None)?;
             checks::may_grant_directly(view, *function)?;
             after.functions.entry(*function).or_insert(actor.stamp());
         }
@@ -55,7 +53,7 @@ pub fn open(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assign
         let reason = format!("must be after from and now, and at most {TRANSACTION_MAX_MS} ms after from");
         return Err(Invalid::new("to", reason).into());
     }
-    may_assign(view, actor, before, function, Some((from, to)))?;
+    may_assign(view, actor, before, [function], Some((from, to)))?;
     checks::may_grant_directly(view, function)?;
     let mut after = before.clone();
     after.transactions.retain(|one| actor.now < one.to);
@@ -89,15 +87,11 @@ pub fn affirm(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
     let mut after = before.clone();
     after.transactions.retain(|one| actor.now < one.to);
     for id in before.roles.keys() {
-        for function in role(view, id)?.functions {
-            may_assign(view, actor, before, function, None)?;
-        }
+        may_assign(view, actor, before, role(view, id)?.functions, None)?;
     }
-    for function in before.functions.keys() {
-        may_assign(view, actor, before, *function, None)?;
-    }
+    may_assign(view, actor, before, before.functions.keys().copied(), None)?;
     for one in &after.transactions {
-        may_assign(view, actor, before, one.function, Some((one.from, one.to)))?;
+        may_assign(view, actor, before, [one.function], Some((one.from, one.to)))?;
     }
     after.frozen = false;
     Ok(after)
@@ -153,16 +147,30 @@ fn takes_grants(view: &dyn View, actor: &Actor, before: &Profile) -> Step<()> {
     Ok(())
 }
 
-/// Whether the actor may give a function to an account (R21), and the account may have it (R09, R06).
+/// Whether the actor may give these functions to an account (R21), and the account may have them (R09, R06). The state
+/// is read once for all of them, since one entry may grant a large role to hundreds of accounts.
 fn may_assign(
     view: &dyn View,
     actor: &Actor,
     to: &Profile,
+    functions: impl IntoIterator<Item = Function>,
+    window: Option<(UnixMillis, UnixMillis)>,
+) -> Step<()> {
+    let is_administrator = view.state().is_administrator(&actor.profile.user)?;
+    let (_, principal) = facts(view, to, actor.now)?;
+    for function in functions {
+        may_assign_one((actor, is_administrator), (to, principal.agreement.as_ref()), function, window)?;
+    }
+    Ok(())
+}
+
+fn may_assign_one(
+    (actor, is_administrator): (&Actor, bool),
+    (to, agreement): (&Profile, Option<&AgreementScope>),
     function: Function,
     window: Option<(UnixMillis, UnixMillis)>,
 ) -> Step<()> {
     let refuse = |denial, text: &str| Err(denied(RefusalCode::NotEntitled, denial, &format!("{function}: {text}")));
-    let is_administrator = view.state().is_administrator(&actor.profile.user)?;
     let has_right = |agency: &AgencyId, dataset| {
         actor.profile.assign.contains(&AssignRight { function, agency: agency.clone(), dataset })
     };
@@ -193,8 +201,7 @@ fn may_assign(
     if !may_hold(to.category, function) {
         return refuse(Denial::Duty, "the account's category may not hold it");
     }
-    let (_, principal) = facts(view, to, actor.now)?;
-    if principal.agreement.is_some_and(|scope| !scope.functions.contains(&function)) {
+    if agreement.is_some_and(|scope| !scope.functions.contains(&function)) {
         return refuse(Denial::Agreement, "no agreement of the account's agency in force names it");
     }
     Ok(())

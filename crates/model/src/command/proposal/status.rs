@@ -66,7 +66,9 @@ pub fn status(
         Err(Stop::View(error)) => return Err(error),
     };
     let own = Signed { user: &person.user, at: time, functions };
-    let approved = allowed(with_signature(view, context, proposal, own))?.flatten();
+    // The same signature again takes no further step, so that run is saved.
+    let is_repeat = !needs.is_empty() && signed.iter().any(|it| it.user == own.user && it.functions == functions);
+    let approved = if is_repeat { None } else { allowed(with_signature(view, context, proposal, own))?.flatten() };
     let is_proposer = proposal.proposed.by == person.user;
     let users = proposal.signers.iter().map(|it| &it.user);
     Ok(Some(Status {

@@ -83,11 +83,10 @@ async fn propose(cx: &Cx, Prepared { request, people }: &Prepared) -> Reply {
 
 async fn download(cx: Cx) -> Reply {
     let people: Vec<Person> = cx.unseal(LINKS, cx.form().get("links"))?;
-    let rows = Vec::from_iter(
-        people
-            .into_iter()
-            .map(|Person { user, name, contact, link, .. }| (Invitee { user, name, contact, ..Invitee::default() }, link)),
-    );
+    let rows =
+        Vec::from_iter(people.into_iter().map(|Person { user, name, contact, link, .. }| {
+            (Invitee { user, name, contact, ..Invitee::default() }, link)
+        }));
     let rows = rows.iter().map(|(invitee, link)| (invitee, link.as_str()));
     let file = links_file(OutputFormat::Csv, "link", rows).map_err(Error::internal)?;
     let headers =

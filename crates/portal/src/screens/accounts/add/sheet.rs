@@ -100,9 +100,15 @@ fn reason(error: SheetError) -> String {
     let SheetError::Table(error) = error else { return error.to_string() };
     match error {
         NoHeader(_) => "has no header row; it needs at least the columns user and role".into(),
-        DataAboveHeader { row, header } => format!("row {row} looks like data; move the header in row {header} to the top"),
-        UnknownColumns { headers, fields } => format!("remove or rename the columns {headers}; the known ones are {fields}"),
-        Twice { field, first, second } => format!("columns {first} and {second} are both read as `{field}`; remove one"),
+        DataAboveHeader { row, header } => {
+            format!("row {row} looks like data; move the header in row {header} to the top")
+        }
+        UnknownColumns { headers, fields } => {
+            format!("remove or rename the columns {headers}; the known ones are {fields}")
+        }
+        Twice { field, first, second } => {
+            format!("columns {first} and {second} are both read as `{field}`; remove one")
+        }
         HalfNames => "has only given names or only family names; add the other column, or call this one name".into(),
         SeveralSheets(_) | UnreadSheet { .. } => "has more than one sheet with data; upload one at a time".into(),
         other => without_flags(&other.to_string()),

@@ -60,8 +60,7 @@ export async function startProvider() {
     },
   };
   writeFileSync(join(dir, entry.client_secret_file), secret);
-  // On demand, so that a test can sign in with an old login.
-  writeFileSync(handle.file, JSON.stringify({ providers: [{ ...entry, freshness: "on-demand" }, entra.entry, loginGov.entry] }));
+  writeFileSync(handle.file, JSON.stringify({ providers: [entry, entra.entry, loginGov.entry] }));
 
   const provider = new Provider(issuer, configuration(secret));
   // Portals choose their ports later.

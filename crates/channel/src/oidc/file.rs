@@ -68,8 +68,7 @@ struct Entry {
     agency: String,
     acr: Option<Vec<String>>,
     assurance: Option<ClaimValues>,
-    #[serde(default)]
-    freshness: Freshness,
+    freshness: Option<Freshness>,
     prompt_login: Option<bool>,
     logout: Option<Logout>,
     user_claim: Option<String>,
@@ -143,7 +142,7 @@ impl Entry {
             (entra && has_acr, "acr: Entra ID sends no such claim; set assurance with amr or acrs"),
             (login_gov && !has_acr, "acr: Login.gov needs a service level, such as [\"urn:acr.login.gov:auth-only\"]"),
             (
-                self.freshness != Freshness::Unproven && !self.prompts_login(),
+                self.freshness != Some(Freshness::Unproven) && !self.prompts_login(),
                 "freshness: cannot be proved without prompt_login, which Login.gov allows only on request; set \
                  \"unproven\" to accept sessions that cannot be unlocked or used for privileged actions",
             ),
@@ -178,7 +177,9 @@ impl Entry {
             Kind::Entra => one("amr", "mfa"),
             Kind::LoginGov => one("aal", LOGIN_GOV_AAL2),
         });
-        let mut rules = Rules { freshness: self.freshness, backdated_ms: 0, required };
+        // An entry of an earlier release must sign people in even if its provider ignores `prompt=login`.
+        let usual = if self.kind == Kind::Standard { Freshness::OnDemand } else { Freshness::Always };
+        let mut rules = Rules { freshness: self.freshness.unwrap_or(usual), backdated_ms: 0, required };
         if self.kind == Kind::Entra {
             rules.backdated_ms = ENTRA_BACKDATED_MS;
             rules.required.extend(one("tid", tenant_of(&self.issuer).unwrap_or_default()));
@@ -248,6 +249,7 @@ mod tests {
         let (provider, dialect) = read("entra", json!({})).expect("accepted");
         assert_eq!(provider.user_claim.as_deref(), Some("oid"));
         assert_eq!(provider.scopes, ["profile"]);
+        assert_eq!(dialect.rules.freshness, Freshness::Always);
         assert_eq!(json!(dialect.rules.required), json!({ "amr": ["mfa"], "tid": [TENANT] }));
         let (_, dialect) = read("entra", json!({ "assurance": { "acrs": ["c1"] } })).expect("accepted");
         assert_eq!(json!(dialect.rules.required), json!({ "acrs": ["c1"], "tid": [TENANT] }));

@@ -29,9 +29,9 @@ pub type ClaimValues = BTreeMap<String, Vec<String>>;
 #[serde(rename_all = "kebab-case")]
 pub enum Freshness {
     /// At every sign-in, unlock and confirmation.
-    #[default]
     Always,
-    /// As `Always`, except that a browser's first sign-in may reuse the provider's session.
+    /// As `Always`, except that a browser's first sign-in may reuse the provider's session. Earlier portals ask for this.
+    #[default]
     OnDemand,
     /// The provider does not say when the user authenticated. Its sessions cannot be unlocked, and never count as recent.
     Unproven,
@@ -350,6 +350,8 @@ mod tests {
         token.claims.authenticated = earlier;
         assert_eq!(sign_in(&token, &secret, NOW), Ok(earlier));
         token.rules.required = values(&[("amr", "mfa")]);
+        assert_eq!(sign_in(&token, &secret, NOW), Err(SignInError::OldPortal));
+        token.rules = with(Freshness::Always);
         assert_eq!(sign_in(&token, &secret, NOW), Err(SignInError::OldPortal));
     }
 }

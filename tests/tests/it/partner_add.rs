@@ -71,8 +71,13 @@ fn three_people_connect_partners_over_https_and_the_test_names_the_step_that_fai
     add(&format!("AIR --template carrier --address {url}"));
     add("POLICE --template feed --inbound lookout --transport https");
     for (user, state) in [("privacy-officer", "open"), ("custodian", "approved")] {
-        let signed = run_as(user, "approve --all --yes").ok().stdout;
-        assert_eq!(signed.matches(&format!(r#""state":"{state}""#)).count(), 3, "{signed}");
+        let count = |ran: &Ran| ran.stdout.matches(&format!(r#""state":"{state}""#)).count();
+        // A federated partner is approved only by its ID, after a warning.
+        let id = north["proposal"].as_str().unwrap();
+        let all = run_as(user, "approve --all --yes").ok();
+        assert!(count(&all) == 2 && all.stderr.contains(&format!("left out {id}")), "{}{}", all.stdout, all.stderr);
+        let one = run_as(user, &format!("approve {id} --yes")).ok();
+        assert!(count(&one) == 1 && one.stderr.contains("WARNING: no traveller"), "{}{}", one.stdout, one.stderr);
     }
     let slower = run_as("registrar", "interface declare north-federated --query-deadline-ms 30000").ok().json();
     run_as("custodian", &format!("interface approve north-federated --expected-version {}", slower["version"])).ok();

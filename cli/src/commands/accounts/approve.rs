@@ -40,7 +40,7 @@ pub(crate) struct Args {
     /// The proposals.
     #[arg(value_name = "ID")]
     ids: Vec<RecordId>,
-    /// Every proposal that waits for you, except signing keys.
+    /// Every proposal that waits for you, except signing keys and federated partners.
     #[arg(long, conflicts_with_all = ["ids", "reject", "withdraw"])]
     all: bool,
     /// Sign without asking; required without a terminal.
@@ -112,12 +112,9 @@ async fn selected(client: &Client, args: &Args) -> Result<Vec<v1::Proposal>, Cli
     let mut ids = Vec::from_iter(args.ids.iter().map(ToString::to_string));
     if args.all {
         for proposal in list(client, false).await?.into_iter().filter(|proposal| proposal.may_approve) {
-            // A stolen session can propose a key, and only its fingerprint shows that.
-            if proposal.kind == "signing-key" {
-                let id = proposal.id;
-                note(format!("left out {id}: compare the key's fingerprint with its holder, then approve it by ID"));
-            } else {
-                ids.push(proposal.id);
+            match own_check(&proposal) {
+                Some(check) => note(format!("left out {}: {check}, then approve it by ID", proposal.id)),
+                None => ids.push(proposal.id),
             }
         }
     }
@@ -128,6 +125,20 @@ async fn selected(client: &Client, args: &Args) -> Result<Vec<v1::Proposal>, Cli
         }
     }
     Ok(proposals)
+}
+
+/// What the approver must do first, if `--all` may not sign the proposal.
+fn own_check(proposal: &v1::Proposal) -> Option<&'static str> {
+    match proposal.kind.as_str() {
+        // A stolen session can propose a key, and only its fingerprint shows that.
+        "signing-key" => Some("compare the key's fingerprint with its holder"),
+        // Unlike the sentences about it, the signed text never changes between releases.
+        "partner" if proposal.text.lines().any(|line| line.starts_with("  query: ")) => Some(
+            "a federated partner can block every GO at every port; check that it answers at its address and that the \
+             officers hold ncic-query",
+        ),
+        _ => None,
+    }
 }
 
 /// Refuses before anything is signed. The nodes decide again.

@@ -146,7 +146,11 @@ fn of_partner(partner: &Partner) -> Vec<String> {
         let address = if it.address.is_empty() { String::new() } else { format!(" at {}", it.address) };
         sentences.push(format!("{verb} the {} interface {}{address}.", it.transport, it.name));
         if it.enabled && it.query.is_some_and(|it| !matches!(it.service, QueryService::Iii | QueryService::Personnel)) {
-            sentences.push("No traveller then gets GO until it answers. Only holders of ncic-query can ask it.".into());
+            sentences.push(format!(
+                "WARNING: no traveller at any port then gets GO unless {0} answers and the officer holds ncic-query, \
+                 which no built-in role has. Check both first. `portcullis interface disable {0}` stops it.",
+                it.name
+            ));
         }
     }
     if let Some(key) = &partner.api_key {

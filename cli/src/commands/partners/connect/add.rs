@@ -26,6 +26,7 @@ once. The gateway's are saved in its secrets directory, if that is on this machi
 level 13.
 
 Once a federated partner is approved, no traveller gets GO until it answers, and only officers with ncic-query can ask it.
+So `approve --all` leaves it out; approve it by ID.
 
 JSON: {"proposal","state","summary","changes","needs","agency","template","id","api_key","url","folder","inbound_token",
 "outbound_token","saved"}. "api_key" is null if it was saved for the gateway.

@@ -34,7 +34,8 @@ const KEY_VARIABLE: &str = "PORTCULLIS_API_KEY";
 
 pub(super) const HELP: &str = r#"No sample stores a record. A carrier's is a manifest that is marked as a test, and a feed's is a message without items.
 Screening and federated partners get a query for an invented name. Nothing is sent over AMQP or a feed that only sends.
-Needs interface-manage, and user-view for a screening partner. It exits with 1 if a step fails.
+Needs interface-manage, user-view for a screening partner, and ncic-query for NCIC, Nlets, CLETS and CPIC.
+It exits with 1 if a step fails.
 
 JSON: {"partner","passed","steps":[{"connection","step","outcome","detail"}]}; "outcome" is ok, failed or skipped.
 
@@ -298,13 +299,20 @@ impl Tester<'_> {
 
     async fn query(&self, interface: &v1::Interface, steps: &mut Steps) -> Option<()> {
         let name = &interface.name;
-        if interface.query.as_ref().is_some_and(|it| ["iii", "personnel"].contains(&it.service.as_str())) {
+        let service = interface.query.as_ref().map_or("", |it| it.service.as_str());
+        if ["iii", "personnel"].contains(&service) {
             steps.skip(name, "query", "this service answers only for a real case or employee");
             return Some(());
         }
         let (way, answer) = match self.globals.may_use(&self.client, Function::NcicQuery).await {
             true => ("through the cluster", self.ask_through_cluster(name).await.map_err(|error| error.to_string())),
-            false => ("from this machine, since you lack ncic-query", self.ask_directly(interface).await),
+            false if service == "other" => {
+                ("from this machine, since you lack ncic-query", self.ask_directly(interface).await)
+            }
+            // Every query of a police system needs a certified person and an audit event (R10).
+            false => {
+                return steps.add(name, "query", Err(format!("only a holder of ncic-query may query {service}")));
+            }
         };
         let finding = answer.and_then(|(state, detail)| match state == status::CHECKED {
             true => Ok(format!("the partner answered, asked {way}")),

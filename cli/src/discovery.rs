@@ -37,6 +37,7 @@ pub(crate) fn for_command(client: &Client, context: &Path) -> Result<Client, Cli
     file.push(".members");
     let is_installed = site::is_installed(context);
     if is_installed {
+        site::warn_of_expiry(context);
         site::share_members(context, &client.config().endpoints);
     }
     configured(client, Discovery::SavedIn(file.into()), is_installed)

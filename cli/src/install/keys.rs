@@ -16,8 +16,9 @@ pub(crate) const EVERY_MINUTES: &str = "every-minutes";
 /// The keys that are not passed on as flags.
 pub(super) const OWN: [&str; 3] = [RUN_AS, RENEW_FROM, EVERY_MINUTES];
 
-/// With these, a node that has lost its disk would found or join a cluster again under its old id.
-pub(super) const FIRST_START: [&str; 4] = ["cluster-id", "initial-members", "founding-file", "join"];
+/// With these, a node that has lost its disk would found, join or restore a cluster again under its old id.
+pub(super) const FIRST_START: [&str; 6] =
+    ["cluster-id", "initial-members", "founding-file", "join", "restore", "restore-from"];
 
 /// What a key holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

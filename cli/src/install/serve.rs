@@ -1,11 +1,13 @@
 //! `serve`: runs each section of the file as a process of its own, and restarts those that fail.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use cli_base::error::CliError;
 use cli_base::output::{Output, note};
+use cli_base::system::SystemClock;
+use model::base::time::Clock;
 use serde::Serialize;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -16,11 +18,13 @@ use super::keys::{EVERY_MINUTES, FIRST_START, RUN_AS};
 use super::program::{Exit, Program, finish};
 use super::sections::{self, REFRESH_MINUTES};
 use crate::child::{Backoff, Signals};
+use crate::pki::requests::near_expiry;
 use crate::playground::probe::is_ready;
 
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 /// Lets an authority in the same file listen first, so that a start logs no warning about it.
 const RENEWAL_DELAY: Duration = Duration::from_secs(2);
+const EXPIRY_EVERY: Duration = Duration::from_secs(24 * 60 * 60);
 /// Far more than can be pending: a process causes three events, and restarts after a pause.
 const EVENTS_MAX: usize = 1_024;
 
@@ -176,6 +180,9 @@ impl Supervisor<'_> {
                     }
                 });
             }
+            if let Some(file) = self.config.path(section.kind, "https-certificate") {
+                self.others.tasks.spawn(watch_expiry(file, self.others.stop.subscribe()));
+            }
             if section.kind == Kind::Refresh {
                 refresh = Some((program, Duration::from_secs(60 * minutes(section))));
                 continue;
@@ -294,6 +301,18 @@ async fn keep_running(
         say("serve", &format!("{label} {how}; restarting it in {:.1} s", wait.as_secs_f64()));
         tell(Event::Exited);
         if !pause(wait, &mut stop).await {
+            return;
+        }
+    }
+}
+
+/// Warns daily about a certificate for browsers or partners, which the authority does not renew.
+async fn watch_expiry(file: PathBuf, mut stop: watch::Receiver<()>) {
+    loop {
+        if let Some(expiry) = near_expiry(&file, SystemClock.now()) {
+            say("serve", &format!("warning: {expiry}; replace it and its key"));
+        }
+        if !pause(EXPIRY_EVERY, &mut stop).await {
             return;
         }
     }

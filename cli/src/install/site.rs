@@ -6,14 +6,17 @@ use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
 use cli_base::files::{read, read_json, read_text, write_atomically};
-use cli_base::output::json;
+use cli_base::output::{json, note};
+use cli_base::system::SystemClock;
+use model::base::time::Clock;
 use rustix::process::geteuid;
 use serde::{Deserialize, Serialize};
 
 use super::config::{Config, FILE, Kind};
-use super::folder::{ADMINS, CONTEXT, Folder};
+use super::folder::{ADMINS, CERTIFICATE, CONTEXT, Folder};
 use super::{parse, sections};
 use crate::context::Globals;
+use crate::pki::requests::near_expiry;
 
 /// The nodes that a portal or gateway has learned, in its folder.
 pub(super) const MEMBERS: &str = "members.json";
@@ -77,6 +80,21 @@ fn folder_of(context: &Path) -> Option<Folder> {
     let context = context.canonicalize().ok()?;
     let admins = context.parent()?.parent().filter(|dir| dir.ends_with(ADMINS))?;
     Some(Folder(admins.parent()?.to_path_buf())).filter(|folder| folder.config().is_file())
+}
+
+/// The authority's folder in the installation of a context, or else in the current folder.
+pub(crate) fn authority_dir(context: &Path) -> Option<PathBuf> {
+    let mut files = folder_of(context).map(|folder| folder.config()).into_iter().chain([PathBuf::from(FILE)]);
+    files.find_map(|file| Config::read(&file).ok()?.path(Kind::Authority, "dir"))
+}
+
+/// Warns if the certificate beside a context is about to expire. Nothing renews a person's.
+pub(crate) fn warn_of_expiry(context: &Path) {
+    if let Some(expiry) = near_expiry(&context.with_file_name(CERTIFICATE), SystemClock.now()) {
+        note(format!(
+            "warning: {expiry}; `portcullis pki renew` works until then, and afterwards only its CA can help"
+        ));
+    }
 }
 
 /// Someone else's file could send a password to their server.

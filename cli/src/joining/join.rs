@@ -21,7 +21,7 @@ use crate::install::sections::{self, OWN_BACKUP};
 use crate::pki::requests::{new_key, request_for, text_of, write_identity};
 
 /// The node's key, while the join is unfinished.
-const PENDING_KEY: &str = "join.key";
+const PENDING_KEY: &str = "unfinished-join.key";
 const OWN_SPOOLS: [&str; 2] = ["node/spool-1", "node/spool-2"];
 /// Members that are tried for the first start. Each one that is down costs 10 s.
 const CONTACTS_MAX: usize = 5;

@@ -33,6 +33,12 @@ fn is_due(not_before: UnixMillis, not_after: UnixMillis, now: UnixMillis) -> boo
     now.since(not_before) >= not_after.since(not_before) / 3
 }
 
+/// Fails unless the authority of the CA with this digest answers.
+pub(crate) async fn probe(address: &str, ca_sha256: &[u8]) -> Result<(), CliError> {
+    let pins = Vec::from_iter(<[u8; 32]>::try_from(ca_sha256).ok());
+    wire::ask((address, pins.as_slice()), None, &Request::List { number: 0 }).await.map(drop)
+}
+
 impl Credentials {
     fn present(&self) -> Result<Details, CliError> {
         Ok(certificates_in(&self.certificate)?.swap_remove(0))

@@ -24,8 +24,9 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 
 use super::settings::Source;
+use super::split_address;
+use super::token::{JoinKey, KEY_FILE};
 use super::wire::{self, Answer, EXCHANGE, Joined, REQUEST_BYTES_MAX, Request};
-use super::{split_address, token};
 use crate::pki::Authority;
 use crate::pki::requests::{certificates_in, digest_of, key_of, text_of};
 
@@ -84,6 +85,7 @@ impl Server {
         let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
         let authority = Authority::open(dir)?;
         source.read()?;
+        JoinKey::provide(dir, &entropy)?;
         let (identity, acceptor) = new_identity(&authority, &entropy)?;
         let (authorities, revoked) = (authority.certificate(), vec![authority.list()]);
         let ca_sha256 = certificates_in(&authorities)?[0].sha256.to_vec();
@@ -233,13 +235,15 @@ impl Server {
     ) -> Result<Joined, CliError> {
         let _turn = self.joining.lock().await;
         // The caller is a stranger so far, and learns nothing of this machine's files.
-        let (mut authority, inherited) =
-            Authority::open(&self.dir).and_then(|it| Ok((it, self.source.read()?))).map_err(|error| {
-                note(format!("error: {error}"));
-                CliError::Failed("it cannot read its files; see its log".into())
-            })?;
+        let read = || -> Result<_, CliError> {
+            Ok((Authority::open(&self.dir)?, self.source.read()?, JoinKey::read(&self.dir.join(KEY_FILE))?))
+        };
+        let (mut authority, inherited, join_key) = read().map_err(|error| {
+            note(format!("error: {error}"));
+            CliError::Failed("it cannot read its files; see its log".into())
+        })?;
         let request = v1::RedeemJoinTokenRequest {
-            token_sha256: token::digest(secret),
+            token_sha256: join_key.digest(secret),
             key_sha256: digest_of(key).to_vec(),
             source: from.to_string(),
             free_ports: free_ports.into_iter().map(u32::from).collect(),

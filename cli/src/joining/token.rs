@@ -1,10 +1,24 @@
 //! The join token: a prefix, then in base64url the CA's digest, the secret, the authority's address and a checksum.
 
+use std::path::Path;
+
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use cli_base::error::CliError;
+use cli_base::files::replace_secret;
+use cli_base::system::SystemEntropy;
+use client::{Client, v1};
+use hmac::{Hmac, KeyInit, Mac};
+use model::base::ids::{from_hex, to_hex};
+use model::base::time::Entropy;
 use sha2::{Digest, Sha256};
+use zeroize::Zeroizing;
 
 use super::split_address;
+use crate::pki::requests::{certificates_in, text_of};
+
+/// The file of the [`JoinKey`], in the authority's folder.
+pub(crate) const KEY_FILE: &str = "join.key";
 
 /// The product and the version of the format.
 const FAMILY: &str = "pcl";
@@ -32,9 +46,60 @@ pub(crate) enum TokenError {
     Damaged,
 }
 
-/// What the cluster stores of a secret.
-pub(crate) fn digest(secret: &[u8; 32]) -> Vec<u8> {
-    Sha256::digest(secret).to_vec()
+/// The authority's secret. The cluster knows a token only by its MAC under this key, so a function alone does not make
+/// one that the authority can redeem. The MAC is not in the token, so an old token cannot be registered again either.
+pub(crate) struct JoinKey(Hmac<Sha256>);
+
+impl JoinKey {
+    /// Gives the authority's folder a key, unless it has one.
+    pub(crate) fn provide(dir: &Path, entropy: &dyn Entropy) -> Result<(), CliError> {
+        let file = dir.join(KEY_FILE);
+        if file.symlink_metadata().is_ok() {
+            return Ok(());
+        }
+        let key = Zeroizing::new(to_hex(&[entropy.sixteen(), entropy.sixteen()].concat()));
+        replace_secret(&file, key.as_bytes())
+    }
+
+    pub(crate) fn read(file: &Path) -> Result<Self, CliError> {
+        let text = Zeroizing::new(text_of(file)?);
+        let bytes = Zeroizing::new(from_hex(text.trim()).unwrap_or_default());
+        let key = Hmac::<Sha256>::new_from_slice(&bytes).ok().filter(|_| bytes.len() == 32);
+        key.map(Self).ok_or_else(|| CliError::Failed(format!("{}: expected 64 hexadecimal digits", file.display())))
+    }
+
+    /// What the cluster stores of a secret.
+    pub(super) fn digest(&self, secret: &[u8; 32]) -> Vec<u8> {
+        self.0.clone().chain_update(secret).finalize().into_bytes().to_vec()
+    }
+}
+
+/// Makes a token and registers it on the terms of `order`. `ca` is the file of the CAs that the issuer trusts. Also
+/// returns when the token expires.
+pub(crate) async fn issue(
+    client: &Client,
+    ca: &Path,
+    key: &JoinKey,
+    order: v1::CreateJoinTokenRequest,
+) -> Result<(Token, String), CliError> {
+    let (trusted, mut secret) = (certificates_in(ca)?, [0; 32]);
+    SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut secret);
+    let request = v1::CreateJoinTokenRequest { token_sha256: key.digest(&secret), ..order };
+    let answer = match client.create_join_token(request).await {
+        Err(error) if error.is_unknown_call() => {
+            let remedy =
+                "upgrade it, or start the new node with --join and run `portcullis placement apply --add ADDRESS`";
+            return Err(CliError::Failed(format!("this cluster's release has no join tokens: {remedy}")));
+        }
+        answer => answer?,
+    };
+    let authority = answer.authority.unwrap_or_default();
+    // The pin is of a CA that the operator trusts, whatever a node says.
+    let Some(pinned) = trusted.iter().find(|it| it.sha256[..] == authority.ca_sha256[..]) else {
+        let text = format!("the authority at {} has a CA that your context does not trust", authority.address);
+        return Err(CliError::Failed(text));
+    };
+    Ok((Token { authority: authority.address, ca_sha256: pinned.sha256, secret }, answer.expires_at))
 }
 
 impl Token {
@@ -95,6 +160,22 @@ mod tests {
             }
         }
         assert_eq!(Token::parse(&token("no-port").to_text()).err(), Some(TokenError::Damaged));
+    }
+
+    #[test]
+    fn a_digest_depends_on_the_join_key_which_is_never_replaced() {
+        let (dir, entropy) = (tempfile::tempdir().expect("directory"), SystemEntropy::open().expect("entropy"));
+        let file = dir.path().join(KEY_FILE);
+        let digest = || {
+            JoinKey::provide(dir.path(), &entropy).expect("provides");
+            JoinKey::read(&file).expect("reads").digest(&[2; 32])
+        };
+        let first = digest();
+        assert_eq!(digest(), first);
+        std::fs::remove_file(&file).expect("removes");
+        assert_ne!(digest(), first);
+        std::fs::write(&file, "").expect("empties");
+        assert!(JoinKey::read(&file).is_err());
     }
 
     #[test]

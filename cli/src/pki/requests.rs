@@ -18,6 +18,8 @@ use crate::install::folder::{CA, CERTIFICATE, REVOKED};
 pub(crate) const RENEWED_DAYS: u64 = 90;
 /// The validity of the authority's own certificate, which it replaces daily.
 const OWN_DAYS: u64 = 7;
+/// How long before its expiry a certificate causes a warning.
+const WARNING_DAYS: u64 = 30;
 
 /// A request for a certificate, which proves that the sender has this key.
 pub(crate) fn request_for(key: &KeyPair) -> Result<String, CliError> {
@@ -54,6 +56,13 @@ pub(crate) fn certificates_in(path: &Path) -> Result<Vec<Details>, CliError> {
     } else {
         Ok(all)
     }
+}
+
+/// Says when the certificate in a file expires, if that is soon or past. Whoever uses a bad file reports it.
+pub(crate) fn near_expiry(path: &Path, now: UnixMillis) -> Option<String> {
+    let end = certificates_in(path).ok()?.first()?.not_after;
+    let is_near = end < now.after(WARNING_DAYS * DAY_MS);
+    is_near.then(|| format!("the certificate in {} is valid only until {}", path.display(), end.rfc3339_seconds()))
 }
 
 impl Authority {
@@ -187,6 +196,8 @@ mod tests {
         assert_eq!(authority.certify_joiner(node, &key, NOW, &entropy).expect("repeats"), first);
         assert!(authority.certify_joiner(node, &proved_key(), NOW, &entropy).is_err());
         assert_eq!(authority.highest_node(), 2);
+        let warns = |days: u64| near_expiry(&dir.path().join("node-2.pem"), NOW.after(days * DAY_MS)).is_some();
+        assert_eq!([59, 61, 91].map(warns), [false, true, true]);
 
         let (old, later, key) = (details(&first), NOW.after(40 * DAY_MS), proved_key());
         let new = details(&authority.renew(&old, &key, later, &entropy).expect("renews"));

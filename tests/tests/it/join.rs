@@ -157,6 +157,18 @@ fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
     assert_eq!(cli.json(&["node", "cancel-tokens"])["cancelled"], 1);
     empty.run(&["join", &cancelled]).fails(7, &["cancelled"]);
 
+    // The function alone makes no token that works.
+    let (away, forged) = (scratch.path().join("bob"), scratch.path().join("forged.key"));
+    fs::rename(first.dir().join("admins/bob"), &away).unwrap();
+    first.run_in(&away, &["node", "add"]).fails(2, &["join.key", "--join-key FILE"]);
+    fs::write(&forged, "07".repeat(32)).unwrap();
+    let made_with = |key: &Path| {
+        let made = first.run_in(&away, &["node", "add", "--join-key", key.to_str().unwrap()]).ok().json();
+        made["token"].as_str().unwrap().to_string()
+    };
+    empty.run(&["join", &made_with(&forged)]).fails(7, &["join.key"]);
+    Installation::empty().run(&["join", &made_with(&first.dir().join("authority/join.key"))]).ok();
+
     let (good, address) = (token(&cli, &[]), authority_of(&first));
     first.stop();
     empty.run(&["join", &good]).fails(4, &["did not answer"]);

@@ -1,18 +1,18 @@
 //! `node`: adds, lists and drains nodes.
 
+use std::path::{Path, PathBuf};
+
 use cli_base::error::CliError;
 use cli_base::output::note;
-use cli_base::system::SystemEntropy;
 use client::{Client, v1};
 use model::access::function::Function;
-use model::base::time::Entropy;
 use serde::Serialize;
 
 use super::placement::{Wait, follow};
 use super::rebalance::unchecked_spools;
 use crate::context::Globals;
-use crate::joining::token::{self, Token};
-use crate::pki::requests::certificates_in;
+use crate::install::site;
+use crate::joining::token::{self, JoinKey};
 use crate::view::nodes::Nodes;
 use crate::view::placement::Placement;
 
@@ -46,8 +46,8 @@ pub(crate) enum Verb {
 
 const ADD_HELP: &str = "\
 Whoever uses the token gets a node's certificate and the root key file, so treat it like the root key. The cluster admits
-the node when it starts. Once there are three core nodes, every group has three voters. Needs feature level 13, and the
-authority that `init` sets up.
+the node when it starts. Once there are three core nodes, every group has three voters. Needs feature level 13, the
+authority that `init` sets up, and the right to read that authority's file join.key.
 
 JSON: {\"token\",\"expires_at\"}.
 
@@ -82,6 +82,9 @@ pub(crate) struct AddArgs {
     /// How long the token can be used.
     #[arg(long, value_name = "MINUTES", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=1_440))]
     valid_minutes: u32,
+    /// The authority's secret file [default: authority/join.key of the installation].
+    #[arg(long, value_name = "FILE")]
+    join_key: Option<PathBuf>,
 }
 
 #[derive(Serialize)]
@@ -114,39 +117,37 @@ pub(crate) async fn run(globals: &Globals, Command::Node(verb): Command) -> Resu
     }
 }
 
-async fn add(globals: &Globals, AddArgs { port, region, zone, host, valid_minutes }: AddArgs) -> Result<(), CliError> {
-    let context = globals.acting_for(Function::ClusterAdministration)?;
-    let mut secret = [0; 32];
-    SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut secret);
+/// The key in the named file, or else that of the context's installation or of the current folder.
+fn find_key(named: Option<PathBuf>, context: &Path) -> Result<JoinKey, CliError> {
+    let found = named.or_else(|| Some(site::authority_dir(context)?.join(token::KEY_FILE)));
+    let cause = match found.as_deref().map(JoinKey::read) {
+        Some(Ok(key)) => return Ok(key),
+        Some(Err(error)) => error.to_string(),
+        None => "no portcullis.toml with [authority] is here".to_string(),
+    };
+    Err(CliError::Usage(format!(
+        "{cause}. A token needs the authority's join.key: run this in the installation's folder as a user who may read \
+         that file, or name it with --join-key FILE. With your own CA, start the node with --join and run `portcullis \
+         placement apply --add ADDRESS`"
+    )))
+}
+
+async fn add(globals: &Globals, args: AddArgs) -> Result<(), CliError> {
+    let AddArgs { port, region, zone, host, valid_minutes, join_key } = args;
+    let (context, path) = (globals.acting_for(Function::ClusterAdministration)?, globals.context_path()?);
+    let key = find_key(join_key, path)?;
+    let Some(tls) = &context.tls else {
+        return Err(CliError::Usage("a token pins the cluster's CA, and the context names none".into()));
+    };
     let [region, zone, port, host] = [region, zone, port, host].map(Option::unwrap_or_default);
-    let request = v1::CreateJoinTokenRequest {
-        token_sha256: token::digest(&secret),
-        valid_seconds: valid_minutes * 60,
-        site: Some(v1::JoinSite { region, zone, port }),
-        host,
-    };
-    let answer = match context.client(globals.context_path()?)?.create_join_token(request).await {
-        Err(error) if error.is_unknown_call() => {
-            let remedy =
-                "upgrade it, or start the new node with --join and run `portcullis placement apply --add ADDRESS`";
-            return Err(CliError::Failed(format!("this cluster's release has no join tokens: {remedy}")));
-        }
-        answer => answer?,
-    };
-    let authority = answer.authority.unwrap_or_default();
-    // The pin is of a CA that the operator trusts, whatever a node says.
-    let trusted = context.tls.as_ref().map(|tls| certificates_in(&tls.ca)).transpose()?.unwrap_or_default();
-    let Some(ca) = trusted.iter().find(|ca| ca.sha256[..] == authority.ca_sha256[..]) else {
-        let text = format!("the authority at {} has a CA that your context does not trust", authority.address);
-        return Err(CliError::Failed(text));
-    };
-    let token = Token { authority: authority.address, ca_sha256: ca.sha256, secret }.to_text();
-    let expires_at = answer.expires_at;
+    let site = Some(v1::JoinSite { region, zone, port });
+    let order = v1::CreateJoinTokenRequest { token_sha256: Vec::new(), valid_seconds: valid_minutes * 60, site, host };
+    let (token, expires_at) = token::issue(&context.client(path)?, &tls.ca, &key, order).await?;
     note(format!(
         "In an empty folder, before {expires_at}, run `portcullis join TOKEN` and then `portcullis serve`. The token works \
          once and gives the root key: keep it secret."
     ));
-    globals.output.show(&Minted { token, expires_at }, |it| it.token.clone())
+    globals.output.show(&Minted { token: token.to_text(), expires_at }, |it| it.token.clone())
 }
 
 async fn list(globals: &Globals) -> Result<(), CliError> {

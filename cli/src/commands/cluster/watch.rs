@@ -12,15 +12,20 @@ use client::{Client, Members, v1};
 use model::access::function::Function;
 use model::base::time::{Clock, UnixMillis};
 use serde::Serialize;
+use tokio::time::timeout;
 
 use crate::context::Globals;
 use crate::discovery;
-use crate::watch::doctor::{Cluster, Diagnosis};
+use crate::install::site;
+use crate::joining::renew;
+use crate::watch::doctor::{Cluster, Diagnosis, Finding, Severity};
 use crate::watch::top::Frame;
 use crate::watch::{REACH_MAX, Seen, round};
 
 /// The interval between samples and between polls for events. Nodes update some counters once a second.
 const PAUSE: Duration = Duration::from_secs(2);
+/// How long `doctor` waits for the authority's address, and then for the authority.
+const AUTHORITY_WAIT: Duration = Duration::from_secs(3);
 /// Moves the cursor home, and clears what follows it.
 const CLEAR: &[u8] = b"\x1b[H\x1b[J";
 const KINDS: [&str; 10] =
@@ -117,7 +122,11 @@ pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliE
 pub async fn doctor(globals: &Globals, Doctor { data_dir, node_id, list_days }: Doctor) -> Result<(), CliError> {
     let diagnosis = match data_dir {
         Some(dir) => of_directory(&dir, node_id)?,
-        None => of_cluster(&nodes(globals, Members::All).await?, list_days).await?,
+        None => {
+            let mut found = of_cluster(&nodes(globals, Members::All).await?, list_days).await?;
+            found.findings.extend(of_authority(globals).await);
+            found
+        }
     };
     globals.output.show(&diagnosis, Diagnosis::to_text)?;
     match (diagnosis.faults(), diagnosis.unseen.len()) {
@@ -139,6 +148,23 @@ async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliEr
     };
     let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
     Ok(Diagnosis::of_cluster(&Cluster { seen, silent, placement, list_days }))
+}
+
+/// Only for a context from `init`, and with a quorum, since the cluster has the authority's address.
+async fn of_authority(globals: &Globals) -> Option<Finding> {
+    if !site::is_installed(globals.context_path().ok()?) {
+        return None;
+    }
+    let client = globals.client_for(Function::ClusterStatus).ok()?;
+    let named = timeout(AUTHORITY_WAIT, client.join_authority()).await.ok()?.ok();
+    let v1::JoinAuthority { address, ca_sha256 } = named.filter(|it| !it.address.is_empty())?;
+    let what = match timeout(AUTHORITY_WAIT, renew::probe(&address, &ca_sha256)).await {
+        Ok(answer) => answer.err()?.to_string(),
+        Err(_) => format!("the authority at {address} did not answer in time"),
+    };
+    let remedy =
+        "start it, or open its port to this machine; without it no certificate is renewed and no revocation spreads";
+    Some(Finding { severity: Severity::Warning, code: "silent-authority", node: None, what, remedy })
 }
 
 fn of_directory(dir: &Path, node: Option<u64>) -> Result<Diagnosis, CliError> {

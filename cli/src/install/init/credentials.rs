@@ -29,6 +29,7 @@ use crate::install::consent::ASK;
 use crate::install::folder::{CA, CERTIFICATE, CONTEXT, KEY, REVOKED, SIGNING_KEY, create_private};
 use crate::install::sections;
 use crate::install::site::{Addresses, PORTAL_CERTIFICATE};
+use crate::joining::token::JoinKey;
 use crate::pki::{Authority, Order, RENEWED_DAYS};
 use crate::signing_key;
 
@@ -105,6 +106,7 @@ impl<'a> Issuer<'a> {
         let Some(dir) = &plan.options.certificates else {
             let cluster = ClusterId(entropy.sixteen());
             let authority = Authority::create(&plan.folder.create(Kind::Authority)?, cluster, SystemClock.now())?;
+            JoinKey::provide(&plan.folder.of(Kind::Authority), entropy)?;
             return Ok(Self { source: Source::Own(Box::new(authority)), cluster, entropy });
         };
         let stem = format!("node-{NODE_ID}");

@@ -42,7 +42,8 @@ pub(super) fn redeem(
 ) -> Result<Redemption, Invalid> {
     let refused = |cause: String| Invalid::new("token", format!("{cause}; get a new one with `portcullis node add`"));
     let Some(token) = token else {
-        return Err(refused("is unknown to this cluster: it was cancelled, or expired more than a week ago".into()));
+        let causes = "it was cancelled, was not made with the authority's join.key, or expired more than a week ago";
+        return Err(refused(format!("is unknown to this cluster: {causes}")));
     };
     if token.epoch != ground.epoch {
         return Err(refused("was made before the cluster was restored".into()));

@@ -16,6 +16,9 @@ use crate::base::ids::{AgencyId, RecordId, Token, UserId};
 use crate::base::time::UnixMillis;
 use crate::records::record::{Dataset, Stamp};
 
+/// The account under which an installation imports lists unattended.
+pub const REFRESH_USER: &str = "list-refresh";
+
 /// The cluster's administrators and its profile. From feature level 13.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Team {
@@ -68,8 +71,10 @@ pub fn under_profile(administrator: &Principal, function: Function) -> Option<Pr
     match function {
         Function::LookoutApprove => Some(acting_as(Category::Supervisor)),
         Function::FindingsRead => Some(acting_as(Category::SecurityAdministrator)),
-        // The directory takes nothing from a lapsed administrator but the renewal of another one.
-        Function::UserView | Function::UserCertify | Function::StandingRecord => Some(without_lapses(administrator)),
+        // The directory takes nothing from a lapsed administrator but the renewal or reinstatement of another one.
+        Function::UserView | Function::UserCertify | Function::StandingRecord | Function::UserReinstate => {
+            Some(without_lapses(administrator))
+        }
         _ => None,
     }
 }

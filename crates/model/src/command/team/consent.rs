@@ -140,6 +140,16 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
                 false => Ok(None),
             }
         }
+        // The refresh imports under its own name from whatever URL the same administrator has set.
+        Command::ChangeSource(ChangeSource { source, change, .. })
+            if matches!(change, SourceChange::Review { approve: true, .. }) =>
+        {
+            let state = SOURCES.read(view, &(caller.agency.clone(), source.clone()))?;
+            match state.and_then(|it| it.plan).is_some_and(|plan| !is_listed(&plan.requested.by)) {
+                true => sensitive("held-import", source, change),
+                false => Ok(None),
+            }
+        }
         _ => Ok(None),
     }
 }

@@ -232,3 +232,16 @@ fn two_administrators_who_lapse_together_can_renew_each_other_and_nothing_else()
         }
     }
 }
+
+#[test]
+fn a_lapsed_administrator_can_reinstate_the_other_and_nobody_else() {
+    for small_team in [false, true] {
+        let mut office = Office::new(small_team);
+        assert_eq!(["bob", "lee"].map(|whom| office.change("ann", whom, suspend())), [None; 2]);
+        office.world.time = office.world.time.after(400 * DAY_MS);
+        assert_eq!(office.change("ann", "lee", UserChange::Reinstate(())), Some(NotEntitled));
+        assert_eq!(office.change("ann", "bob", UserChange::Reinstate(())).is_none(), small_team);
+        assert_eq!(office.log_on("bob").is_none(), small_team);
+        assert_eq!(office.change("bob", "ann", UserChange::Certify(())).is_none(), small_team);
+    }
+}

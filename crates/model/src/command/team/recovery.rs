@@ -14,12 +14,14 @@ use crate::records::record::Stamp;
 use crate::storage::{self, State};
 
 /// Whether one administrator renews another's course or certification. Both usually lapse on the same day, so the
-/// caller's own lapses do not prevent it.
+/// caller's own lapses do not prevent it. Nor do they prevent a reinstatement, without which nobody could renew the caller.
 pub fn is_renewal(state: &State<'_>, caller: &UserId, command: &Command) -> storage::Result<bool> {
     let Command::ChangeUser(ChangeUser { user, change, .. }) = command else { return Ok(false) };
     let renews = matches!(
         change,
-        UserChange::Certify(()) | UserChange::Standing(StandingFact::Course(_) | StandingFact::Ncic(_))
+        UserChange::Certify(())
+            | UserChange::Reinstate(())
+            | UserChange::Standing(StandingFact::Course(_) | StandingFact::Ncic(_))
     );
     Ok(renews && state.is_small_team_administrator(caller)? && state.is_administrator(user)?)
 }

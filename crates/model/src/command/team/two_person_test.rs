@@ -50,7 +50,7 @@ enum Standard {
 /// Takes a rule's steps as two people, who may be the same, and says whether it took effect.
 type Attempt = fn(&mut Office, &str, &str) -> bool;
 
-const RULES: [(&str, Standard, Attempt); 22] = [
+const RULES: [(&str, Standard, Attempt); 23] = [
     ("account", Standard::Others, account),
     ("reinstatement", Standard::Others, reinstatement),
     ("extension", Standard::Others, extension),
@@ -70,6 +70,7 @@ const RULES: [(&str, Standard, Attempt); 22] = [
     ("signing key", Standard::One, signing_key),
     ("ncic-query", Standard::One, ncic),
     ("import limit", Standard::One, import_limit),
+    ("held import of the refresh", Standard::One, held_import_of_another),
     ("API key", Standard::Others, api_key),
     ("agency into the department", Standard::Others, internal_agency),
     ("own role", Standard::Others, own_role),
@@ -259,6 +260,14 @@ fn held_import(office: &mut Office, first: &str, second: &str) -> bool {
     assert!(!import_half(office, first));
     office.send(second, source(SourceChange::Review { import: IMPORT, harmed: 50, approve: true }));
     import_half(office, first)
+}
+
+fn held_import_of_another(office: &mut Office, first: &str, second: &str) -> bool {
+    assert!(!import_half(office, "lee"));
+    for who in [first, second] {
+        office.send(who, source(SourceChange::Review { import: IMPORT, harmed: 50, approve: true }));
+    }
+    import_half(office, "lee")
 }
 
 fn import_limit(office: &mut Office, first: &str, second: &str) -> bool {

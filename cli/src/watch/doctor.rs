@@ -13,6 +13,8 @@ use super::{Seen, best_view};
 const DAY_MS: u64 = 24 * 3_600_000;
 /// A certificate that ends within this time is to be renewed.
 const CERTIFICATE_MS: u64 = 7 * DAY_MS;
+/// An account that lapses within this time is to be renewed.
+const STANDING_MS: u64 = 30 * DAY_MS;
 /// A clock that differs by so much from the others is wrong, whatever the way of its answer took.
 const CLOCK_MS: i64 = 2_000;
 /// A replica, or an index, that lacks so many entries is far behind.
@@ -65,6 +67,8 @@ pub struct Cluster {
     pub placement: Option<v1::PlacementResponse>,
     /// A list that was not imported for so many days is stale.
     pub list_days: u64,
+    /// None without a quorum or a session.
+    pub team: Option<v1::TeamResponse>,
 }
 
 /// What `portcullis-node inspect --check` says of a directory.
@@ -105,6 +109,7 @@ impl Diagnosis {
             found.work(seen);
         }
         found.upkeep(cluster);
+        found.accounts(cluster);
         found.findings.sort();
         found.findings.dedup();
         found
@@ -475,6 +480,28 @@ impl Diagnosis {
                     }
                 }
             }
+        }
+    }
+
+    /// The administrators and the refresh's account. A caller without `user-view` is shown none.
+    fn accounts(&mut self, Cluster { seen, team, .. }: &Cluster) {
+        let Some(team) = team else { return };
+        let now_ms = seen.iter().map(|it| it.now.told.now_ms).max().unwrap_or_default();
+        let able = team.administrators.iter().filter(|it| it.lacks.is_empty()).count();
+        if able < 2 && !team.administrators.is_empty() {
+            let what = format!("administrators who can act: {able}; two-person changes need two");
+            self.warning("few-administrators", None, what, "reinstate or renew one; see `portcullis team show`");
+        }
+        for account in team.administrators.iter().chain(&team.refresh) {
+            let user = &account.user;
+            let what = match UnixMillis::read("renew_by", &account.renew_by) {
+                _ if !account.lacks.is_empty() => format!("{user} is blocked by {}", account.lacks.join(", ")),
+                Ok(until) if until.0.saturating_sub(now_ms) < STANDING_MS => {
+                    format!("{user} lapses at {}", until.rfc3339_seconds())
+                }
+                _ => continue,
+            };
+            self.warning("lapsing-account", None, what, "`portcullis doctor --user NAME` gives the commands");
         }
     }
 

@@ -1,6 +1,7 @@
 //! Each fault is planted in the reports of a cluster that is well, and is found alone. Real ones are planted in `tests/tests/it/doctor.rs`.
 
 use client::v1;
+use model::base::time::UnixMillis;
 
 use super::doctor::{Cluster, Diagnosis};
 use super::top::Frame;
@@ -67,6 +68,7 @@ fn well() -> Cluster {
         silent: Vec::new(),
         placement: Some(Default::default()),
         list_days: 30,
+        team: None,
     }
 }
 
@@ -182,4 +184,23 @@ fn top_tells_rates_and_bounds_of_what_happened_between_two_looks_on_all_nodes() 
         (frame.groups[0].leader, frame.groups[0].lag[&3], frame.nodes[0].disk_free_bytes),
         (Some(1), 10, Some(4))
     );
+}
+
+#[test]
+fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
+    let account = |user: &str, days: u64| v1::TeamAdministrator {
+        user: user.into(),
+        active: true,
+        lacks: Vec::new(),
+        renew_by: UnixMillis(NOW_MS + days * 86_400_000).rfc3339(),
+    };
+    let of_team = |administrators: Vec<v1::TeamAdministrator>, refresh: Option<v1::TeamAdministrator>| {
+        found(|cluster| cluster.team = Some(v1::TeamResponse { administrators, refresh, ..Default::default() }))
+    };
+    let both = || vec![account("ann", 31), account("bob", 31)];
+    assert_eq!(of_team(Vec::new(), None), "");
+    assert_eq!(of_team(both(), Some(account("list-refresh", 31))), "");
+    assert_eq!(of_team(both(), Some(account("list-refresh", 29))), "lapsing-account");
+    let suspended = v1::TeamAdministrator { active: false, lacks: vec!["SUSPEND".into()], ..account("bob", 31) };
+    assert_eq!(of_team(vec![account("ann", 31), suspended], None), "few-administrators, lapsing-account");
 }

@@ -142,12 +142,18 @@ async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliEr
     discovery::check(now.iter().map(|(_, report)| report))?;
     let (seen, silent) = Seen::of(&before, &now);
     let answering = nodes.iter().zip(&now).filter_map(|(node, (_, report))| Some((node, report.as_ref().ok()?)));
-    let placement = match answering.max_by_key(|(_, report)| report.status.ready) {
+    let best = answering.max_by_key(|(_, report)| report.status.ready);
+    let placement = match best {
         Some((node, _)) => node.placement_status().await.ok(),
         None => None,
     };
+    // It takes a session and a quorum, which the other checks do without.
+    let team = match best {
+        Some((node, report)) if report.status.ready => node.team().await.ok(),
+        _ => None,
+    };
     let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
-    Ok(Diagnosis::of_cluster(&Cluster { seen, silent, placement, list_days }))
+    Ok(Diagnosis::of_cluster(&Cluster { seen, silent, placement, list_days, team }))
 }
 
 /// Only for a context from `init`, and with a quorum, since the cluster has the authority's address.

@@ -16,7 +16,7 @@ use crate::install::config::{Kind, Value};
 use crate::install::ports::Ports;
 
 /// The account of `[refresh]`, and its role.
-pub(crate) const REFRESH_USER: &str = "list-refresh";
+pub(crate) const REFRESH_USER: &str = model::access::team::REFRESH_USER;
 
 /// A date may be a day ahead of UTC.
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -2,10 +2,12 @@
 
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::access::people::Profile;
 use model::access::standing::standing_denials;
-use model::access::team::renew_by;
+use model::access::team::{REFRESH_USER, renew_by};
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
+use model::base::ids::UserId;
 use model::base::time::UnixMillis;
 use model::command::team::preview_delegation;
 use node_core::gate::{Admitted, Need};
@@ -28,9 +30,13 @@ rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
         => service.delegation_preview(admitted, it).await;
 } }
 
-fn administrators(state: State<'_>, now: UnixMillis) -> raft::storage::Result<Vec<message::TeamAdministrator>> {
+fn shown(
+    state: State<'_>,
+    accounts: impl IntoIterator<Item = Profile>,
+    now: UnixMillis,
+) -> raft::storage::Result<Vec<message::TeamAdministrator>> {
     let mut shown = Vec::new();
-    for account in state.0.administrators()? {
+    for account in accounts {
         let Some(Facts { principal, .. }) = state.0.facts_of(&account, now)? else { continue };
         shown.push(message::TeamAdministrator {
             user: account.user.to_string(),
@@ -50,15 +56,19 @@ impl UserService {
             .is_none_or(|on| on.known.agency.operator && self.gate.may_use(admitted, Function::UserView));
         // A system may have the name of an account.
         let is_person = admitted.authorised.is_none() || admitted.session().is_some();
+        let refresh_user = UserId::new(REFRESH_USER)?;
         let read = |state: State<'_>| {
             let team = state.0.team()?;
+            let administrators = if sees_accounts { state.0.administrators()? } else { Vec::new() };
+            let refresh = state.0.profile(&refresh_user)?.filter(|it| sees_accounts && !it.is_closed());
             let switched = team.switched.filter(|_| sees_accounts);
             Ok(message::TeamResponse {
                 small_team: team.small_team,
                 caller_is_administrator: is_person && state.0.is_administrator(&admitted.caller.user)?,
                 switched_by: switched.as_ref().map(|it| it.by.to_string()).unwrap_or_default(),
                 switched_at: switched.map(|it| it.at.rfc3339()).unwrap_or_default(),
-                administrators: if sees_accounts { administrators(state, admitted.at)? } else { Vec::new() },
+                administrators: shown(state, administrators, admitted.at)?,
+                refresh: shown(state, refresh, admitted.at)?.pop(),
                 audit: None,
             })
         };

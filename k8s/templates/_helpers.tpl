@@ -73,11 +73,39 @@
   {{- if $selector }}{{ $_ := set (first .) "nodeSelector" $selector }}{{ end -}}
 {{- end -}}
 
-{{/* Gives a pod the object store's credentials, CAs and network policy. Takes the pod's template. */}}
-{{- define "portcullis.s3" -}}
-  {{- $container := first .spec.containers -}}
-  {{- $_ := set .metadata.labels "portcullis/s3" "true" -}}
-  {{- include "portcullis.add" (list $container "envFrom" (dict "secretRef" (dict "name" "s3"))) -}}
-  {{- include "portcullis.add" (list $container "volumeMounts" (dict "name" "s3-ca" "mountPath" "/etc/ssl/certs" "readOnly" true)) -}}
-  {{- include "portcullis.add" (list .spec "volumes" (dict "name" "s3-ca" "configMap" (dict "name" "s3-ca"))) -}}
+{{/* Applies the patches that a kustomization has for an object's kind. Takes the root, the folder and the object. */}}
+{{- define "portcullis.patch" -}}
+  {{- $path := printf "%s/kustomization.yaml" (index . 1) -}}
+  {{- range ((first .).Files.Get $path | required (printf "%s is missing" $path) | fromYaml).patches -}}
+    {{- if eq (dig "target" "kind" "" .) (last $).kind -}}
+      {{- range fromYamlArray .patch }}{{ include "portcullis.operation" (list (last $) .) }}{{ end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* Applies one operation of a JSON patch (RFC 6902), except move and copy. Takes the object and the operation. */}}
+{{- define "portcullis.operation" -}}
+  {{- $op := last . -}}
+  {{- if not (has $op.op (list "add" "remove" "replace" "test")) }}{{ fail (printf "%s: cannot %s" $op.path $op.op) }}{{ end -}}
+  {{- $steps := list -}}
+  {{- range splitList "/" $op.path | rest }}{{ $steps = append $steps (. | replace "~1" "/" | replace "~0" "~") }}{{ end -}}
+  {{- /* A list cannot be changed in place, so the map that holds it is kept. */ -}}
+  {{- $at := first . }}{{ $holder := dict }}{{ $key := "" -}}
+  {{- range initial $steps -}}
+    {{- if kindIs "slice" $at }}{{ $at = index $at (atoi .) }}{{ else }}{{ $holder = $at }}{{ $key = . }}{{ $at = get $at . }}{{ end -}}
+  {{- end -}}
+  {{- $step := last $steps -}}
+  {{- if eq $op.op "test" -}}
+    {{- $found := index $at (ternary (atoi $step) $step (kindIs "slice" $at)) -}}
+    {{- if not (deepEqual $found $op.value) }}{{ fail (printf "%s is not %v" $op.path $op.value) }}{{ end -}}
+  {{- else if kindIs "slice" $at -}}
+    {{- $place := ternary (len $at) (atoi $step) (eq $step "-") -}}
+    {{- $new := ternary list (list $op.value) (eq $op.op "remove") -}}
+    {{- $after := slice $at (ternary $place (add1 $place) (eq $op.op "add")) | default list -}}
+    {{- $_ := set $holder $key (concat (slice $at 0 $place | default list) $new $after) -}}
+  {{- else if eq $op.op "remove" -}}
+    {{- $_ := unset $at $step -}}
+  {{- else -}}
+    {{- $_ := set $at $step $op.value -}}
+  {{- end -}}
 {{- end -}}

@@ -10,13 +10,15 @@
 
     {{- /* Placed like the nodes, because a volume stays where its first pod ran. */ -}}
     {{- $ofNode := ($.Files.Get "base/node/stateful-set.yaml" | replace "values: [node]" "values: [restore]" | fromYaml).spec.template.spec -}}
-    {{- $pod := ($.Files.Get "base/node/verify-backup.yaml" | fromYaml).spec.jobTemplate.spec.template -}}
+    {{- $verify := $.Files.Get "base/node/verify-backup.yaml" | fromYaml -}}
+    {{- if $values.s3.enabled }}{{ include "portcullis.patch" (list $ "s3" $verify) }}{{ end -}}
+    {{- $pod := $verify.spec.jobTemplate.spec.template -}}
     {{- $_ := unset $pod.spec "affinity" -}}
     {{- if $values.node.spread }}{{ $_ := merge $pod.spec (pick $ofNode "affinity" "topologySpreadConstraints") }}{{ end -}}
     {{- include "portcullis.place" (list $pod.spec $node) -}}
     {{- $_ := set $pod.metadata.labels "app.kubernetes.io/component" "restore" -}}
 
-    {{- $container := first $pod.spec.containers -}}
+    {{- $container := unset (first $pod.spec.containers) "env" -}}
     {{- $_ := mergeOverwrite $container (dict "name" "restore" "image" (include "portcullis.image" $) "resources" $values.node.resources) -}}
     {{- $_ := set $container "command" (list "portcullis-node" "restore" "apply") -}}
     {{- include "portcullis.replaceFlag" (list $container "--from" "/plan/plan.txt") -}}
@@ -30,7 +32,6 @@
       {{- include "portcullis.add" (list $container "volumeMounts" (dict "name" "old" "mountPath" "/old" "readOnly" true)) -}}
       {{- include "portcullis.add" (list $pod.spec "volumes" (dict "name" "old" "persistentVolumeClaim" (dict "claimName" . "readOnly" true))) -}}
     {{- end -}}
-    {{- if $values.s3.enabled }}{{ include "portcullis.s3" $pod }}{{ end -}}
     {{- $job := dict "apiVersion" "batch/v1" "kind" "Job" "metadata" (dict "name" (printf "restore-%s" $id)) "spec" (dict "backoffLimit" 1 "template" $pod) -}}
     {{- include "portcullis.print" (list $.Release.Namespace $job) -}}
   {{- end -}}

@@ -64,7 +64,6 @@ const GROUPS: &[(&str, &[&str])] = &[
             "founding",
             "pki",
             "authority",
-            "authority",
             "root-key",
         ],
     ),

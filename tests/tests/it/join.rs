@@ -217,6 +217,17 @@ fn certificates_renew_themselves_unless_their_holder_was_removed_or_revoked() {
     assert!(bob.json(&["pki", "renew"])["name"].as_str().unwrap().ends_with("/user/bob"));
     assert_ne!(text(&first.dir(), "admins/bob/identity.pem"), before);
     bob.json(&["whoami"]);
+    first.run(&["pki", "issue", "authority", "terminal", "CBP", "2404"]).ok();
+    let lane = tempfile::tempdir().unwrap();
+    let identity = ["pem", "key"].map(|kind| text(&first.dir(), &format!("authority/terminal-CBP-2404.{kind}")));
+    std::fs::write(lane.path().join("identity.pem"), identity.concat()).unwrap();
+    let mut context: serde_json::Value = serde_json::from_str(&text(&first.dir(), "admins/bob/context.json")).unwrap();
+    let (ca, identity) = (first.dir().join("authority/ca.pem"), lane.path().join("identity.pem"));
+    context["tls"] = json!({"ca": ca, "certificate": identity, "key": identity});
+    let file = lane.path().join("context.json");
+    std::fs::write(&file, context.to_string()).unwrap();
+    let renew = ["--context", file.to_str().unwrap(), "pki", "renew", "--from", &authority];
+    first.run(&renew).fails(7, &["is not renewed", "pki rotate"]);
     first.run(&["pki", "revoke", "authority", "user/bob"]).ok();
     bob.run(&["pki", "renew", "--from", &authority]).fails(7, &["was revoked"]);
     let list = text(&first.dir(), "authority/revoked.pem");

@@ -73,7 +73,7 @@ pub(crate) struct RenewArgs {
 /// The subcommand that is added to `pki`.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum OwnCommand {
-    /// Renew your own certificate, that of the context, at the cluster's authority.
+    /// Renew the context's certificate at the cluster's authority; for administrators.
     Renew {
         /// The authority [default: the one that the cluster names].
         #[arg(long, value_name = "HOST:PORT")]

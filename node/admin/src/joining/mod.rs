@@ -12,6 +12,7 @@ use futures_util::future::join_all;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::people::AccountState;
+use model::access::team::REFRESH_USER;
 use model::audit::event::{EventKind, Verdict};
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, NodeId, check_code, to_hex};
@@ -270,12 +271,14 @@ impl JoiningService {
         Ok(Released::without_record_data(message::RedeemJoinTokenResponse { node, address, site, members }))
     }
 
-    /// The cluster knows which nodes and users were removed. The authority itself knows what was revoked.
+    /// Only what `init` and `join` issue is renewed, so other certificates end when their issuer said. The cluster knows which
+    /// nodes and users were removed. The authority itself knows what was revoked.
     async fn judge_renewal(
         &self,
         admitted: &Admitted,
         request: message::AllowRenewalRequest,
     ) -> Result<Released<message::AllowRenewalResponse>, ApiError> {
+        const BY_HAND: &str = "the holder of the CA issues another with `portcullis pki rotate`";
         self.require_authority(admitted)?;
         let name: CertificateName = request.name.parse()?;
         let fault = match &name.bearer {
@@ -286,10 +289,17 @@ impl JoiningService {
             }
             Bearer::User(user) => {
                 let profile = self.shards.directory(admitted, |state| state.profile(user)).await?;
-                let is_active = profile.is_some_and(|it| matches!(it.state, AccountState::Active(_)));
-                (!is_active).then(|| format!("{user} has no active account"))
+                let is_administrator = self.shards.directory(admitted, |state| state.is_administrator(user)).await?;
+                if !profile.is_some_and(|it| matches!(it.state, AccountState::Active(_))) {
+                    Some(format!("{user} has no active account"))
+                } else if !is_administrator && user.as_str() != REFRESH_USER {
+                    Some(format!("{user} is not an administrator; {BY_HAND}"))
+                } else {
+                    None
+                }
             }
-            Bearer::Service(..) | Bearer::Terminal(..) | Bearer::Portal(_) => None,
+            Bearer::Service(..) | Bearer::Terminal(..) => Some(format!("it is a system's or a terminal's; {BY_HAND}")),
+            Bearer::Portal(_) => None,
         };
         if let Some(fault) = fault {
             return Err(Invalid::new("certificate", format!("is not renewed: {fault}")).into());

@@ -25,7 +25,7 @@ use model::base::codec::{self, Stored};
 use model::base::ids::{AgencyId, GroupId, OverrideId, RecordId, Token, UserId, from_hex, to_hex};
 use model::base::time::UnixMillis;
 use model::identity::number::NumberKey;
-use model::keys::data_key::{Bucket, may_be_destroyed};
+use model::keys::data_key::Bucket;
 use model::keys::seal::{AES_256_GCM, Scope, SealError, Sealed};
 use model::records::crossing::Crossing;
 use model::records::life::{Came, Life};
@@ -319,7 +319,7 @@ pub fn open_event(
     payload: Option<&Sealed>,
     now: UnixMillis,
 ) -> Result<Option<EventPayload>, ApiError> {
-    let destroyed = may_be_destroyed(UnixMillis(leaf.recorded_ms), now);
+    let destroyed = leaf.payload_may_be_destroyed(now);
     let damaged = |reason: String| ApiError::Internal(format!("audit leaf {}: {reason}", leaf.index));
     let plain = match payload.map(|sealed| keys.open(Scope::Event(leaf.header.id), sealed)) {
         None | Some(Err(SealError::UnknownKey(_))) if destroyed => return Ok(None),

@@ -188,7 +188,7 @@ fn disclosure(office: &mut Office, first: &str, second: &str) -> bool {
     let request =
         Command::RequestDisclosure(RequestDisclosure { record, content, text: sealed("text"), event: event() });
     let Outcome::Changed(case) = office.send_signed(first, first, request) else { return false };
-    let basis = Some(Basis { condition: 3, reference: "routine use A".into() });
+    let basis = Some(Basis { condition: 3, reference: "A".into() });
     office.send(second, Command::DecideDisclosure(DecideDisclosure { case: case.id, basis, event: event() })).is_none()
 }
 

@@ -176,7 +176,7 @@ impl Section {
     }
 
     /// The arguments of the section's program.
-    pub(super) fn arguments(&self, dir: &Path) -> Vec<OsString> {
+    pub(crate) fn arguments(&self, dir: &Path) -> Vec<OsString> {
         let mut arguments = Vec::from_iter(self.kind.words().iter().map(OsString::from));
         for setting in self.settings.iter().filter(|setting| !keys::OWN.contains(&setting.key.as_str())) {
             if let Value::Switch(on) = setting.value {

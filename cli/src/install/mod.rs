@@ -7,6 +7,7 @@ pub(crate) mod first_start;
 pub(crate) mod folder;
 pub(crate) mod init;
 pub(crate) mod keys;
+pub(crate) mod one_run;
 mod parse;
 pub(crate) mod ports;
 mod program;

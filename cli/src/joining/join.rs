@@ -1,6 +1,7 @@
 //! Turns a token and an empty folder into the folder of a new node. The key is written first and `portcullis.toml` last,
 //! so a join that is interrupted can be repeated, and only from this folder.
 
+use std::fs::File;
 use std::path::Path;
 
 use cli_base::error::CliError;
@@ -25,6 +26,7 @@ const PENDING_KEY: &str = "unfinished-join.key";
 const OWN_SPOOLS: [&str; 2] = ["node/spool-1", "node/spool-2"];
 /// Members that are tried for the first start. Each one that is down costs 10 s.
 const CONTACTS_MAX: usize = 5;
+const REPEAT: &str = "The token may be spent. Run the same command again in this folder: it alone can finish the join.";
 
 /// What the joiner chooses itself.
 pub(crate) struct Choices {
@@ -32,6 +34,8 @@ pub(crate) struct Choices {
     pub(crate) backup_place: Option<String>,
     /// None or two.
     pub(crate) spools: Vec<String>,
+    /// The only port to offer. None: the first of every free block.
+    pub(crate) api_port: Option<u16>,
 }
 
 /// The new node.
@@ -42,47 +46,80 @@ pub(crate) struct NewNode {
     pub(crate) port: Option<String>,
 }
 
-pub(crate) async fn run(dir: &Path, token: &Token, choices: &Choices) -> Result<NewNode, CliError> {
-    create_private(dir)?;
-    let folder = Folder(absolute(dir)?);
-    let (_lock, key_file) = (folder.lock()?, folder.0.join(PENDING_KEY));
-    let exists = |path: &Path| path.symlink_metadata().is_ok();
-    let is_repeat = exists(&key_file);
-    let occupied = [Some(folder.config()), (!is_repeat).then(|| folder.of(Kind::Node))];
-    if let Some(path) = occupied.into_iter().flatten().find(|path| exists(path)) {
-        let text = format!("{} exists, and is never overwritten; join in an empty folder", path.display());
-        return Err(CliError::Failed(text));
-    }
-    let (host, _) = split_address(&token.authority).ok_or_else(wire::unexpected)?;
-    let free_ports = Ports::free(host)?.iter().map(|ports| ports.api).collect();
-    if !is_repeat {
-        replace_secret(&key_file, new_key()?.serialize_pem().as_bytes())?;
-    }
-    let key = KeyPair::from_pem(&text_of(&key_file)?);
-    let key = key.map_err(|error| CliError::Failed(format!("{}: {error}", key_file.display())))?;
-    let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports };
-    let outcome = match wire::ask((token.authority.as_str(), &[token.ca_sha256][..]), None, &request).await {
-        Ok(Answer::Joined(joined)) => install(&folder, token, (&*joined, &key), choices).await,
-        Ok(_) => Err(wire::unexpected()),
-        Err(error) => Err(error),
-    };
-    match &outcome {
-        Err(error) if !wire::is_refusal(error) => {
-            note("The token may be spent. Run the same command again in this folder: it alone can finish the join.");
-        }
-        // The key may belong to an earlier token.
-        Err(_) if is_repeat => {}
-        _ => std::fs::remove_file(&key_file).map_err(|error| CliError::path(&key_file, error))?,
-    }
-    outcome
+/// A folder that has its credentials. Its node has not run, and its file is not written.
+pub(crate) struct Draft {
+    pub(crate) node: NewNode,
+    pub(crate) config: Config,
+    members: Vec<String>,
+    _lock: File,
 }
 
-async fn install(
+pub(crate) async fn run(dir: &Path, token: &Token, choices: &Choices) -> Result<NewNode, CliError> {
+    let draft = Draft::fetch(dir, token, choices).await?;
+    start_once(&draft.config, &draft.members).await.inspect_err(|_| note(REPEAT))?;
+    draft.finish()
+}
+
+impl Draft {
+    /// Spends the token.
+    pub(crate) async fn fetch(dir: &Path, token: &Token, choices: &Choices) -> Result<Self, CliError> {
+        create_private(dir)?;
+        let folder = Folder(absolute(dir)?);
+        let (lock, key_file) = (folder.lock()?, folder.0.join(PENDING_KEY));
+        let exists = |path: &Path| path.symlink_metadata().is_ok();
+        let is_repeat = exists(&key_file);
+        let occupied = [Some(folder.config()), (!is_repeat).then(|| folder.of(Kind::Node))];
+        if let Some(path) = occupied.into_iter().flatten().find(|path| exists(path)) {
+            let text = format!("{} exists, and is never overwritten; join in an empty folder", path.display());
+            return Err(CliError::Failed(text));
+        }
+        let (host, _) = split_address(&token.authority).ok_or_else(wire::unexpected)?;
+        let free_ports = match choices.api_port {
+            Some(port) => vec![port],
+            None => Ports::free(host)?.iter().map(|ports| ports.api).collect(),
+        };
+        if !is_repeat {
+            replace_secret(&key_file, new_key()?.serialize_pem().as_bytes())?;
+        }
+        let key = KeyPair::from_pem(&text_of(&key_file)?);
+        let key = key.map_err(|error| CliError::Failed(format!("{}: {error}", key_file.display())))?;
+        let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports };
+        let outcome = match wire::ask((token.authority.as_str(), &[token.ca_sha256][..]), None, &request).await {
+            Ok(Answer::Joined(joined)) => install(&folder, token, (&*joined, &key), choices).map(|config| {
+                let Joined { node, address, port, members, .. } = *joined;
+                let node = NewNode { node, address, port: Some(port).filter(|port| !port.is_empty()) };
+                Self { node, config, members, _lock: lock }
+            }),
+            Ok(_) => Err(wire::unexpected()),
+            Err(error) => Err(error),
+        };
+        match &outcome {
+            Err(error) if !wire::is_refusal(error) => note(REPEAT),
+            // A key that was there before may belong to an earlier token.
+            Err(_) if !is_repeat => {
+                std::fs::remove_file(&key_file).map_err(|error| CliError::path(&key_file, error))?
+            }
+            _ => {}
+        }
+        outcome
+    }
+
+    /// Writes the file, which ends the join.
+    pub(crate) fn finish(self) -> Result<NewNode, CliError> {
+        self.config.create().inspect_err(|_| note(REPEAT))?;
+        let key_file = self.config.dir.join(PENDING_KEY);
+        std::fs::remove_file(&key_file).map_err(|error| CliError::path(&key_file, error))?;
+        Ok(self.node)
+    }
+}
+
+/// Writes the credentials, and returns the configuration that names them.
+fn install(
     folder: &Folder,
     token: &Token,
     (joined, key): (&Joined, &KeyPair),
     choices: &Choices,
-) -> Result<NewNode, CliError> {
+) -> Result<Config, CliError> {
     let dir = folder.create(Kind::Node)?;
     write_identity(&dir.join(CERTIFICATE), &joined.certificate, key)?;
     write_atomically(&dir.join(CA), joined.ca.as_bytes())?;
@@ -97,11 +134,7 @@ async fn install(
             node.set(key, label.as_str());
         }
     }
-    let config = Config { dir: folder.0.clone(), context: None, sections: vec![node] };
-    start_once(&config, &joined.members).await?;
-    config.create()?;
-    let port = Some(joined.port.clone()).filter(|port| !port.is_empty());
-    Ok(NewNode { node: joined.node, address: joined.address.clone(), port })
+    Ok(Config { dir: folder.0.clone(), context: None, sections: vec![node] })
 }
 
 /// Gives a core node its backup place, and a port its spools.

@@ -56,7 +56,7 @@ pub(crate) async fn run(globals: &Globals, Command::Join(args): Command) -> Resu
     }
     let text = read_token(token, token_file.as_deref())?;
     let token = Token::parse(&text).map_err(|error| CliError::flag("token", error))?;
-    let node = join::run(&dir, &token, &Choices { backup_place, spools: spool_dir }).await?;
+    let node = join::run(&dir, &token, &Choices { backup_place, spools: spool_dir, api_port: None }).await?;
     globals.output.show(&node, |NewNode { node, address, .. }| {
         format!("This is node {node} at {address}. Run `portcullis serve` in {} to make it a member.", place(&dir))
     })

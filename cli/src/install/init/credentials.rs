@@ -56,7 +56,7 @@ struct Issuer<'a> {
     entropy: &'a SystemEntropy,
 }
 
-pub(super) async fn create(plan: &Plan<'_>, entropy: &SystemEntropy) -> Result<Made, CliError> {
+pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Made, CliError> {
     let Plan { options, folder, .. } = plan;
     let mut issuer = Issuer::new(plan, entropy)?;
     let node = Order { bearer: Bearer::Node(NodeId(NODE_ID)), hosts: options.hosts.clone(), days: RENEWED_DAYS };
@@ -102,7 +102,7 @@ pub(super) async fn create(plan: &Plan<'_>, entropy: &SystemEntropy) -> Result<M
 }
 
 impl<'a> Issuer<'a> {
-    fn new(plan: &Plan<'_>, entropy: &'a SystemEntropy) -> Result<Self, CliError> {
+    fn new(plan: &Plan, entropy: &'a SystemEntropy) -> Result<Self, CliError> {
         let Some(dir) = &plan.options.certificates else {
             let cluster = ClusterId(entropy.sixteen());
             let authority = Authority::create(&plan.folder.create(Kind::Authority)?, cluster, SystemClock.now())?;
@@ -157,7 +157,7 @@ fn names(dir: &Path, stem: &str) -> Result<Vec<CertificateName>, CliError> {
 }
 
 /// A key file that exists outside the folder is used as it is.
-async fn create_root_key(plan: &Plan<'_>, entropy: &SystemEntropy) -> Result<(), CliError> {
+async fn create_root_key(plan: &Plan, entropy: &SystemEntropy) -> Result<(), CliError> {
     let file = plan.path(Kind::Node, "key-file");
     if !file.exists() {
         let failed = |error: root_key::RootKeyError| CliError::Failed(format!("root key: {error}"));
@@ -197,7 +197,7 @@ fn self_signed(hosts: &[String], certificate: &Path, key_file: &Path) -> Result<
 }
 
 /// Its paths are relative, so that the folder can be handed over.
-fn context(plan: &Plan<'_>, user: &str, station: &str) -> Context {
+fn context(plan: &Plan, user: &str, station: &str) -> Context {
     Context {
         endpoints: vec![plan.node.clone()],
         user: user.to_string(),
@@ -214,7 +214,7 @@ fn context(plan: &Plan<'_>, user: &str, station: &str) -> Context {
     }
 }
 
-fn write_context(plan: &Plan<'_>, dir: &Path, context: &Context) -> Result<(), CliError> {
+fn write_context(plan: &Plan, dir: &Path, context: &Context) -> Result<(), CliError> {
     let file = dir.join(CONTEXT);
     write_atomically(&file, context.to_text()?.as_bytes())?;
     if let Ok(certificate) = read(plan.folder.of(Kind::Portal).join("https.pem")) {

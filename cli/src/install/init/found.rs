@@ -19,9 +19,8 @@ use model::base::time::{Clock, Entropy};
 use model::cluster::level::Level;
 use model::crypto::certificate::CertificateName;
 
-use super::credentials::Made;
 use super::plan::{NODE_ID, Plan};
-use super::{Administrator, Person, REFRESH_USER};
+use super::{Administrator, Draft, Person, REFRESH_USER};
 use crate::child::Signals;
 use crate::context::Context;
 use crate::founding::{Agency, Founder, Founding, Role};
@@ -35,23 +34,18 @@ use crate::{founders, signing_key};
 const INVITATION: &str = "invitation.txt";
 
 /// Returns the administrators, then the further founders. The node has stopped by then, whatever the result.
-pub(super) async fn cluster(plan: &Plan<'_>, made: &Made, entropy: &SystemEntropy) -> Result<Vec<Person>, CliError> {
-    let founding = founding(plan, made.cluster)?;
+pub(super) async fn cluster(draft: &Draft) -> Result<Vec<Person>, CliError> {
+    let Draft { plan, entropy, .. } = draft;
     // The secret is never stored.
     let secret = to_hex(&[entropy.sixteen(), entropy.sixteen()].concat());
     let digest = plan.folder.of(Kind::Node).join("founding.digest");
     write_atomically(&digest, to_hex(&Ceremony::signed(secret.as_bytes()).digest).as_bytes())?;
-    let flags = [
-        format!("--cluster-id={}", made.cluster),
-        format!("--initial-members={NODE_ID}={}", plan.node),
-        format!("--records-groups={}", plan.options.records_groups),
-        format!("--founding-file={}", digest.display()),
-    ];
+    let flags = founding_flags(draft.cluster(), &plan.node, plan.options.records_groups, &digest);
     let mut signals = Signals::new()?;
     let mut node = FirstStart::begin(&plan.config, &flags).await?;
     let steps = async {
         node.ready().await?;
-        set_up(plan, &founding, &secret, entropy).await
+        draft.found(&secret).await
     };
     let people = tokio::select! {
         people = Box::pin(steps) => people,
@@ -64,8 +58,18 @@ pub(super) async fn cluster(plan: &Plan<'_>, made: &Made, entropy: &SystemEntrop
     Ok(people)
 }
 
-fn founding(plan: &Plan<'_>, cluster: ClusterId) -> Result<Founding, CliError> {
-    let options = plan.options;
+/// The flags with which the node at an address starts a cluster. `digest` is the file with that of the founding secret.
+pub(crate) fn founding_flags(cluster: ClusterId, node: &str, records_groups: u16, digest: &Path) -> [String; 4] {
+    [
+        format!("--cluster-id={cluster}"),
+        format!("--initial-members={NODE_ID}={node}"),
+        format!("--records-groups={records_groups}"),
+        format!("--founding-file={}", digest.display()),
+    ]
+}
+
+fn founding(plan: &Plan, cluster: ClusterId) -> Result<Founding, CliError> {
+    let options = &plan.options;
     let national = Vec::from_iter(options.administrators.iter().map(|it| it.user.clone()));
     let mut all = Vec::new();
     // Each is the control officer of the one before.
@@ -119,18 +123,19 @@ fn refresh_account(station: &str, control_officer: &str) -> Founder {
 }
 
 /// The holder's own context keeps asking for the banner.
-fn client_of(dir: &Path) -> Result<Client, CliError> {
+pub(super) fn client_of(dir: &Path) -> Result<Client, CliError> {
     let file = dir.join(CONTEXT);
     let (acknowledges, deadline_ms) = (Some(to_hex(&banner_digest())), Some(DEADLINE_MAX_MS));
     Context { acknowledges, deadline_ms, ..Context::read(&file)? }.client(&file)
 }
 
-async fn set_up(
-    plan: &Plan<'_>,
-    founding: &Founding,
+pub(super) async fn set_up(
+    plan: &Plan,
+    cluster: ClusterId,
     secret: &str,
     entropy: &SystemEntropy,
 ) -> Result<Vec<Person>, CliError> {
+    let founding = founding(plan, cluster)?;
     let national = &founding.agency.national_control_officers;
     let (first, second) = (client_of(&plan.folder.admin(&national[0]))?, client_of(&plan.folder.admin(&national[1]))?);
     first.found(founding.to_message()?, secret.as_bytes()).await?;
@@ -164,7 +169,7 @@ async fn set_up(
 }
 
 /// Without a portal there is no link, and the founder uses the certificate.
-async fn enrol(plan: &Plan<'_>, by: &Client, founder: &Founder, entropy: &SystemEntropy) -> Result<Person, CliError> {
+async fn enrol(plan: &Plan, by: &Client, founder: &Founder, entropy: &SystemEntropy) -> Result<Person, CliError> {
     let (user, dir) = (founder.user.clone(), plan.folder.admin(&founder.user));
     let mut link = None;
     if let Some(portal) = plan.config.section(Kind::Portal).and_then(sections::url) {
@@ -181,10 +186,17 @@ async fn enrol(plan: &Plan<'_>, by: &Client, founder: &Founder, entropy: &System
     Ok(Person { user, context: dir.join(CONTEXT), signing_key: dir.join(SIGNING_KEY), link })
 }
 
-async fn set_profile(first: &Client, second: &Client, small_team: bool) -> Result<(), CliError> {
-    let bundle = Some(Bundle::Profile(v1::ProposedProfile { small_team }));
-    let id = first.propose(v1::ProposeRequest { request_id: String::new(), bundle }).await?.id;
+pub(crate) async fn set_profile(first: &Client, second: &Client, small_team: bool) -> Result<(), CliError> {
+    enact(first, second, Bundle::Profile(v1::ProposedProfile { small_team })).await
+}
+
+/// One administrator proposes a bundle, and the other's approval must make it take effect.
+pub(crate) async fn enact(first: &Client, second: &Client, bundle: Bundle) -> Result<(), CliError> {
+    let id = first.propose(v1::ProposeRequest { request_id: String::new(), bundle: Some(bundle) }).await?.id;
     let text = second.get_proposal(v1::GetProposalRequest { id: id.clone() }).await?.proposal.unwrap_or_default().text;
-    second.approve_proposal(v1::ApproveProposalRequest { request_id: String::new(), id, text }).await?;
-    Ok(())
+    let done = second.approve_proposal(v1::ApproveProposalRequest { request_id: String::new(), id, text }).await?;
+    match done.change.as_str() {
+        "approved" => Ok(()),
+        _ => Err(CliError::Failed(format!("the proposal {} needs more than the two administrators", done.id))),
+    }
 }

@@ -14,15 +14,18 @@ use std::path::{Path, PathBuf};
 use cli_base::error::CliError;
 use cli_base::files::write_atomically;
 use cli_base::system::{SystemClock, SystemEntropy};
+use client::Client;
 use model::base::ids::ClusterId;
 use model::base::time::Clock;
 use serde::Serialize;
 
+pub(crate) use found::{enact, founding_flags, set_profile};
 pub(crate) use options::{Administrator, Options, REFRESH_USER};
 
-use super::config::{Kind, absolute};
+use super::config::{Config, Kind, absolute};
 use super::folder::{ADMINS, Folder, create_private};
 use super::sections;
+use credentials::Made;
 use plan::Plan;
 
 const UNFINISHED: &str = "portcullis.toml.unfinished";
@@ -56,6 +59,51 @@ pub(crate) struct Person {
     pub(crate) link: Option<String>,
 }
 
+/// An installation that has its credentials. Its node has not run, and its file is not written.
+pub(crate) struct Draft {
+    plan: Plan,
+    made: Made,
+    entropy: SystemEntropy,
+}
+
+impl Draft {
+    /// For a caller that runs the node itself, in a folder that is new.
+    pub(crate) async fn new(options: &Options) -> Result<Self, CliError> {
+        check(options)?;
+        Self::of(Plan::new(options, Folder(absolute(&options.dir)?))?).await
+    }
+
+    async fn of(plan: Plan) -> Result<Self, CliError> {
+        let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
+        let made = credentials::create(&plan, &entropy).await?;
+        for key in ["backup-dir", "archive", "archive-copy"] {
+            if let Some(dir) = plan.config.path(Kind::Node, key).filter(|place| place.is_absolute()) {
+                create_private(&dir)?;
+            }
+        }
+        Ok(Self { plan, made, entropy })
+    }
+
+    pub(crate) fn cluster(&self) -> ClusterId {
+        self.made.cluster
+    }
+
+    pub(crate) fn config(&self) -> &Config {
+        &self.plan.config
+    }
+
+    /// Founds the cluster, whose node was started with [`founding_flags`] for this secret and is ready. Returns the
+    /// administrators, then the further founders.
+    pub(crate) async fn found(&self, secret: &str) -> Result<Vec<Person>, CliError> {
+        found::set_up(&self.plan, self.cluster(), secret, &self.entropy).await
+    }
+
+    /// A client of an administrator or a further founder.
+    pub(crate) fn client(&self, user: &str) -> Result<Client, CliError> {
+        found::client_of(&self.plan.folder.admin(user))
+    }
+}
+
 /// Fails if the options are wrong or the folder is taken. It changes nothing.
 pub(crate) fn check(options: &Options) -> Result<(), CliError> {
     options.check(SystemClock.now())?;
@@ -76,7 +124,7 @@ pub(crate) async fn init(options: &Options) -> Result<Founded, CliError> {
     }
     let unfinished = folder.0.join(UNFINISHED);
     write_atomically(&unfinished, plan.config.to_text().as_bytes())?;
-    match create(&plan).await {
+    match create(plan).await {
         Ok(founded) => {
             let rename = || {
                 std::fs::rename(&unfinished, folder.config())?;
@@ -94,16 +142,11 @@ pub(crate) async fn init(options: &Options) -> Result<Founded, CliError> {
     }
 }
 
-async fn create(plan: &Plan<'_>) -> Result<Founded, CliError> {
-    let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
-    let Plan { options, config, .. } = plan;
-    let made = credentials::create(plan, &entropy).await?;
-    for key in ["backup-dir", "archive", "archive-copy"] {
-        if let Some(dir) = config.path(Kind::Node, key).filter(|place| place.is_absolute()) {
-            create_private(&dir)?;
-        }
-    }
-    let mut administrators = found::cluster(plan, &made, &entropy).await?;
+async fn create(plan: Plan) -> Result<Founded, CliError> {
+    let draft = Draft::of(plan).await?;
+    let mut administrators = found::cluster(&draft).await?;
+    let Draft { plan, made, .. } = draft;
+    let Plan { options, config, .. } = &plan;
     let founders = administrators.split_off(options.administrators.len());
     Ok(Founded {
         config: plan.folder.config(),

@@ -15,8 +15,8 @@ use crate::install::sections;
 pub(super) const NODE_ID: u64 = 1;
 
 /// A checked configuration, with what the later steps need to know of it.
-pub(super) struct Plan<'a> {
-    pub(super) options: &'a Options,
+pub(super) struct Plan {
+    pub(super) options: Options,
     pub(super) folder: Folder,
     pub(super) config: Config,
     /// The node's address.
@@ -24,8 +24,8 @@ pub(super) struct Plan<'a> {
     pub(super) level: Level,
 }
 
-impl<'a> Plan<'a> {
-    pub(super) fn new(options: &'a Options, folder: Folder) -> Result<Self, CliError> {
+impl Plan {
+    pub(super) fn new(options: &Options, folder: Folder) -> Result<Self, CliError> {
         let host = options.host();
         let ports = match options.ports {
             Some(ports) => ports,
@@ -65,7 +65,7 @@ impl<'a> Plan<'a> {
         }
         let context = options.administrators.first().map(|first| Path::new(ADMINS).join(&first.user).join(CONTEXT));
         let config = Config { dir: folder.0.clone(), context, sections: all }.checked()?;
-        Ok(Self { options, folder, config, node: listen, level })
+        Ok(Self { options: options.clone(), folder, config, node: listen, level })
     }
 
     /// The path that a required key names.

@@ -30,11 +30,11 @@ use crate::witness::Witness;
 
 const FORMAT: u32 = 1;
 /// Where its nodes listen.
-const LOCAL: &str = "127.0.0.1";
+pub(super) const LOCAL: &str = "127.0.0.1";
 /// How long certificates of a playground are good.
 pub(super) const CERTIFICATE_DAYS: u64 = 365;
 /// Witnesses of its audit log.
-const WITNESSES: usize = 2;
+pub(super) const WITNESSES: usize = 2;
 /// Longest path of a unix socket, with a margin below what every system takes.
 const SOCKET_PATH_MAX: usize = 100;
 
@@ -74,10 +74,23 @@ pub struct NodeLayout {
     pub id: u64,
     pub grpc: String,
     pub http: String,
-    /// Added later: it is not among the members that the cluster began with.
+    /// Added later: it is not among the nodes of the playground's first start.
     pub joined: bool,
     #[serde(default)]
     pub site: Site,
+}
+
+impl NodeLayout {
+    /// A node that will join, on free ports that are not reserved.
+    pub(super) fn added(
+        id: u64,
+        site: Site,
+        reserved: &dyn Fn(u16) -> bool,
+        entropy: &dyn Entropy,
+    ) -> Result<Self, CliError> {
+        let ports = ports::choose_except(2, reserved, entropy).map_err(|error| CliError::io("free ports", error))?;
+        Ok(Self { id, grpc: local(ports[0]), http: local(ports[1]), joined: true, site })
+    }
 }
 
 /// Where a node is said to stand.
@@ -161,6 +174,13 @@ impl Dir {
 impl Layout {
     /// A new cluster with free ports; its key is written here, before anything could be sealed with another.
     pub fn create(dir: &Dir, nodes: u64, records_groups: u16, entropy: &dyn Entropy) -> Result<Self, CliError> {
+        let layout = Self::unsaved(nodes, records_groups, entropy)?;
+        layout.save_with_secrets(dir, entropy)?;
+        Ok(layout)
+    }
+
+    /// A new cluster with free ports. Nothing is written.
+    pub(crate) fn unsaved(nodes: u64, records_groups: u16, entropy: &dyn Entropy) -> Result<Self, CliError> {
         let wanted = nodes as usize * 2 + WITNESSES;
         let ports = ports::choose(wanted, entropy).map_err(|error| CliError::io("free ports", error))?;
         let (witnesses, ports) = ports.split_at(WITNESSES);
@@ -177,7 +197,7 @@ impl Layout {
             .collect();
         let (cluster_id, plain_text) = (ClusterId(entropy.sixteen()), false);
         let rate_factor = RATE_FACTOR;
-        let layout = Self {
+        Ok(Self {
             format: FORMAT,
             backups: false,
             cluster_id,
@@ -186,13 +206,16 @@ impl Layout {
             witnesses,
             plain_text,
             rate_factor,
-        };
+        })
+    }
+
+    /// Saves a new cluster that `init` does not found, with its key and its founding secret.
+    pub(crate) fn save_with_secrets(&self, dir: &Dir, entropy: &dyn Entropy) -> Result<(), CliError> {
         let mut key = [0; 32];
         entropy.fill(&mut key);
         write_secret(&dir.key(), &(to_hex(&key) + "\n"))?;
         make_secret(&dir.founding_secret(), &dir.founding_digest(), entropy)?;
-        layout.save(dir)?;
-        Ok(layout)
+        self.save(dir)
     }
 
     /// The cluster of a directory, if there is one.
@@ -267,8 +290,7 @@ impl Layout {
     /// Takes in a node that will join.
     pub fn add(&mut self, id: u64, site: Site, entropy: &dyn Entropy) -> Result<NodeLayout, CliError> {
         let reserved = |port| self.nodes.iter().any(|node| [&node.grpc, &node.http].contains(&&local(port)));
-        let ports = ports::choose_except(2, &reserved, entropy).map_err(|error| CliError::io("free ports", error))?;
-        let node = NodeLayout { id, grpc: local(ports[0]), http: local(ports[1]), joined: true, site };
+        let node = NodeLayout::added(id, site, &reserved, entropy)?;
         self.nodes.push(node.clone());
         Ok(node)
     }

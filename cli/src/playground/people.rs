@@ -1,7 +1,10 @@
-//! The people of a playground: an agency with everybody whom its commands take, founded when the cluster first serves.
+//! The sample users of a playground: an agency with everybody whom its commands take.
+
+use std::collections::BTreeSet;
 
 use cli_base::error::CliError;
 use model::access::function::Function;
+use model::access::team::BuiltInRole;
 use model::base::ids::{ClusterId, UserId};
 use model::base::time::UnixMillis;
 use model::cluster::level::Level;
@@ -11,13 +14,18 @@ use crate::founding::{Agency, Founder, Founding, Role};
 
 pub const AGENCY: &str = "CBP";
 pub const STATION: &str = "2404";
+pub(super) const AGENCY_NAME: &str = "U.S. Customs and Border Protection (playground)";
+pub(super) const DATASETS: [&str; 5] = ["tecs", "apis", "niis", "bci", "seacats"];
+/// Both are national control officers. The first keeps every other sample account, and the second keeps the first.
+pub(super) const CONTROL_OFFICERS: [&str; 2] = ["control-officer", "control-officer-2"];
+pub(super) const SUPERVISOR: &str = "supervisor";
 
 /// Somebody with a certificate, a context and an account of his own.
 pub struct Person {
     pub user: &'static str,
     /// For the portal's sign-in page.
     pub description: &'static str,
-    category: &'static str,
+    pub(super) category: &'static str,
     /// Why he asks.
     pub purpose: &'static str,
     /// What his role carries, by what it is for.
@@ -33,6 +41,48 @@ impl Person {
     /// The duties that a context file lists. Released clients refuse a file that names a function they do not know.
     pub fn listed_duties(&self) -> Vec<Function> {
         self.duties().into_iter().filter(|it| Level::of_function(*it) < Level::CASES).collect()
+    }
+
+    pub(super) fn name(&self) -> String {
+        format!("Playground {}", self.user)
+    }
+
+    pub(super) fn control_officer(&self) -> &'static str {
+        CONTROL_OFFICERS[usize::from(self.user == CONTROL_OFFICERS[0])]
+    }
+
+    pub(super) fn supervisors(&self) -> Vec<String> {
+        let has_one = self.user != SUPERVISOR && !CONTROL_OFFICERS.contains(&self.user);
+        Vec::from_iter(has_one.then(|| SUPERVISOR.to_string()))
+    }
+
+    pub(super) fn queries_ncic(&self) -> bool {
+        NCIC_USERS.contains(&self.user)
+    }
+
+    /// The built-in roles that lie within the duties, and the duties beyond them. Those are listed, and not computed, so
+    /// that a function which a built-in role loses is missing here too.
+    fn jobs(&self) -> (&'static [BuiltInRole], Vec<Function>) {
+        match self.user {
+            "officer" => (&[BuiltInRole::Officer], OFFICER_BEYOND_JOB.concat()),
+            // The built-in supervisor also requests and approves accounts and handles redress, which others do here.
+            SUPERVISOR => (&[BuiltInRole::SecondaryOfficer, BuiltInRole::Analyst], SUPERVISOR_BEYOND_JOBS.concat()),
+            "administrator" => (&[BuiltInRole::Operator], Vec::new()),
+            "auditor" => (&[BuiltInRole::Auditor], Vec::new()),
+            _ => (&[], self.duties()),
+        }
+    }
+
+    /// The role for the duties beyond the built-in roles. It has the user's name, unless a built-in role has that.
+    fn own_role(&self) -> Option<Role> {
+        let prefix = if BuiltInRole::of_id(self.user).is_some() { "playground-" } else { "" };
+        let (_, functions) = self.jobs();
+        (!functions.is_empty()).then(|| Role { id: format!("{prefix}{}", self.user), functions })
+    }
+
+    /// The roles in a playground that `init` founds, without that of the NCIC.
+    pub(super) fn role_ids(&self) -> Vec<String> {
+        self.jobs().0.iter().map(ToString::to_string).chain(self.own_role().map(|role| role.id)).collect()
     }
 }
 
@@ -62,8 +112,18 @@ const REDRESS: &[&[Function]] = &[
 const RETENTION: &[&[Function]] = &[&[RetentionManage, LegalHold, RecordView, RecordList]];
 const OTHERS: &[Function] = &[LookoutApprove, Print, RedressCase, RetentionManage, ManifestSubmit, ManifestView];
 
+const OFFICER_BEYOND_JOB: &[&[Function]] = &[
+    &[SubjectQuery, BatchVetting, RecordHistory, RecordList, MatchingCompare],
+    &[RecordCreate, RecordUpdate, RecordRemove, Print],
+    WRITING,
+    IMPORTING,
+    DISCLOSING,
+    CASE_WORK,
+];
+const SUPERVISOR_BEYOND_JOBS: &[&[Function]] = &[APPROVING, &[OverrideEnd, CaseApprove, LegalHold, ManifestSubmit]];
+
 /// A role of its own, because anyone who holds `ncic-query` without a certification loses all access.
-const NCIC_ROLE: &str = "ncic";
+pub(super) const NCIC_ROLE: &str = "ncic";
 const NCIC_USERS: [&str; 2] = ["officer", "supervisor"];
 
 /// What control officers of a playground may assign, and so must hold (R21).
@@ -194,39 +254,51 @@ pub fn everyone() -> impl Iterator<Item = &'static Person> {
     PEOPLE.iter().take_while(precedes).chain(&BACK_OFFICE).chain(PEOPLE.iter().skip_while(precedes))
 }
 
+/// The roles that the sample users need besides the built-in ones.
+pub(super) fn own_roles() -> Vec<Role> {
+    everyone().filter_map(Person::own_role).chain([ncic_role()]).collect()
+}
+
+fn ncic_role() -> Role {
+    Role { id: NCIC_ROLE.into(), functions: vec![NcicQuery] }
+}
+
+/// What the sample control officers may assign.
+pub(super) fn assignable() -> BTreeSet<Function> {
+    ASSIGNED.concat().into_iter().collect()
+}
+
 /// A day before now, so that investigation and course have been passed when the ceremony is held.
-fn yesterday(now: UnixMillis) -> String {
+pub(super) fn yesterday(now: UnixMillis) -> String {
     now.before(24 * 60 * 60 * 1_000).day().map(|day| day.to_string()).unwrap_or_default()
 }
 
-/// What the ceremony is held with; `key` gives the public signing key of a person.
+/// What the ceremony is held with where `init` does not found the cluster: every sample user is a founder, with one role
+/// of the same name. `key` gives the public signing key of a person.
 pub fn founding(
     cluster: ClusterId,
     (now, level): (UnixMillis, Level),
     key: impl Fn(&str) -> Result<String, CliError>,
 ) -> Result<Founding, CliError> {
     let day = yesterday(now);
-    let officer = "control-officer";
     let available = |mut functions: Vec<Function>| {
         functions.retain(|function| Level::of_function(*function) <= level);
         functions
     };
     let founder = |person: &Person| -> Result<Founder, CliError> {
-        let control = person.category == officer;
-        let above = if person.user == officer { "control-officer-2" } else { officer };
-        let supervisor = (person.user != "supervisor" && !control).then(|| "supervisor".to_string());
-        let ncic = NCIC_USERS.contains(&person.user).then_some(NCIC_ROLE);
+        let control = CONTROL_OFFICERS.contains(&person.user);
+        let ncic = person.queries_ncic().then_some(NCIC_ROLE);
         Ok(Founder {
             user: person.user.to_string(),
-            name: format!("Playground {}", person.user),
+            name: person.name(),
             category: person.category.to_string(),
             roles: [person.user].into_iter().chain(ncic).map(String::from).collect(),
             stations: vec![STATION.to_string()],
-            datasets: ["tecs", "apis", "niis", "bci", "seacats"].map(String::from).into(),
+            datasets: DATASETS.map(String::from).into(),
             certificates: vec![CertificateName::user(cluster, UserId::new(person.user)?).to_string()],
             signing_key: key(person.user)?,
-            control_officer: above.to_string(),
-            supervisors: supervisor.into_iter().collect(),
+            control_officer: person.control_officer().to_string(),
+            supervisors: person.supervisors(),
             assigns: if control { available(ASSIGNED.concat()) } else { Vec::new() },
             investigation: "bi".to_string(),
             investigation_completed: day.clone(),
@@ -239,10 +311,26 @@ pub fn founding(
     Ok(Founding {
         agency: Agency {
             id: AGENCY.to_string(),
-            name: "U.S. Customs and Border Protection (playground)".to_string(),
-            national_control_officers: vec![officer.to_string(), "control-officer-2".to_string()],
+            name: AGENCY_NAME.to_string(),
+            national_control_officers: CONTROL_OFFICERS.map(String::from).into(),
         },
-        roles: everyone().map(role).chain([Role { id: NCIC_ROLE.into(), functions: vec![NcicQuery] }]).collect(),
+        roles: everyone().map(role).chain([ncic_role()]).collect(),
         founders: everyone().map(founder).collect::<Result<_, _>>()?,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_roles_of_each_sample_user_add_up_to_the_released_duties() {
+        for person in everyone() {
+            let (jobs, beyond) = person.jobs();
+            let built_in = BTreeSet::from_iter(jobs.iter().flat_map(|job| job.functions()));
+            assert!(beyond.iter().all(|function| !built_in.contains(function)), "{}", person.user);
+            let held = BTreeSet::from_iter(built_in.into_iter().chain(beyond));
+            assert_eq!(held, BTreeSet::from_iter(person.duties()), "{}", person.user);
+        }
+    }
 }

@@ -3,10 +3,18 @@
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_millis(25);
 
 /// Whether `GET /readyz` answers 200.
 pub async fn is_ready(http: &str) -> bool {
     answers(http, "/readyz").await
+}
+
+/// Waits until a node serves, however long that takes.
+pub(super) async fn until_ready(http: &str) {
+    while !is_ready(http).await {
+        tokio::time::sleep(LOOK_EVERY).await;
+    }
 }
 
 /// Whether a `GET` of this path answers 200.

@@ -17,12 +17,16 @@ pub(super) async fn advance(dir: &Dir) -> Result<bool, CliError> {
         None => context.client(&dir.context())?,
     };
     let placement = client.placement_status().await?;
-    if placement.state == "none" && placement.nodes.iter().all(|node| node.alive) {
+    // Joining also leaves a placement that was reached.
+    if placement.state == "reached" && client.shares().await?.partial {
+        return Ok(true);
+    }
+    if placement.state != "under-way" && placement.nodes.iter().all(|node| node.alive) {
         let known = client.upgrade_status().await?.nodes;
         if known.iter().any(|node| (1..u32::from(Level::SHARDS.0)).contains(&node.level)) {
             return Ok(true);
         }
         client.rebalance(v1::RebalanceRequest::default()).await?;
     }
-    Ok(placement.state == "reached")
+    Ok(false)
 }

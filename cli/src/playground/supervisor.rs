@@ -22,7 +22,9 @@ use super::node::{Exited, Running, arguments, log_tail};
 use super::people::founding;
 use super::probe::is_ready;
 use super::ready::{Ready, ReadyNode, WithWeb};
+use super::setup::Setup;
 use super::web::Web;
+use super::{folders, joiners};
 use crate::child::{Backoff, Signals};
 use crate::context::Context;
 use crate::signing_key;
@@ -62,6 +64,8 @@ pub struct Supervisor {
     generation: u64,
     serves: bool,
     is_founded: bool,
+    /// Whether its [`Setup`] is under way.
+    is_installing: bool,
     /// Whether it is ready only after a rebalance.
     rebalances: bool,
     exited: mpsc::UnboundedSender<Exited>,
@@ -78,7 +82,7 @@ struct Waiting {
 
 /// Runs a playground until a signal ends it.
 pub async fn run(settings: Settings, requests: mpsc::Receiver<Asked>) -> Result<(), CliError> {
-    run_for(settings, Web::default(), requests, None, false).await
+    run_for(settings, Web::default(), requests, None, None, false).await
 }
 
 /// The same for a command that uses it: `owner` is sent the context's path, and ends the playground by closing.
@@ -87,6 +91,7 @@ pub(crate) async fn run_for(
     web: Web,
     mut requests: mpsc::Receiver<Asked>,
     owner: Option<mpsc::Sender<PathBuf>>,
+    setup: Option<Setup>,
     rebalances: bool,
 ) -> Result<(), CliError> {
     let mut signals = Signals::new()?;
@@ -101,6 +106,7 @@ pub(crate) async fn run_for(
         pauses: BTreeMap::new(),
         generation: 0,
         is_founded: false,
+        is_installing: setup.is_some(),
         rebalances,
         serves: false,
         exited,
@@ -109,8 +115,9 @@ pub(crate) async fn run_for(
     };
     playground.remove_ready_file();
     let started = Instant::now();
-    let witnesses = playground.start_witnesses().await;
-    let mut result = witnesses.and_then(|()| playground.start_all());
+    let mut result = playground.start_all().await;
+    let (to_start, mut joined) = mpsc::unbounded_channel();
+    let mut setup = OptionFuture::from(setup.map(|setup| Box::pin(setup.run(to_start, rebalances))));
     let mut probe = tokio::time::interval(PROBE_EVERY);
     probe.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     while result.is_ok() {
@@ -119,11 +126,17 @@ pub(crate) async fn run_for(
             Some(()) = OptionFuture::from(owner.as_ref().map(mpsc::Sender::closed)) => break,
             Some(exit) = exits.recv() => playground.ended(exit),
             Some(id) = due.recv() => { playground.restart_by_itself(id); Ok(()) }
+            Some(node) = joined.recv() => playground.start(&node).map(drop),
+            Some(installed) = &mut setup, if playground.is_installing => {
+                (playground.is_installing, playground.is_founded) = (false, true);
+                probe.reset_immediately();
+                installed
+            }
             Some((request, reply)) = requests.recv() => {
-                playground.meet(Waiting { request, reply, since: Instant::now() });
+                playground.meet(Waiting { request, reply, since: Instant::now() }).await;
                 Ok(())
             }
-            Some(waiting) = waiting.recv() => { playground.meet(waiting); Ok(()) }
+            Some(waiting) = waiting.recv() => { playground.meet(waiting).await; Ok(()) }
             _ = probe.tick(), if !playground.serves => playground.check(started, owner.as_ref()).await,
         };
     }
@@ -147,26 +160,34 @@ impl Supervisor {
         Ok(())
     }
 
-    fn start_all(&mut self) -> Result<(), CliError> {
-        for node in self.settings.layout.nodes.clone() {
-            self.start(&node)?;
+    /// Starts the witnesses, the nodes that have an identity, and the portal.
+    async fn start_all(&mut self) -> Result<(), CliError> {
+        self.start_witnesses().await?;
+        let mut present = self.settings.layout.clone();
+        present.nodes.retain(|node| !self.is_installing || node.id == folders::FIRST);
+        for node in &present.nodes {
+            self.start(node)?;
         }
-        Ok(())
+        let Settings { dir, layout, control, entropy, .. } = &self.settings;
+        if self.is_installing {
+            // The sample users' credentials are made while the first node starts.
+            layout.write_contexts(dir, &present.authority(dir, SystemClock.now(), entropy)?, control)?;
+        }
+        self.web.start_portal(dir, layout, *entropy).await
     }
 
     fn start(&mut self, node: &NodeLayout) -> Result<u32, CliError> {
         let Settings { dir, layout, program, .. } = &self.settings;
-        let join = node.joined.then(|| {
-            // Any node of the cluster will do; one that runs answers at once.
-            let others = || layout.nodes.iter().filter(|other| other.id != node.id && !other.joined);
-            let other = others().find(|other| self.running.contains_key(&other.id)).or_else(|| others().next());
-            other.map(|other| other.grpc.clone()).unwrap_or_default()
-        });
+        // Any node of the cluster will do; one that runs answers at once.
+        let others = || layout.initial().filter(|other| other.id != node.id);
+        let running = others().find(|other| self.running.contains_key(&other.id));
+        let contact = running.or_else(|| others().find(|_| !self.is_installing)).map(|other| other.grpc.as_str());
         if layout.backups {
             std::fs::create_dir_all(dir.backups(node.id))
                 .map_err(|error| CliError::path(&dir.backups(node.id), error))?;
         }
-        let mut arguments = arguments(dir, layout, node, join.as_deref());
+        let direct = || arguments(dir, layout, node, node.joined.then(|| contact.unwrap_or_default()));
+        let mut arguments = folders::arguments(dir, layout, node, contact)?.unwrap_or_else(direct);
         arguments.extend(self.web.node_argument());
         self.generation += 1;
         let running = Running::start_among(
@@ -221,7 +242,7 @@ impl Supervisor {
     }
 
     /// Answers a request. A node that is to be restarted may be dying, which is heard a moment after it was killed.
-    fn meet(&mut self, waiting: Waiting) {
+    async fn meet(&mut self, waiting: Waiting) {
         let Waiting { request, reply, since } = &waiting;
         let runs = matches!(request, Request::RestartNode { id } if self.running.contains_key(id));
         if runs && since.elapsed() < REAP.0 && !reply.is_closed() {
@@ -232,15 +253,16 @@ impl Supervisor {
             });
             return;
         }
-        let answer = self.answer(waiting.request);
+        let answer = self.answer(waiting.request).await;
         // Whoever asked may have hung up; what was asked is done all the same.
         let _ = waiting.reply.send(answer);
     }
 
-    fn answer(&mut self, request: Request) -> Reply {
+    async fn answer(&mut self, request: Request) -> Reply {
         let done = match request {
+            _ if self.is_installing => Err(CliError::Failed("the playground is not ready yet".into())),
             Request::RestartNode { id } => self.restart(id),
-            Request::AddNode { id, site } => self.add(id, site),
+            Request::AddNode { id, site } => self.add(id, site).await,
         };
         done.unwrap_or_else(|error| Reply::Error(error.to_string()))
     }
@@ -258,18 +280,20 @@ impl Supervisor {
         Ok(Reply::started(ReadyNode::new(&node, Some(pid)), pid))
     }
 
-    fn add(&mut self, id: u64, site: Site) -> Result<Reply, CliError> {
+    async fn add(&mut self, id: u64, site: Site) -> Result<Reply, CliError> {
         if id == 0 || self.settings.layout.node(id).is_some() {
             return Err(CliError::Failed(format!("node {id} exists or is not a valid node ID; choose another")));
         }
         for (field, code) in [("region", &site.region), ("port", &site.port)] {
             code.as_ref().map_or(Ok(()), |code| model::base::ids::check_code(field, code))?;
         }
-        let entropy = self.settings.entropy;
-        let node = self.settings.layout.add(id, site, &entropy)?;
-        self.settings.layout.save(&self.settings.dir)?;
-        let Settings { dir, layout, control, .. } = &self.settings;
-        let authority = layout.authority(dir, SystemClock.now(), &entropy)?;
+        let Settings { dir, layout, control, entropy, .. } = &mut self.settings;
+        let node = NodeLayout::added(id, site, &folders::reserved(dir, layout)?, &*entropy)?;
+        Box::pin(joiners::prepare(dir, layout, &node)).await?;
+        layout.nodes.push(node.clone());
+        layout.save(dir)?;
+        // This issues the node's certificate if no token has.
+        let authority = layout.authority(dir, SystemClock.now(), &*entropy)?;
         layout.write_contexts(dir, &authority, control)?;
         let pid = self.start(&node)?;
         self.write_ready_file();
@@ -278,6 +302,10 @@ impl Supervisor {
 
     /// Whether every node that runs serves now; a node that was added waits to be taken in and is not waited for.
     async fn check(&mut self, started: Instant, owner: Option<&mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
+        if self.is_installing {
+            return self
+                .late(started, vec![format!("the installation (logs in {}/node-N)", self.settings.dir.0.display())]);
+        }
         let nodes = self.settings.layout.nodes.iter().filter(|node| self.running.contains_key(&node.id));
         let nodes: Vec<NodeLayout> = nodes.filter(|node| !node.joined).cloned().collect();
         let probes = nodes.iter().map(|node| is_ready(&node.http));
@@ -313,7 +341,7 @@ impl Supervisor {
         self.late(started, late)
     }
 
-    /// Holds the founding ceremony of a new cluster; whether it was held, now or before. No leader yet is no error.
+    /// Holds the founding ceremony where `init` has not; whether it was held, now or before. No leader yet is no error.
     async fn found(&self) -> Result<bool, CliError> {
         let Settings { dir, layout, .. } = &self.settings;
         if layout.plain_text {

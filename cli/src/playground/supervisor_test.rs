@@ -34,6 +34,7 @@ fn playground(dir: &std::path::Path) -> (Supervisor, mpsc::UnboundedReceiver<Exi
         pauses: BTreeMap::new(),
         generation: 0,
         is_founded: false,
+        is_installing: false,
         rebalances: false,
         serves: true,
         exited,
@@ -54,13 +55,13 @@ async fn a_restart_right_after_a_kill_waits_for_the_end_and_stands_without_its_r
     let (mut playground, mut exits, mut requests) = playground(dir.path());
     let killed = playground.pids[&1];
     let (request, mut answer) = restart(Instant::now());
-    playground.meet(request);
+    playground.meet(request).await;
     let again = requests.recv().await.expect("asked again");
     assert!(answer.try_recv().is_err(), "nothing is said while the process may be dying");
     let kill = std::process::Command::new("kill").args(["-9", &killed.to_string()]).status();
     assert!(kill.expect("runs").success());
     playground.ended(exits.recv().await.expect("heard")).expect("goes on");
-    playground.meet(again);
+    playground.meet(again).await;
     let Ok(Reply::Started { id: 1, pid, .. }) = answer.await else { panic!("it was not restarted") };
     assert_ne!(pid, killed);
     playground.stop_all(&mut exits).await;
@@ -71,7 +72,7 @@ async fn a_node_that_goes_on_running_is_not_restarted() {
     let dir = tempfile::tempdir().expect("directory");
     let (mut playground, mut exits, _requests) = playground(dir.path());
     let (request, answer) = restart(Instant::now().checked_sub(REAP.0).expect("a time"));
-    playground.meet(request);
+    playground.meet(request).await;
     assert!(matches!(answer.await, Ok(Reply::Error(text)) if text.contains("is running")));
     playground.stop_all(&mut exits).await;
 }

@@ -16,7 +16,7 @@ use serde::Serialize;
 use super::interfaces::Interfaces;
 use super::layout::{CERTIFICATE_DAYS, Dir, Layout, local};
 use super::people::{AGENCY, STATION, everyone};
-use super::{partner, ports};
+use super::{folders, partner, ports};
 use crate::pki::{Authority, Order, Pair};
 use crate::portal_setup::{SampleSetup, Setup};
 use crate::signing_key;
@@ -48,9 +48,9 @@ pub(crate) struct Web {
     #[serde(skip_serializing_if = "Option::is_none")]
     gateway: Option<Interfaces>,
     #[serde(skip)]
-    wants_gateway: bool,
+    wants_portal: bool,
     #[serde(skip)]
-    oidc_providers: Option<PathBuf>,
+    flags: WebFlags,
 }
 
 #[derive(Serialize)]
@@ -60,26 +60,30 @@ struct Yente {
 }
 
 impl Web {
+    pub fn new(flags: WebFlags, layout: &Layout) -> Self {
+        Self { wants_portal: !(flags.no_portal || layout.plain_text), flags, ..Self::default() }
+    }
+
     /// Starts the portal, unless the playground has none. It ends with the process.
-    pub async fn start(flags: WebFlags, dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<Self, CliError> {
-        let mut web = Self { oidc_providers: flags.oidc_providers, wants_gateway: flags.gateway, ..Self::default() };
-        if flags.no_portal || layout.plain_text {
-            return Ok(web);
+    pub async fn start_portal(&mut self, dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<(), CliError> {
+        if !self.wants_portal {
+            return Ok(());
         }
-        let address = flags.portal_port.map_or_else(|| usual_address(dir, layout, entropy), |port| Ok(local(port)))?;
+        let port = self.flags.portal_port;
+        let address = port.map_or_else(|| usual_address(dir, layout, entropy), |port| Ok(local(port)))?;
         let failed = |error| CliError::io(format!("the portal at {address}"), error);
         let listener = Tcp.listen(&address).await.map_err(failed)?;
         let bound = listener.address().map_err(failed)?;
         write_atomically(&dir.portal_port(), bound.rsplit(':').next().unwrap_or_default().as_bytes())?;
         let url = format!("http://{bound}");
-        let portal = Portal::new(setup(dir)?.settings(&url, web.oidc_providers.as_deref())?)?;
+        let portal = Portal::new(setup(dir)?.settings(&url, self.flags.oidc_providers.as_deref())?)?;
         tokio::spawn(async move {
             if let Err(error) = portal.serve(listener, std::future::pending()).await {
                 note(format!("the portal stopped: {error}"));
             }
         });
-        web.portal = Some(url);
-        Ok(web)
+        self.portal = Some(url);
+        Ok(())
     }
 
     /// Provides the API key once the cluster is founded. Without one, as below feature level 7, the playground still runs.
@@ -93,7 +97,7 @@ impl Web {
 
     /// Starts the gateway once the cluster is founded, if it was asked for.
     pub async fn start_gateway(&mut self, dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<(), CliError> {
-        if self.wants_gateway {
+        if self.flags.gateway {
             self.gateway = Some(Box::pin(Interfaces::start(dir, layout.cluster_id, entropy)).await?);
         }
         Ok(())
@@ -101,7 +105,7 @@ impl Web {
 
     /// What to add to each node's command line.
     pub fn node_argument(&self) -> Option<String> {
-        self.oidc_providers.as_ref().map(|path| format!("--oidc-providers={}", path.display()))
+        self.flags.oidc_providers.as_ref().map(|path| format!("--oidc-providers={}", path.display()))
     }
 
     /// Where to point a browser.
@@ -114,10 +118,7 @@ impl Web {
 
 /// The last address if it is still free, so that bookmarks and redirect URIs keep working.
 fn usual_address(dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<String, CliError> {
-    let reserved = |port| {
-        let mut taken = layout.nodes.iter().flat_map(|node| [&node.grpc, &node.http]).chain(&layout.witnesses);
-        taken.any(|address| *address == local(port))
-    };
+    let reserved = folders::reserved(dir, layout)?;
     if let Some(last) = read_text(dir.portal_port()).ok().and_then(|text| text.trim().parse().ok()) {
         if !reserved(last) && std::net::TcpListener::bind(local(last)).is_ok() {
             return Ok(local(last));

@@ -9,7 +9,12 @@ const SOON: Duration = Duration::from_secs(30);
 
 /// Leaves a sample user one function, and returns that user's command line.
 fn with_only(playground: &Playground, user: &str, function: &str) -> Cli {
-    playground.cli_as("policy-officer").json(&["role", "put", user, "--function", function]);
+    let policy_officer = playground.cli_as("policy-officer");
+    let account = policy_officer.json(&["user", "show", user]);
+    let roles = account["roles"].as_array().unwrap().iter().map(|role| role["what"].as_str().unwrap());
+    for role in roles.filter(|role| *role != "ncic") {
+        policy_officer.json(&["role", "put", role, "--function", function]);
+    }
     let context = Context::read(&playground.path(&format!("data/context-{user}.json")));
     for endpoint in context.endpoints() {
         let at_node = playground.cli_with(&context.with("at-node", "endpoints", json!([endpoint])).path);

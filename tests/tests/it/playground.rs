@@ -2,7 +2,73 @@
 
 use std::time::Duration;
 
-use portcullis_tests::{Cli, Playground, PlaygroundOptions, wait_for};
+use portcullis_tests::{Cli, Context, Playground, PlaygroundOptions, binary, wait_for};
+use serde_json::{Value, json};
+
+fn column(rows: &Value, field: &str) -> Value {
+    rows.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
+}
+
+#[test]
+fn a_playground_is_installed_by_two_administrators_and_its_nodes_come_by_tokens() {
+    let playground = Playground::start();
+    let (cli, auditor) = (playground.cli(), playground.cli_as("auditor"));
+    let team = auditor.json(&["team", "show"]);
+    assert_eq!(column(&team["administrators"], "user"), json!(["founder", "founder-2"]));
+    assert_eq!(team["small_team"], false);
+    let officer = auditor.json(&["user", "show", "officer"]);
+    assert_eq!([&officer["requested"]["by"], &officer["since"]["by"]], ["founder", "founder-2"]);
+    assert_eq!(column(&officer["roles"], "what"), json!(["ncic", "officer", "playground-officer"]));
+
+    // The first has the next id, and the second has not. Both wait for their user to add them.
+    playground.add_node(4, &["--port", "2404"]);
+    playground.add_node(9, &[]);
+    let has_folder = |id| playground.path(&format!("data/install-{id}/portcullis.toml")).exists();
+    assert_eq!([1, 2, 3, 4, 9].map(has_folder), [true, true, true, true, false]);
+    let events = auditor.run(&["audit", "search", "--kind", "administration", "--verdict", "begun"]).ok().stdout;
+    assert_eq!(events.matches("join_redeem").count(), 3, "{events}");
+    let nodes = cli.json(&["node", "list"])["nodes"].take();
+    assert_eq!(column(&nodes, "node"), json!([1, 2, 3]));
+    assert_eq!(nodes[2]["voter_in"], json!(["directory", "records-0", "records-1", "audit-0"]));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn installed_sample_users_have_the_same_powers_as_founded_ones() {
+    let [installed, founded] = [None, Some(binary("portcullis-node"))].map(|node_program| {
+        let playground = Playground::start_with(PlaygroundOptions { nodes: 1, node_program, ..Default::default() });
+        let users = column(&playground.context().value["identities"], "user");
+        let powers = |user: &str| {
+            let mut account = playground.cli_as("auditor").json(&["user", "show", user]);
+            account["functions"] = playground.cli_as(user).json(&["whoami"])["functions"].take();
+            account["signing_key"] = account["signing_key"].is_string().into();
+            let fields = "user category state lacks personal control_officer supervisors stations datasets functions \
+                          frozen assign signing_key";
+            Value::from_iter(fields.split(' ').map(|field| (field, account.get(field).unwrap().clone())))
+        };
+        Vec::from_iter(users.as_array().unwrap().iter().map(|user| powers(user.as_str().unwrap())))
+    });
+    assert_eq!(installed.len(), 14);
+    installed.iter().zip(&founded).for_each(|(installed, founded)| assert_eq!(installed, founded));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_first_start_that_failed_is_repeated_and_two_nodes_both_vote() {
+    let mut playground = Playground::prepare(PlaygroundOptions { nodes: 2, ..Default::default() });
+    let cluster =
+        |playground: &Playground| Context::read(&playground.path("data/playground.json")).value["cluster_id"].take();
+    let start = ["playground", "--no-portal", "--ready-within", "0", "--data-dir", &playground.text_path("data")];
+    Cli::new().run(&start).fails(1, &["not ready within 0 s"]);
+    let unfinished = cluster(&playground);
+    playground.start_again();
+    let finished = cluster(&playground);
+    assert_ne!(finished, unfinished);
+    assert_eq!(playground.group_at(2, "records-1")["voters"], json!([1, 2]));
+    playground.stop();
+    playground.start_again();
+    assert_eq!(playground.cli().json(&["cluster", "status"])["cluster_id"], finished);
+}
 
 #[test]
 fn a_playground_that_restarts_its_nodes_brings_back_one_that_was_killed() {

@@ -57,8 +57,10 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
         (is_whole && gauge("backup_timestamp_seconds").is_some()).then_some(())
     });
 
-    // The auditor is the only second signer of a restore.
-    cli.run(&["suspend", "auditor", "--cause", "sco"]).ok();
+    // These are all who could be the second signer of a restore.
+    for user in ["auditor", "founder", "founder-2"] {
+        cli.run(&["suspend", user, "--cause", "sco"]).ok();
+    }
     status_when(&cli, 0, &["no-signers"]);
     wait_for("doctor names the signer", SOON, || cli.run(&["doctor"]).stdout.contains("lapsed: auditor").then_some(()));
 

@@ -3,7 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
-use portcullis_tests::{Cli, Installation, Playground, PlaygroundOptions};
+use portcullis_tests::{Cli, Installation, Playground, PlaygroundOptions, binary};
 use serde_json::{Value, json};
 use table::{OutputFormat, Writer};
 
@@ -128,7 +128,9 @@ fn without_a_portal_a_renewed_secret_sets_the_password_and_the_first_does_not() 
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn an_existing_cluster_delegates_every_function_and_then_chooses_the_small_team_profile() {
-    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
+    // With a node program of its own, a playground is founded without administrators, as a released cluster was.
+    let node_program = Some(binary("portcullis-node"));
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, node_program, ..Default::default() });
     let (first, second) = (playground.cli_as("control-officer"), playground.cli_as("control-officer-2"));
     let approve = || assert_eq!(states(&second.json(&words("approve --all --yes"))), ["approved"]);
     first.run(&words("team profile small-team")).fails(7, &["team delegate"]);
@@ -148,8 +150,8 @@ fn an_existing_cluster_delegates_every_function_and_then_chooses_the_small_team_
 #[ignore = "long: scripts/test --full"]
 fn a_supervisors_proposal_has_no_invitation_and_needs_the_control_officer() {
     let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
-    let role = playground.cli_as("custodian").json(&words("role show supervisor"));
-    let mut put = words("role put supervisor --function user-request");
+    let role = playground.cli_as("custodian").json(&words("role show playground-supervisor"));
+    let mut put = words("role put playground-supervisor --function user-request");
     put.extend(role["functions"].as_array().unwrap().iter().flat_map(|it| ["--function", it.as_str().unwrap()]));
     playground.cli_as("custodian").json(&put);
 

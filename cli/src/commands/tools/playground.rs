@@ -14,6 +14,7 @@ use crate::context::{Context, Globals};
 use crate::playground::control::{self, Reply, Request};
 use crate::playground::layout::{Dir, Layout, Site};
 use crate::playground::node;
+use crate::playground::setup::{Setup, clear_unfinished};
 use crate::playground::supervisor::{self, Settings};
 use crate::playground::web::{Web, WebFlags};
 
@@ -187,21 +188,28 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     std::fs::create_dir_all(&path).map_err(|error| CliError::path(&path, error))?;
     let dir = Dir(path.canonicalize().map_err(|error| CliError::path(&path, error))?);
     refuse_second(&dir).await?;
-    let (layout, fresh) = match Layout::read(&dir)? {
+    clear_unfinished(&dir)?;
+    let (layout, fresh, setup) = match Layout::read(&dir)? {
         Some(layout) => {
             same("--nodes", nodes, layout.initial().count() as u64)?;
             same("--records-groups", records_groups, layout.records_groups)?;
             same("--rate-factor", rate_factor, layout.rate_factor)?;
             same("--plain-text", plain_text.then_some(true), layout.plain_text)?;
             same("--backups", backups.then_some(true), layout.backups)?;
-            (layout, false)
+            (layout, false, None)
         }
         None => {
-            let mut layout = Layout::create(&dir, nodes.unwrap_or(3), records_groups.unwrap_or(2), &entropy)?;
+            let mut layout = Layout::unsaved(nodes.unwrap_or(3), records_groups.unwrap_or(2), &entropy)?;
             (layout.plain_text, layout.backups) = (plain_text, backups);
             layout.rate_factor = rate_factor.unwrap_or(layout.rate_factor);
-            layout.save(&dir)?;
-            (layout, true)
+            // `init` needs TLS, and a node of this release.
+            let setup = if plain_text || std::env::var_os("PORTCULLIS_NODE").is_some() {
+                layout.save_with_secrets(&dir, &entropy)?;
+                None
+            } else {
+                Some(Box::pin(Setup::begin(&dir, &mut layout, entropy)).await?)
+            };
+            (layout, true, setup)
         }
     };
     // A socket's path is short; where the directory's is not, the socket lies elsewhere and the context says where.
@@ -219,11 +227,12 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     };
     let (sender, requests) = mpsc::channel(8);
     control::serve(&control, sender)?;
-    let authority = layout.authority(&dir, SystemClock.now(), &entropy)?;
-    layout.write_contexts(&dir, &authority, &control)?;
+    if setup.is_none() {
+        layout.write_contexts(&dir, &layout.authority(&dir, SystemClock.now(), &entropy)?, &control)?;
+    }
     let witnesses = layout.witnesses(&dir, &entropy)?;
     let ready_file = ready_file.map(|path| absolute(&path)).transpose()?;
-    let web = Web::start(web, &dir, &layout, entropy).await?;
+    let web = Web::new(web, &layout);
     let rebalances = fresh && !full_replication && layout.nodes.len() > 3;
     let result = supervisor::run_for(
         Settings {
@@ -242,6 +251,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
         web,
         requests,
         owner,
+        setup,
         rebalances,
     )
     .await;

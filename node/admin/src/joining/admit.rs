@@ -29,6 +29,9 @@ use super::state::{GROW, Joiner, joiner_key, joiners, work};
 
 /// The pause between rounds.
 const LOOK: Duration = Duration::from_millis(500);
+/// The pause for a number of rounds after the work has changed, when a joiner is likely to answer any moment.
+const SOON: Duration = Duration::from_millis(100);
+const SOON_ROUNDS: u32 = 50;
 /// The pause after a failure. Each attempt is audited.
 const RETRY: Duration = Duration::from_secs(3);
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -46,9 +49,15 @@ impl Admitter {
     /// Runs until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
         let rounds = async {
+            let (mut seen, mut unchanged) = (0, 0_u32);
             loop {
                 let pause = match self.round().await {
-                    Ok(()) => LOOK,
+                    Ok(None) => LOOK,
+                    Ok(Some(version)) => {
+                        unchanged = if version == seen { unchanged.saturating_add(1) } else { 0 };
+                        seen = version;
+                        if unchanged < SOON_ROUNDS { SOON } else { LOOK }
+                    }
                     Err(error) => {
                         tracing::warn!(%error, "admitting a node failed, and will be retried");
                         RETRY
@@ -60,10 +69,15 @@ impl Admitter {
         stopping.run_until_cancelled(rounds).await;
     }
 
-    async fn round(&self) -> Result<(), ApiError> {
+    /// Returns the version of the work that it found, if there was any for this node.
+    async fn round(&self) -> Result<Option<u64>, ApiError> {
         let entries = &self.service.entries;
-        if !entries.leads(work()) || entries.usage(work()).await?.entries == 0 {
-            return Ok(());
+        if !entries.leads(work()) {
+            return Ok(None);
+        }
+        let usage = entries.usage(work()).await?;
+        if usage.entries == 0 {
+            return Ok(None);
         }
         let (joiners, mut probes) = (joiners(entries).await?, Vec::new());
         for joiner in &joiners {
@@ -79,7 +93,7 @@ impl Admitter {
                 outcome = outcome.and(self.admit(joiner).await);
             }
         }
-        outcome.and(self.grow().await)
+        outcome.and(self.grow().await).map(|()| Some(usage.version))
     }
 
     async fn admit(&self, joiner: &Joiner) -> Result<(), ApiError> {

@@ -12,7 +12,7 @@ fn column(rows: &Value, field: &str) -> Value {
 #[test]
 fn a_playground_is_installed_by_two_administrators_and_its_nodes_come_by_tokens() {
     let playground = Playground::start();
-    let (cli, auditor) = (playground.cli(), playground.cli_as("auditor"));
+    let (cli, auditor) = (playground.cli_of(1), playground.cli_as("auditor"));
     let team = auditor.json(&["team", "show"]);
     assert_eq!(column(&team["administrators"], "user"), json!(["founder", "founder-2"]));
     assert_eq!(team["small_team"], false);

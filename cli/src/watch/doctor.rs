@@ -67,8 +67,6 @@ pub struct Cluster {
     pub placement: Option<v1::PlacementResponse>,
     /// A list that was not imported for so many days is stale.
     pub list_days: u64,
-    /// None without a quorum or a session.
-    pub team: Option<v1::TeamResponse>,
 }
 
 /// What `portcullis-node inspect --check` says of a directory.
@@ -109,7 +107,6 @@ impl Diagnosis {
             found.work(seen);
         }
         found.upkeep(cluster);
-        found.accounts(cluster);
         found.findings.sort();
         found.findings.dedup();
         found
@@ -483,9 +480,8 @@ impl Diagnosis {
         }
     }
 
-    /// The administrators and the refresh's account. A caller without `user-view` is shown none.
-    fn accounts(&mut self, Cluster { seen, team, .. }: &Cluster) {
-        let Some(team) = team else { return };
+    /// Adds findings on the administrators and the refresh's account. A caller without `user-view` is shown none.
+    pub(crate) fn accounts(&mut self, seen: &[Seen], team: &v1::TeamResponse) {
         let now_ms = seen.iter().map(|it| it.now.told.now_ms).max().unwrap_or_default();
         let able = team.administrators.iter().filter(|it| it.lacks.is_empty()).count();
         if able < 2 && !team.administrators.is_empty() {
@@ -503,6 +499,7 @@ impl Diagnosis {
             };
             self.warning("lapsing-account", None, what, "`portcullis doctor --user NAME` gives the commands");
         }
+        self.findings.sort();
     }
 
     /// How many of the findings are faults.

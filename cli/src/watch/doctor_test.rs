@@ -68,7 +68,6 @@ fn well() -> Cluster {
         silent: Vec::new(),
         placement: Some(Default::default()),
         list_days: 30,
-        team: None,
     }
 }
 
@@ -195,7 +194,9 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
         renew_by: UnixMillis(NOW_MS + days * 86_400_000).rfc3339(),
     };
     let of_team = |administrators: Vec<v1::TeamAdministrator>, refresh: Option<v1::TeamAdministrator>| {
-        found(|cluster| cluster.team = Some(v1::TeamResponse { administrators, refresh, ..Default::default() }))
+        let mut diagnosis = Diagnosis::of_cluster(&well());
+        diagnosis.accounts(&well().seen, &v1::TeamResponse { administrators, refresh, ..Default::default() });
+        Vec::from_iter(diagnosis.findings.iter().map(|it| it.code)).join(", ")
     };
     let both = || vec![account("ann", 31), account("bob", 31)];
     assert_eq!(of_team(Vec::new(), None), "");

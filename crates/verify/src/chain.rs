@@ -8,7 +8,9 @@ use model::audit::repeats::{Answer, Repeat, Repeats};
 use model::audit::sequences::{self, Sequences};
 use model::audit::shard::{Shard, YearEnd, year_of};
 use model::base::codec;
+use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
+use model::keys::data_key::event_may_be_destroyed;
 use model::keys::seal::Sealed;
 use sha2::{Digest, Sha256};
 
@@ -51,7 +53,7 @@ pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
     let index = *index;
     let opened = StoredLeaf { bytes: leaf.clone(), payload: None }.open(index)?;
     if payload.is_empty() {
-        let destroyed = opened.payload_may_be_destroyed(now);
+        let destroyed = event_may_be_destroyed(RequestId(opened.header.id), UnixMillis(opened.recorded_ms), now);
         return if destroyed { Ok(opened) } else { Err(ChainError::Missing { index }) };
     }
     // Hash the stored bytes, so that another encoding of the same payload is rejected.

@@ -153,7 +153,12 @@ async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliEr
         _ => None,
     };
     let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
-    Ok(Diagnosis::of_cluster(&Cluster { seen, silent, placement, list_days, team }))
+    let cluster = Cluster { seen, silent, placement, list_days };
+    let mut diagnosis = Diagnosis::of_cluster(&cluster);
+    if let Some(team) = team {
+        diagnosis.accounts(&cluster.seen, &team);
+    }
+    Ok(diagnosis)
 }
 
 /// Only for a context from `init`, and with a quorum, since the cluster has the authority's address.

@@ -7,16 +7,13 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::access::proposal::VALID_MS;
 use crate::audit::event::{EventDraft, EventHeader};
 use crate::audit::offline::Spooled;
 use crate::audit::shard::YearEnd;
 use crate::base::codec::{self, CodecError, Stored};
-use crate::base::ids::RequestId;
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::{self, Hash};
 use crate::crypto::sealed::Sealed;
-use crate::keys::data_key::may_be_destroyed;
 
 /// What a leaf's bytes say: a canonical CBOR array.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -54,16 +51,6 @@ impl Leaf {
     /// Reads a leaf's bytes, wherever it stands.
     pub fn read(bytes: &[u8]) -> Result<Self, minicbor::decode::Error> {
         minicbor::decode(bytes)
-    }
-
-    /// Whether the payload's retention may have ended. The steps of a proposal are recorded up to a week after their payload was
-    /// encrypted, which the time in their id shows.
-    #[doc(hidden)]
-    pub fn payload_may_be_destroyed(&self, now: UnixMillis) -> bool {
-        const HALF_A_DAY_MS: u64 = 12 * 60 * 60 * 1_000;
-        let recorded = UnixMillis(self.recorded_ms);
-        let signed = RequestId(self.header.id).time().after(HALF_A_DAY_MS);
-        may_be_destroyed(if recorded.since(signed) <= VALID_MS { signed.min(recorded) } else { recorded }, now)
     }
 
     /// When it took place, in milliseconds: by the log's time, and by an island's own where the log came to have it later.
@@ -205,28 +192,6 @@ fn digest(payload: &Sealed) -> Result<[u8; 32], CodecError> {
 mod tests {
     use super::*;
     use crate::command::testing::event;
-
-    #[test]
-    fn a_step_of_a_proposal_expires_with_the_month_of_its_signature() {
-        let at = |day: &str| UnixMillis::of_day(day).expect("a day");
-        let gone = |signed: &str, now: &str| {
-            let header = EventHeader { id: RequestId::new(at(signed), [0; 16]).0, ..event().header };
-            let (recorded_ms, session_sequence, port_sequence) = (at("2026-12-05").0, None, None);
-            let leaf = LeafBefore {
-                version: 1,
-                index: 0,
-                recorded_ms,
-                payload: [0; 32],
-                header,
-                session_sequence,
-                port_sequence,
-            };
-            Leaf::read(&minicbor::to_vec(leaf).expect("encodes")).expect("decodes").payload_may_be_destroyed(at(now))
-        };
-        assert!(gone("2026-11-29", "2051-12-01") && !gone("2026-11-29", "2051-11-30"));
-        assert!(!gone("2026-12-02", "2051-12-31") && gone("2026-12-02", "2052-01-01"));
-        assert!(!gone("2026-11-01", "2051-12-31"), "no proposal lasts that long");
-    }
 
     /// The layout of a leaf before there were years: its bytes stand in audit logs for ever.
     #[derive(Debug, PartialEq, Encode, Decode)]

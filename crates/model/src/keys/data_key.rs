@@ -4,7 +4,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::proposal::VALID_MS;
 use crate::base::codec::Stored;
+use crate::base::ids::RequestId;
 use crate::base::time::UnixMillis;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;
@@ -125,6 +127,14 @@ pub fn may_be_destroyed(recorded: UnixMillis, now: UnixMillis) -> bool {
     Month::of(now) > Bucket::of_event(recorded.before(RECORDED_WITHIN_MS)).expires
 }
 
+/// [`may_be_destroyed`] for the event with this id. The steps of a proposal are recorded up to a week after their payload was
+/// encrypted, which the time in their id shows.
+#[doc(hidden)]
+pub fn event_may_be_destroyed(id: RequestId, recorded: UnixMillis, now: UnixMillis) -> bool {
+    let signed = id.time().after(RECORDED_WITHIN_MS / 2);
+    may_be_destroyed(if recorded.since(signed) <= VALID_MS { signed.min(recorded) } else { recorded }, now)
+}
+
 /// Of these keys, the one that a bucket is sealed under.
 pub fn newest(keys: &[DataKey], bucket: Bucket) -> Option<&DataKey> {
     keys.iter().filter(|key| key.bucket == bucket).max_by_key(|key| key.id)
@@ -148,6 +158,17 @@ mod tests {
         // No month is passed over, whatever the day.
         assert_eq!(Bucket::of_event(at("2027-01-31")).next().to_string(), "audit until 2052-02");
         assert_eq!(Bucket::of_event(at("2026-12-01")).next().to_string(), "audit until 2052-01");
+    }
+
+    #[test]
+    fn a_step_of_a_proposal_expires_with_the_month_of_its_signature() {
+        let at = |day: &str| UnixMillis::of_day(day).expect("a day");
+        let gone = |signed: &str, now: &str| {
+            event_may_be_destroyed(RequestId::new(at(signed), [0; 16]), at("2026-12-05"), at(now))
+        };
+        assert!(gone("2026-11-29", "2051-12-01") && !gone("2026-11-29", "2051-11-30"));
+        assert!(!gone("2026-12-02", "2051-12-31") && gone("2026-12-02", "2052-01-01"));
+        assert!(!gone("2026-11-01", "2051-12-31"), "no proposal lasts that long");
     }
 
     #[test]

@@ -22,10 +22,10 @@ use model::access::people::{Party, Personal, Profile};
 use model::audit::event::EventPayload;
 use model::audit::leaf::Leaf;
 use model::base::codec::{self, Stored};
-use model::base::ids::{AgencyId, GroupId, OverrideId, RecordId, Token, UserId, from_hex, to_hex};
+use model::base::ids::{AgencyId, GroupId, OverrideId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
 use model::base::time::UnixMillis;
 use model::identity::number::NumberKey;
-use model::keys::data_key::Bucket;
+use model::keys::data_key::{Bucket, event_may_be_destroyed};
 use model::keys::seal::{AES_256_GCM, Scope, SealError, Sealed};
 use model::records::crossing::Crossing;
 use model::records::life::{Came, Life};
@@ -319,7 +319,7 @@ pub fn open_event(
     payload: Option<&Sealed>,
     now: UnixMillis,
 ) -> Result<Option<EventPayload>, ApiError> {
-    let destroyed = leaf.payload_may_be_destroyed(now);
+    let destroyed = event_may_be_destroyed(RequestId(leaf.header.id), UnixMillis(leaf.recorded_ms), now);
     let damaged = |reason: String| ApiError::Internal(format!("audit leaf {}: {reason}", leaf.index));
     let plain = match payload.map(|sealed| keys.open(Scope::Event(leaf.header.id), sealed)) {
         None | Some(Err(SealError::UnknownKey(_))) if destroyed => return Ok(None),
@@ -373,7 +373,7 @@ pub fn unopened(what: &str, error: &SealError) -> ApiError {
 mod tests {
     use model::audit::event::{EventDraft, EventHeader, EventKind};
     use model::audit::leaf::StoredLeaf;
-    use model::base::ids::{NodeId, PortId, Purpose, RequestId};
+    use model::base::ids::{NodeId, PortId, Purpose};
     use model::base::time::Clock;
     use model::command::envelope::Caller;
     use model::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey};

@@ -55,7 +55,11 @@ struct Patient {
 impl Patient {
     fn new() -> Self {
         let mut playground = Playground::start();
+        // The founder is first given the other nodes' addresses at its second start, and stores them.
+        playground.stop_node(1);
+        playground.restart(1);
         let lists = portcullis_tests::generate_lists(&playground.path("lists"), 1_000, 9);
+        playground.wait_ready(1);
         let import = ["import", "--format", "csv", "--source", "synthetic", &lists.file("list.csv")];
         assert_eq!(playground.cli().json(&import)["created"], 1_000);
         for _ in 0..20 {

@@ -14,6 +14,8 @@ use crate::install::site;
 const VARIABLE: &str = "PORTCULLIS_DISCOVERY";
 /// Set by `serve`: the file in which a server keeps the nodes that it has learned.
 pub(crate) const MEMBERS_FILE: &str = "PORTCULLIS_MEMBERS_FILE";
+/// Set by `serve`: `source refresh` refreshes nothing, and keeps its context's list of nodes current until it is stopped.
+pub(crate) const ONLY_LEARNS: &str = "PORTCULLIS_ONLY_LEARNS";
 
 fn is_on(setting: Option<&OsStr>, config: &Config) -> Result<bool, CliError> {
     match setting.map(OsStr::to_string_lossy).as_deref() {
@@ -38,7 +40,7 @@ pub(crate) fn for_command(client: &Client, context: &Path) -> Result<Client, Cli
     let is_installed = site::is_installed(context);
     if is_installed {
         site::warn_of_expiry(context);
-        site::share_members(context, &client.config().endpoints);
+        site::share_members(Path::new(&file), &client.config().endpoints);
     }
     configured(client, Discovery::SavedIn(file.into()), is_installed)
 }
@@ -46,7 +48,10 @@ pub(crate) fn for_command(client: &Client, context: &Path) -> Result<Client, Cli
 /// The client of a portal or gateway, which stays current while it is idle.
 pub(crate) fn for_server(client: &Client) -> Result<Client, CliError> {
     let client = match std::env::var_os(MEMBERS_FILE) {
-        Some(file) => configured(client, Discovery::SavedIn(file.into()), true)?,
+        Some(file) => {
+            site::share_members(Path::new(&file), &client.config().endpoints);
+            configured(client, Discovery::SavedIn(file.into()), true)?
+        }
         None => configured(client, Discovery::On, false)?,
     };
     tokio::spawn(client.keep_learning());

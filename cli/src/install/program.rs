@@ -32,6 +32,7 @@ pub(super) struct Program {
     folder: Folder,
     /// User and group.
     user: Option<(u32, u32)>,
+    only_learns: bool,
 }
 
 /// How a process exited.
@@ -54,7 +55,7 @@ impl Program {
             own_program()?
         };
         let (kind, folder) = (section.kind, Folder(config.dir.clone()));
-        Ok(Self { label: kind.name().to_string(), kind, path, arguments, folder, user: None })
+        Ok(Self { label: kind.name().to_string(), kind, path, arguments, folder, user: None, only_learns: false })
     }
 
     /// Applies the section's `run-as`, and gives the section's folder to that user.
@@ -83,11 +84,17 @@ impl Program {
         Ok(Some(Self { label: format!("{}-renew", self.label), path: own_program()?, arguments, ..self.clone() }))
     }
 
+    /// The process that follows the cluster's nodes between two runs of the refresh. All that it knew may be drained by then.
+    pub(super) fn learner(&self) -> Self {
+        Self { label: format!("{}-nodes", self.label), only_learns: true, ..self.clone() }
+    }
+
     pub(super) fn start(&self) -> Result<Child, CliError> {
         let mut command = Command::new(&self.path);
         command.args(&self.arguments).current_dir(&self.folder.0).stdout(Stdio::piped()).stderr(Stdio::piped());
         command.env_remove("PORTCULLIS_CONTEXT").env(child::SUPERVISED, "1");
         command.env(discovery::MEMBERS_FILE, self.folder.of(self.kind).join(site::MEMBERS));
+        command.env_remove(discovery::ONLY_LEARNS).envs(self.only_learns.then_some((discovery::ONLY_LEARNS, "1")));
         // The credentials of the object store are the node's.
         if self.label != Kind::Node.name() {
             for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("AWS_")) {

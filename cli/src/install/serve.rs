@@ -184,6 +184,7 @@ impl Supervisor<'_> {
                 self.others.tasks.spawn(watch_expiry(file, self.others.stop.subscribe()));
             }
             if section.kind == Kind::Refresh {
+                self.others.tasks.spawn(keep_running(program.learner(), None, self.others.stop.subscribe()));
                 refresh = Some((program, Duration::from_secs(60 * minutes(section))));
                 continue;
             }

@@ -18,8 +18,8 @@ use super::{parse, sections};
 use crate::context::Globals;
 use crate::pki::requests::near_expiry;
 
-/// The nodes that a portal or gateway has learned, in its folder.
-pub(super) const MEMBERS: &str = "members.json";
+/// The nodes that a portal, gateway or authority has learned, in its folder.
+pub(crate) const MEMBERS: &str = "members.json";
 
 /// A copy of the portal's self-signed certificate, beside a context.
 pub(super) const PORTAL_CERTIFICATE: &str = "portal.pem";
@@ -119,24 +119,40 @@ pub(crate) fn with_default_context(globals: Globals) -> Globals {
     Globals { context, ..globals }
 }
 
-/// Copies to a context the newest list of nodes in its installation. An administrator who has not run a command since the
-/// cluster grew would otherwise know only node 1.
-pub(crate) fn share_members(context: &Path, endpoints: &[String]) {
-    let Some(folder) = folder_of(context) else { return };
-    let admins = std::fs::read_dir(folder.0.join(ADMINS)).into_iter().flatten().flatten();
-    let lists = admins.map(|admin| beside(&admin.path().join(CONTEXT), ".members"));
-    let servers = [Kind::Portal, Kind::Gateway].map(|kind| folder.of(kind).join(MEMBERS));
+/// The administrators whose contexts are in the same installation as this one.
+pub(crate) fn administrators(context: &Path) -> BTreeSet<String> {
+    let folders = folder_of(context).and_then(|folder| std::fs::read_dir(folder.0.join(ADMINS)).ok());
+    let present = folders.into_iter().flatten().flatten().filter(|admin| admin.path().join(CONTEXT).is_file());
+    present.map(|admin| admin.file_name().to_string_lossy().into_owned()).collect()
+}
+
+/// The installation in which a file is that of a section or of an administrator.
+fn folder_above(file: &Path) -> Option<Folder> {
+    let own = std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?;
+    let above = own.parent()?;
+    let top = if above.ends_with(ADMINS) { above.parent()? } else { above };
+    let folder = Folder(top.to_path_buf());
+    let is_part = above.ends_with(ADMINS) || Kind::ALL.into_iter().any(|kind| folder.of(kind) == own);
+    (is_part && folder.config().is_file()).then_some(folder)
+}
+
+/// Replaces a list of learned nodes with the newest readable one in its installation. A client that has not run since the
+/// cluster grew would otherwise know only the first node.
+pub(crate) fn share_members(own: &Path, endpoints: &[String]) {
+    let Some(folder) = folder_above(own) else { return };
+    let admins = std::fs::read_dir(folder.0.join(ADMINS)).into_iter().flatten().flatten().map(|admin| admin.path());
+    let lists = admins.chain([folder.of(Kind::Refresh)]).map(|dir| beside(&dir.join(CONTEXT), ".members"));
+    let servers = [Kind::Portal, Kind::Gateway, Kind::Authority].map(|kind| folder.of(kind).join(MEMBERS));
     let seeds = serde_json::json!(BTreeSet::from_iter(endpoints));
     let dated = |file: PathBuf| {
         let bytes = file.is_file().then(|| read(&file))?.ok()?;
         let is_ours = serde_json::from_slice::<serde_json::Value>(&bytes).ok()?["seeds"] == seeds;
         is_ours.then_some((file.metadata().ok()?.modified().ok()?, bytes))
     };
-    let own = beside(context, ".members");
     if let Some((_, newest)) = lists.chain(servers).filter_map(dated).max()
-        && !read(&own).is_ok_and(|known| known == newest)
+        && !read(own).is_ok_and(|known| known == newest)
     {
         // It is only a cache.
-        let _ = write_atomically(&own, &newest);
+        let _ = write_atomically(own, &newest);
     }
 }

@@ -97,7 +97,9 @@ impl Server {
         };
         let config = Config::new(nodes, system.as_str(), agency.as_str(), "none", "administration");
         let client = Client::connect(config, Arc::new(network), Arc::new(SystemClock), Arc::new(entropy))?;
-        let client = client.with_discovery(Discovery::SavedIn(dir.join("members.json")));
+        let members = dir.join(crate::install::site::MEMBERS);
+        crate::install::site::share_members(&members, &client.config().endpoints);
+        let client = client.with_discovery(Discovery::SavedIn(members));
         tokio::spawn(client.keep_learning());
         Ok(Self {
             dir: dir.to_path_buf(),

@@ -67,6 +67,11 @@ fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
     others[1].serve();
     let list = expect_nodes(&cli, json!([[1, "up", all], [2, "up", all], [3, "up", all]]));
     assert_eq!(list["nodes"][2]["zone"], "b");
+    let refresh = first.dir().join("refresh");
+    wait_for("the refresh learns the nodes between its runs", SOON, || {
+        let known: Value = serde_json::from_slice(&fs::read(refresh.join("context.json.members")).ok()?).ok()?;
+        (!known["members"].as_array()?.is_empty()).then_some(())
+    });
 
     let (written, goal) = (AtomicUsize::new(0), AtomicUsize::new(usize::MAX));
     let ids = std::thread::scope(|scope| {
@@ -92,6 +97,9 @@ fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
     expect_nodes(&cli, json!([[1, "down", all], [2, "up", all], [3, "up", all]]));
     assert_eq!(cli.run(&["node", "drain", "1"]).ok().says(&["2 voters"]).json()["state"], "removed");
     expect_nodes(&cli, json!([[2, "up", all], [3, "up", all]]));
+    first.run_in(&refresh, &["whoami"]).ok();
+    fs::remove_file(refresh.join("context.json.members")).unwrap();
+    first.run_in(&refresh, &["whoami"]).ok();
 }
 
 #[test]

@@ -193,13 +193,23 @@ async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError>
         Some(placement) => follow(placement, (context, path), &[], wait).await?.state != "under-way",
         None => true,
     };
-    globals.output.show(&Drained { node, state: if is_removed { "removed" } else { "draining" } }, |_| match is_removed {
-        true => format!(
-            "Node {node} is removed. Stop it and erase its folder, which holds the root key. Then revoke its certificate: \
-             `portcullis pki revoke DIR node/{node}`."
-        ),
+    globals.output.show(&Drained { node, state: if is_removed { "removed" } else { "draining" } }, |_| match is_removed
+    {
+        true => after_removal(node, path),
         false => format!("Node {node} is being drained; see `portcullis placement status`."),
     })
+}
+
+fn after_removal(node: u64, context: &Path) -> String {
+    let authority = site::authority_dir(context).map_or("AUTHORITY_DIR".into(), |dir| dir.display().to_string());
+    format!(
+        "Node {node} is removed. Next:
+  1. Stop it. If its portcullis.toml has other sections, remove only [node]. An [authority] there first needs copies of
+     the node's settings and root key: see \"Remove a node\" in the manual.
+  2. Erase only its folder `node`, which holds the root key; move out any backups that you need. Keep what is beside it:
+     `authority` is the cluster's CA, and `admins` has the administrators' keys.
+  3. Revoke its certificate: `portcullis pki revoke {authority} node/{node}`."
+    )
 }
 
 /// Returns the placement that removes the node, unless it is removed at once.

@@ -85,6 +85,11 @@ impl Failure {
 
 /// Refreshes all named sources, and then fails if one did.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    if crate::child::is_supervised() && std::env::var_os(crate::discovery::ONLY_LEARNS).is_some() {
+        let client = globals.client()?;
+        client.keep_learning().await;
+        return Ok(());
+    }
     let tokens: Vec<Token> = args.tokens.iter().map(|flag| token(flag)).collect::<Result<_, _>>()?;
     let all = globals.client_for(Function::ListImport)?.sources().await?;
     let sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {

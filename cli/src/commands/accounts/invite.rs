@@ -1,6 +1,5 @@
 //! `user add` and `user invite`: propose accounts, and give their holders an invitation.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
@@ -12,8 +11,9 @@ use client::{Client, ErrorKind, v1};
 use lists::TableOptions;
 use model::access::function::Function;
 use model::access::principal::Category;
+use model::base::limits::PAGE_MAX;
 use model::base::time::Clock;
-use portal::invitees::{self, Invitee, Proposer, Sheet};
+use portal::invitees::{self, Existing, Invitee, Proposer, Sheet};
 use serde::Serialize;
 use table::{Input, OutputFormat};
 
@@ -27,11 +27,11 @@ const ELIGIBILITY: &str = "Eligibility";
 const ADD_HELP: &str = r#"Proposes the account with its role and eligibility; it exists once others have approved it (`portcullis approve`).
 The invitation is shown once, and works once, for three days from the last approval. Needs user-request and feature level 13.
 
-`attested` means that the signer who records eligibility vouches for it as of that day. A supervisor's proposal has no
-invitation; the control officer runs `user invite` after the approval.
+`attested` means that the signer who records eligibility vouches for it as of that day. If you are not a control
+officer, you get no invitation; the account's control officer runs `user invite` after the approval.
 
 A file has up to 250 rows, with the column `user` and any of the flags above as further columns. The flags fill its empty
-cells. If one row is wrong, nobody is invited.
+cells; an empty investigated, course or nationality takes no default. If one row is wrong, nobody is invited.
 
 JSON: {"proposal","state","summary","changes","needs","invitations":[{"user","link","secret"}],"file"}. With --file, links
 and secrets are only in the file.
@@ -244,10 +244,10 @@ pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliEr
 }
 
 /// The users of the file, or the one of the flags.
-fn read(args: &Add) -> Result<Sheet, CliError> {
+fn read(args: &Add, existing: &Existing) -> Result<Sheet, CliError> {
     let (invitee, now) = (args.invitee(), SystemClock.now());
     let Some(path) = &args.file else {
-        return match invitee.problems(now).into_iter().next() {
+        return match invitee.problems(now).into_iter().chain(existing.problems(&invitee)).next() {
             Some(problem) if problem.field == "user" => Err(problem.into()),
             Some(problem) => Err(CliError::flag(&format!("--{}", problem.field.replace('_', "-")), problem.reason)),
             None => Ok(Sheet { invitees: vec![(1, invitee)], warnings: Vec::new() }),
@@ -255,7 +255,8 @@ fn read(args: &Add) -> Result<Sheet, CliError> {
     };
     let unusable = |reason: String| CliError::Usage(format!("{}: {reason}", path.display()));
     let input = Input::open(path).map_err(|error| unusable(error.to_string()))?;
-    invitees::read(&input, &args.table.for_reader(), &invitee, now).map_err(|error| unusable(error.to_string()))
+    invitees::read(&input, &args.table.for_reader(), &invitee, existing, now)
+        .map_err(|error| unusable(error.to_string()))
 }
 
 /// The file for the links of a spreadsheet.
@@ -286,14 +287,20 @@ async fn add(
     portal: Option<&str>,
     entropy: &SystemEntropy,
 ) -> Result<Invited, CliError> {
-    let sheet = read(args)?;
-    sheet.warnings.iter().for_each(|warning| note(format!("warning: {warning}")));
-    let links = args.file.as_deref().map(|file| links_path(file, args.out.as_deref())).transpose()?;
+    if args.file.is_none() {
+        // A wrong flag is named without a cluster too.
+        read(args, &Existing::default())?;
+    }
     let client = globals.client_for(Function::UserRequest)?;
     let who = client.who_am_i().await?;
     // Only a control officer may set a password for somebody else.
     let invites = who.category == Category::ControlOfficer.code();
     let has = |function: Function| who.functions.iter().any(|code| code == function.code());
+    let existing =
+        if has(Function::UserView) { existing(&client, args.file.is_some()).await? } else { Existing::default() };
+    let sheet = read(args, &existing)?;
+    sheet.warnings.iter().for_each(|warning| note(format!("warning: {warning}")));
+    let links = args.file.as_deref().map(|file| links_path(file, args.out.as_deref())).transpose()?;
     let lacks_officer = sheet.invitees.iter().any(|(_, invitee)| invitee.control_officer.is_empty());
     let control_officer = match !invites && has(Function::UserRequest) && lacks_officer {
         true => own_control_officer(globals, &client).await?,
@@ -308,9 +315,6 @@ async fn add(
         let holder = (account.user.as_str(), account.agency.as_str(), account.stations.first());
         invitations.extend(secret.map(|secret| Invitation::new(portal, holder, secret)));
         accounts.push(account);
-    }
-    if has(Function::UserView) {
-        check_roles(&client, args.file.as_deref(), &sheet, &accounts).await?;
     }
     // Saved first: an invitation that is lost must be replaced one account at a time.
     let file = match links.filter(|_| invites) {
@@ -334,27 +338,24 @@ async fn add(
     }
 }
 
-/// The nodes come to the role last, and would first ask for the justification that a misspelt built-in role lacks.
-async fn check_roles(
-    client: &Client,
-    file: Option<&Path>,
-    sheet: &Sheet,
-    accounts: &[v1::ProposedAccount],
-) -> Result<(), CliError> {
-    let mut seen = BTreeSet::new();
-    for ((row, _), account) in sheet.invitees.iter().zip(accounts) {
-        let Some(role) = account.roles.first().filter(|role| seen.insert(*role)) else { continue };
-        match client.get_role(v1::GetRoleRequest { role: role.clone(), version: 0 }).await {
-            Ok(_) => {}
-            Err(error) if error.kind == ErrorKind::NotFound => {
-                let place = file.map_or("--role".to_string(), |file| format!("{}: row {row}: role", file.display()));
-                let remedy = "see `portcullis role built-in` and `portcullis role list`";
-                return Err(CliError::Usage(format!("{place}: there is no role {role}; {remedy}")));
-            }
-            Err(error) => return Err(error.into()),
+/// The cluster's roles and, for a file, its accounts. The nodes would name only the first bad row.
+async fn existing(client: &Client, is_file: bool) -> Result<Existing, CliError> {
+    let page_size = PAGE_MAX as u32;
+    let page = client.list_roles(v1::ListRolesRequest { page_size, page_token: String::new() }).await?;
+    let roles = page.next_page_token.is_empty().then(|| page.roles.into_iter().map(|role| role.id).collect());
+    let (mut found, mut page_token) = (Existing { roles, ..Existing::default() }, String::new());
+    if !is_file {
+        return Ok(found);
+    }
+    for _ in 0..Existing::PAGES_MAX {
+        let page = client.list_users(v1::ListUsersRequest { page_size, page_token, agency: String::new() }).await?;
+        found.users.extend(page.users.into_iter().map(|account| account.user));
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break;
         }
     }
-    Ok(())
+    Ok(found)
 }
 
 fn save_links(path: &Path, format: OutputFormat, sheet: &Sheet, invitations: &[Invitation]) -> Result<(), CliError> {

@@ -4,8 +4,11 @@ mod sheet;
 #[cfg(test)]
 mod sheet_test;
 
+use std::collections::BTreeSet;
+
 use client::{convert, v1};
 use model::access::people::Ceremony;
+use model::access::people::validity::{ANACI_YEARS, COURSE_YEARS, FULL_YEARS};
 use model::access::principal::{BackgroundKind, Category};
 use model::access::team::BuiltInRole;
 use model::base::error::Invalid;
@@ -58,6 +61,34 @@ pub struct Proposer<'a> {
     pub control_officer: &'a str,
 }
 
+/// What the cluster has, so that one pass names every bad row. The nodes decide again.
+#[derive(Debug, Clone, Default)]
+pub struct Existing {
+    /// It may be incomplete.
+    pub users: BTreeSet<String>,
+    /// None unless all are known.
+    pub roles: Option<BTreeSet<String>>,
+}
+
+impl Existing {
+    /// The pages of accounts that are worth reading.
+    pub const PAGES_MAX: usize = 10;
+
+    /// Where a new user does not fit the cluster.
+    pub fn problems(&self, invitee: &Invitee) -> Vec<Invalid> {
+        let (Invitee { user, role, .. }, mut problems) = (invitee, Vec::new());
+        if self.users.contains(user) {
+            problems.push(Invalid::new("user", format!("{user} exists already; choose another name")));
+        }
+        let is_own = invitee.built_in_role().is_none() && check_code("role", role).is_ok();
+        if is_own && self.roles.as_ref().is_some_and(|roles| !roles.contains(role)) {
+            let built_in = Vec::from_iter(BuiltInRole::ALL.iter().map(ToString::to_string)).join(", ");
+            problems.push(Invalid::new("role", format!("there is no role {role}; the built-in ones are {built_in}")));
+        }
+        problems
+    }
+}
+
 /// The secret of a new invitation.
 pub fn new_secret(entropy: &dyn Entropy) -> String {
     to_hex(&entropy.sixteen())
@@ -91,6 +122,15 @@ fn past_date(field: &str, value: &str, words: &[&str], now: UnixMillis) -> Resul
     Err(Invalid::new(field, reason))
 }
 
+/// Refuses a date whose term has ended. `past_date` checks its form.
+fn current(field: &str, value: &str, (years, remedy): (u8, &str), now: UnixMillis) -> Result<(), Invalid> {
+    if UnixMillis::read(field, value).is_ok_and(|date| date.years_later(years) <= now) {
+        let term = if years == 1 { "a year".to_string() } else { format!("{years} years") };
+        return Err(Invalid::new(field, format!("is more than {term} old; {remedy}")));
+    }
+    Ok(())
+}
+
 impl Invitee {
     fn built_in_role(&self) -> Option<BuiltInRole> {
         BuiltInRole::from_code(&table::keyword(&self.role))
@@ -105,6 +145,7 @@ impl Invitee {
     pub fn problems(&self, now: UnixMillis) -> Vec<Invalid> {
         let categories = Vec::from_iter(Category::ALL.iter().map(|it| it.code()));
         let investigations = Vec::from_iter(BackgroundKind::ALL.iter().map(|it| it.code()));
+        let years = if self.investigation == BackgroundKind::Anaci.code() { ANACI_YEARS } else { FULL_YEARS };
         let mut checks = vec![
             check_code("user", &self.user),
             self.check_role(),
@@ -113,6 +154,8 @@ impl Invitee {
             one_of("investigation", &self.investigation, &investigations),
             past_date("investigated", &self.investigated, &[ATTESTED], now),
             past_date("course", &self.course, &[ATTESTED, NONE], now),
+            current("investigated", &self.investigated, (years, "the holder needs a new investigation"), now),
+            current("course", &self.course, (COURSE_YEARS, "give a later date, or none to take the course here"), now),
             past_date("ncic", &self.ncic, &[ATTESTED, NONE], now),
             one_of("nationality", &self.nationality, &["national", "foreign-service"]),
         ];

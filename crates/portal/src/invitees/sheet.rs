@@ -9,7 +9,7 @@ use table::{
     Field, Input, Kind, Options, OutputFormat, ProblemKind, Purpose, Row, Schema, Table, Value, Writer, fields,
 };
 
-use super::Invitee;
+use super::{Existing, Invitee};
 
 const FIELDS: &[Field] = &[
     Field::new("user", Kind::Reference, "user name|user id|login|account|account id").or_else("id"),
@@ -58,7 +58,13 @@ pub enum SheetError {
 }
 
 /// Reads all rows or none. `defaults` fills empty cells and missing columns.
-pub fn read(input: &Input, options: &Options, defaults: &Invitee, now: UnixMillis) -> Result<Sheet, SheetError> {
+pub fn read(
+    input: &Input,
+    options: &Options,
+    defaults: &Invitee,
+    existing: &Existing,
+    now: UnixMillis,
+) -> Result<Sheet, SheetError> {
     let table = Table::open(input, Schema { fields: FIELDS, purpose: Purpose::Storing }, options)?;
     for (column, is_needed) in [("user", true), ("role", defaults.role.is_empty())] {
         if is_needed && !table.has(column) {
@@ -75,6 +81,9 @@ pub fn read(input: &Input, options: &Options, defaults: &Invitee, now: UnixMilli
         let row = row?;
         let (number, invitee) = (row.number, invitee_of(&row, defaults));
         let mut found = problems_of(&row, &invitee, stated, now);
+        if row.fault.is_none() {
+            found.extend(existing.problems(&invitee).into_iter().map(|it| format!("{}: {}", it.field, it.reason)));
+        }
         let first = *first_rows.entry(invitee.user.clone()).or_insert(number);
         if first != number && !invitee.user.is_empty() {
             found.push(format!("user: is also in row {first}"));
@@ -128,7 +137,12 @@ fn problems_of(row: &Row, invitee: &Invitee, stated: [Option<&str>; 3], now: Uni
     // A gap in such a column, or a word such as `tbd`, must not pass for an attestation.
     for (column, value) in stated.into_iter().zip([&invitee.investigated, &invitee.course, &invitee.nationality]) {
         if let Some(column) = column.filter(|_| value.is_empty()) {
-            further.push((column.to_string(), "has no value, and the column has no default".to_string()));
+            let values = match column {
+                "investigated" => "a date or attested",
+                "course" => "a date, attested or none",
+                _ => "national or foreign-service",
+            };
+            further.push((column.to_string(), format!("has no value; write {values}")));
         }
     }
     further.retain(|(column, _)| unread.iter().all(|it| it.column != *column));

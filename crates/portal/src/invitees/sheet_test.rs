@@ -3,13 +3,14 @@
 use model::base::time::UnixMillis;
 use table::{Input, Options, OutputFormat};
 
-use super::{Invitee, Proposer, Sheet, SheetError, digest_of, links_file, read};
+use super::{Existing, Invitee, Proposer, Sheet, SheetError, digest_of, links_file, read};
 
 const PROPOSER: Proposer<'static> = Proposer { agency: "CBP", port: "HQ", control_officer: "ann" };
 
 fn sheet(text: &str, defaults: &Invitee) -> Result<Sheet, SheetError> {
     let now = UnixMillis::of_day("2027-01-02").expect("a day");
-    read(&Input::from(text.as_bytes().to_vec()), &Options::default(), defaults, now)
+    let existing = Existing { users: ["bob".to_string()].into(), roles: Some(["lane".to_string()].into()) };
+    read(&Input::from(text.as_bytes().to_vec()), &Options::default(), defaults, &existing, now)
 }
 
 fn refusal(text: &str) -> String {
@@ -47,7 +48,8 @@ fn every_bad_cell_is_named_by_row_and_column() {
          lee,officer,2404,2026-05-01\n\
          lee,officer,,2031-01-01\n\
          bo kim,officer,2.40E+03,tbd\n\
-         roe,analyst\n",
+         roe,analyst\n\
+         bob,oficer,2404,2020-01-01\n",
     );
     for part in [
         "row 3: port: is missing",
@@ -57,10 +59,13 @@ fn every_bad_cell_is_named_by_row_and_column() {
         "row 4: port: a spreadsheet has destroyed",
         "row 4: investigated: has no value",
         "row 5: has 2 cells",
+        "row 6: investigated: is more than 5 years old",
+        "row 6: user: bob exists already",
+        "row 6: role: there is no role oficer",
     ] {
         assert!(refusal.contains(part), "{part}: {refusal}");
     }
-    assert_eq!(refusal.matches("\n  row ").count(), 7, "{refusal}");
+    assert_eq!(refusal.matches("\n  row ").count(), 10, "{refusal}");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod read;
 mod shown;
+mod typos;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

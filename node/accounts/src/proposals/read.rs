@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::access::function::Function;
 use model::access::people::Profile;
-use model::access::proposal::ACCOUNTS_MAX;
+use model::access::proposal::{ACCOUNTS_MAX, Bundle};
 use model::audit::event::ResultRef;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, RecordId, UserId};
@@ -24,11 +24,12 @@ use proto::v1 as message;
 use raft::machine::State;
 
 use super::shown::proposal_to;
+use super::typos::Checker;
 use super::{GET, INVITATION, LIST, ProposalService};
 
 /// A place in the list: a proposal's expiry and id.
 type Place = (UnixMillis, RecordId);
-type Seen = (Proposal, Status);
+type Seen = (Proposal, message::Proposal);
 
 /// The caller's view of the directory at one moment.
 struct Reading<'a> {
@@ -43,7 +44,18 @@ impl Reading<'_> {
     fn get(&self, id: RecordId) -> Result<Option<Seen>, ApiError> {
         let (Some(person), Some(proposal)) = (&self.person, PROPOSALS.get(self.state.0, &id)?) else { return Ok(None) };
         let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
-        Ok(seen.map_err(|error| ApiError::Internal(error.to_string()))?.map(|status| (proposal, status)))
+        let Some(status) = seen.map_err(|error| ApiError::Internal(error.to_string()))? else { return Ok(None) };
+        let takes_two = self.takes_two(&proposal, &status)?;
+        let shown = proposal_to(&proposal, status, takes_two, self.now);
+        Ok(Some((proposal, shown)))
+    }
+
+    /// Whether a signing key lacks both of its approvals. The rules report two equal needs as one.
+    fn takes_two(&self, proposal: &Proposal, status: &Status) -> Result<bool, ApiError> {
+        let Bundle::SigningKey((holder, _)) = &proposal.bundle else { return Ok(false) };
+        let team = self.state.0.team()?;
+        let is_unsigned = proposal.signers.iter().all(|it| it.user == *holder || status.lapsed.contains(&it.user));
+        Ok(is_unsigned && team.small_team && team.administrators.iter().filter(|it| *it != holder).count() >= 2)
     }
 
     /// Each proposal is rehearsed, so a page also ends once it holds as many accounts as one proposal may.
@@ -56,9 +68,9 @@ impl Reading<'_> {
             if page.len() >= size || accounts >= ACCOUNTS_MAX {
                 return Ok((page, true));
             }
-            if let Some((proposal, status)) = self.get(row.id)? {
+            if let Some((proposal, shown)) = self.get(row.id)? {
                 accounts += proposal.bundle.accounts().len();
-                page.push((proposal, status));
+                page.push((proposal, shown));
             }
         }
         Ok((page, false))
@@ -115,13 +127,17 @@ impl ProposalService {
         let id = request.id.parse::<RecordId>()?;
         let sees_holders = self.gate.authority().is_none() || self.gate.may_use(admitted, Function::UserView);
         let read = move |reading: &Reading<'_>| -> Result<_, ApiError> {
-            let (proposal, status) =
+            let (proposal, mut shown) =
                 reading.get(id)?.ok_or_else(|| Refusal::new(RefusalCode::UnknownObject, UNKNOWN))?;
             let holders = if sees_holders { reading.holders(&proposal)? } else { Vec::new() };
-            Ok((proposal, status, holders))
+            if let Some(person) = reading.person.as_ref().filter(|_| proposal.is_open(reading.now)) {
+                let checker = Checker { state: reading.state, person, sees_names: sees_holders, now: reading.now };
+                // First, since a long list of changes is cut.
+                shown.changes = [checker.warnings(&proposal.bundle)?, std::mem::take(&mut shown.changes)].concat();
+            }
+            Ok((proposal, shown, holders))
         };
-        let (proposal, status, holders) = self.read(admitted, read).await?;
-        let mut shown = proposal_to(&proposal, status, admitted.at);
+        let (proposal, mut shown, holders) = self.read(admitted, read).await?;
         for (user, sealed) in holders {
             shown.holders.push(holder_to(user.to_string(), &self.records.open_holder(&user, &sealed)?));
         }
@@ -140,8 +156,7 @@ impl ProposalService {
         let last = page.last().filter(|_| more);
         let next_page_token = last.map(|(it, _)| format!("{}.{}", it.expires.0, it.id)).unwrap_or_default();
         let results = page.iter().map(|(proposal, _)| reference(proposal)).collect();
-        let proposals =
-            page.into_iter().map(|(proposal, status)| proposal_to(&proposal, status, admitted.at)).collect();
+        let proposals = page.into_iter().map(|(_, shown)| shown).collect();
         let body = message::ListProposalsResponse { proposals, next_page_token, audit: None };
         self.people.release_powers(LIST, admitted, body, results).await
     }

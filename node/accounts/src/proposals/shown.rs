@@ -27,7 +27,8 @@ pub(super) fn subjects(bundle: &Bundle) -> Vec<String> {
     }
 }
 
-pub(super) fn proposal_to(proposal: &Proposal, status: Status, now: UnixMillis) -> message::Proposal {
+/// `takes_two`: its needs take two different people, even if there is only one need.
+pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, now: UnixMillis) -> message::Proposal {
     let Status { needs, problem, lapsed, may_approve, completes, may_reject, may_withdraw } = status;
     let (bundle, closed) = (&proposal.bundle, proposal.closed.as_ref());
     let signer = |it: &Signer| message::ProposalSigner {
@@ -51,7 +52,7 @@ pub(super) fn proposal_to(proposal: &Proposal, status: Status, now: UnixMillis) 
         changes: changes(bundle),
         text: Act::proposal_text(proposal),
         signers: proposal.signers.iter().map(signer).collect(),
-        needs: needs.iter().map(need_to).collect(),
+        needs: needs_to(&needs, takes_two),
         problem: problem.unwrap_or_default(),
         may_approve,
         completes,
@@ -62,6 +63,19 @@ pub(super) fn proposal_to(proposal: &Proposal, status: Status, now: UnixMillis) 
         fingerprint: if let Bundle::SigningKey((_, key)) = bundle { fingerprint(key) } else { String::new() },
         holders: Vec::new(),
     }
+}
+
+fn needs_to(needs: &[Need], takes_two: bool) -> Vec<message::ProposalNeed> {
+    let mut shown = Vec::from_iter(needs.iter().map(need_to));
+    if let Some(last) = shown.last_mut().filter(|_| takes_two) {
+        let who = match last.users.as_slice() {
+            users if needs.len() > 1 => format!("a second person: {}", users.join(" or ")),
+            [first, second] => format!("{first} and {second}"),
+            users => format!("two of {}", users.join(", ")),
+        };
+        last.text = format!("{}, by {who}", last.function);
+    }
+    shown
 }
 
 fn need_to(Need { function, users }: &Need) -> message::ProposalNeed {

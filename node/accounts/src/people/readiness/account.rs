@@ -93,6 +93,12 @@ pub(super) fn standing(account: &Account) -> Topic {
             topic.add(WARNING, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
         }
     }
+    let enters = [Function::LookoutCreate, Function::RecordCreate, Function::ListImport, Function::CaseWrite];
+    if account.lacks_consent && account.granted().iter().any(|it| enters.contains(it)) {
+        let remedy =
+            "the holder agrees under Training in the portal, or runs `portcullis training acknowledge level-one`";
+        topic.add(WARNING, "has not agreed that all users see level 1 records, so cannot enter one", remedy);
+    }
     topic
 }
 
@@ -142,8 +148,10 @@ pub(super) fn signing_key(account: &Account) -> Topic {
     let signed = Vec::from_iter(account.granted().into_iter().filter(|it| SIGNED.contains(it)));
     if account.must_sign && !account.has_signing_key && !signed.is_empty() {
         let register = account.command("user signing-key", "--key LINE");
-        let remedy =
-            format!("the holder makes one in the portal, or with `portcullis signing-key FILE` for {register}");
+        let remedy = match account.proposed_key {
+            Some(id) => format!("one is proposed, and waits for `portcullis approve {id}`"),
+            None => format!("the holder makes one in the portal, or with `portcullis signing-key FILE` for {register}"),
+        };
         topic.add(FAULT, format!("has none, and needs one for {}", listed(signed)), remedy);
     }
     topic

@@ -6,10 +6,13 @@ mod job;
 use std::collections::BTreeSet;
 
 use model::access::function::Function;
+use model::access::governance::{Control, UserNotice};
 use model::access::people::{Credential, Party, Profile, Role};
+use model::access::proposal::Bundle;
 use model::audit::event::EventKind;
-use model::base::ids::UserId;
+use model::base::ids::{RecordId, UserId};
 use model::base::time::UnixMillis;
+use model::storage::tables::PROPOSALS;
 use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -42,7 +45,11 @@ struct Account {
     credential: Option<Credential>,
     has_session: bool,
     has_signing_key: bool,
+    /// An open proposal of a signing key.
+    proposed_key: Option<RecordId>,
     must_sign: bool,
+    /// The control `user-consent` is on, and the holder has not agreed to level 1.
+    lacks_consent: bool,
     now: UnixMillis,
 }
 
@@ -54,7 +61,16 @@ impl Account {
         for role in profile.roles.keys() {
             roles.extend(state.role(role)?);
         }
+        let mut proposed_key = None;
+        for row in state.proposals()?.into_iter().filter(|it| it.proposer == *user && it.is_open(now)) {
+            if PROPOSALS.get(state.0, &row.id)?.is_some_and(|it| matches!(it.bundle, Bundle::SigningKey(_))) {
+                proposed_key = Some(row.id);
+            }
+        }
         Ok(Some(Self {
+            proposed_key,
+            lacks_consent: state.enforces(Control::UserConsent)?
+                && !state.personnel(user)?.acknowledged.contains_key(&UserNotice::LevelOne),
             profile,
             facts,
             roles,

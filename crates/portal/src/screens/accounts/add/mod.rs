@@ -77,7 +77,12 @@ fn prepare<'a>(cx: &Cx, seed: &str, invitees: impl IntoIterator<Item = &'a Invit
 /// Proposes the accounts and shows their links.
 async fn propose(cx: &Cx, Prepared { request, people }: &Prepared) -> Reply {
     let proposal = cx.call(proposals::PROPOSE, request.clone()).await?;
-    let values = json!({ "proposal": proposal, "people": people, "links": cx.seal(LINKS, people)? });
+    // The links must be shown even if this fails.
+    let read = cx.call(proposals::GET, json!({ "id": proposal["id"] })).await.unwrap_or_default();
+    let changes = read["proposal"]["changes"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let warnings = Vec::from_iter(changes.filter_map(|change| change.strip_prefix("WARNING: ")));
+    let values =
+        json!({ "proposal": proposal, "warnings": warnings, "people": people, "links": cx.seal(LINKS, people)? });
     cx.page("accounts/invited.html", values)
 }
 

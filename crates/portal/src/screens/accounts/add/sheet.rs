@@ -1,13 +1,16 @@
 //! Adds the people of a spreadsheet: upload, review, sign.
 
+use client::rpc::{roles, users};
+use model::access::function::Function;
 use model::access::proposal::ACCOUNTS_MAX;
+use model::base::limits::PAGE_MAX;
 use model::base::time::UnixMillis;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use table::{Input, Options};
 
 use super::{Prepared, prepare, propose};
-use crate::invitees::{Invitee, Sheet, SheetError, read};
+use crate::invitees::{Existing, Invitee, Sheet, SheetError, read};
 use crate::screens::batch::reading::with_files;
 use crate::web::{Cx, Error, Reply};
 
@@ -51,7 +54,27 @@ async fn read_upload(cx: &Cx) -> Result<Result<Sheet, SheetError>, Error> {
     let (content, now) = (file.content.to_vec(), cx.now());
     let date_order = cx.form().get("date_order").parse().ok();
     let options = Options { date_order, this_year: year(now), ..Options::default() };
-    with_files(cx, move |_| Ok(read(&Input::from(content), &options, &Invitee::default(), now))).await
+    let existing = if cx.may(Function::UserView) { existing(cx).await? } else { Existing::default() };
+    with_files(cx, move |_| Ok(read(&Input::from(content), &options, &Invitee::default(), &existing, now))).await
+}
+
+async fn existing(cx: &Cx) -> Result<Existing, Error> {
+    let next = |page: &Value| page["next_page_token"].as_str().unwrap_or_default().to_string();
+    let names = |rows: &Value, field: &str| -> Vec<String> {
+        rows.as_array().into_iter().flatten().filter_map(|row| row[field].as_str()).map(String::from).collect()
+    };
+    let page = cx.call(roles::LIST, json!({ "page_size": PAGE_MAX })).await?;
+    let all_roles = next(&page).is_empty().then(|| names(&page["roles"], "id").into_iter().collect());
+    let (mut found, mut token) = (Existing { roles: all_roles, ..Existing::default() }, String::new());
+    for _ in 0..Existing::PAGES_MAX {
+        let page = cx.call(users::LIST, json!({ "page_size": PAGE_MAX, "page_token": token })).await?;
+        found.users.extend(names(&page["users"], "user"));
+        token = next(&page);
+        if token.is_empty() {
+            break;
+        }
+    }
+    Ok(found)
 }
 
 fn year(now: UnixMillis) -> Option<i16> {

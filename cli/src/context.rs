@@ -211,7 +211,10 @@ impl Globals {
         let Some(user) = self.identity.as_ref().filter(|user| **user != context.user) else { return Ok(context) };
         let named = context.identities.iter().find(|identity| identity.user == *user);
         let identity = named.ok_or_else(|| {
-            let there: Vec<&str> = context.identities.iter().map(|identity| &*identity.user).collect();
+            let mut there = self.context.as_deref().map(crate::install::site::administrators).unwrap_or_default();
+            there.extend(context.identities.iter().map(|identity| identity.user.clone()));
+            there.insert(context.user.clone());
+            let there = Vec::from_iter(there);
             CliError::flag("--as", format!("{user} is not one of the context's identities ({})", there.join(", ")))
         })?;
         Ok(context.taken_as(identity))

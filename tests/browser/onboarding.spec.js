@@ -99,8 +99,7 @@ test("a spreadsheet is refused by row, reviewed, proposed and rejected @full", a
   await shows(page, "Row 3: user: is also in row 2");
   await check("add-many");
   await upload("b.kim,Bo Kim,officer,2404", "supervisor,Cy Roe,officer,2404");
-  await sign(page, "Add people");
-  await expect(page.getByRole("alert")).toContainText("(account supervisor)");
+  await shows(page, "Row 3: user: supervisor exists already");
 
   await page.goto("/accounts/new/many");
   await upload(`b.kim,${MARKUP},officer,2404`, "c.roe,Cy Roe,officer,2404");
@@ -152,6 +151,7 @@ test("a link from another site survives slips, and the lane says what it cannot 
   await expect(page.getByRole("alert")).toContainText("differs from the new password");
   await check("invite-password");
   const nextCode = await choosePassword(page);
+  await expect(page.getByRole("img", { name: "The key as a QR code" })).toBeVisible();
   const key = await page.locator("#secret").textContent();
   // One more than would lock the account at the node.
   for (let attempt = 0; attempt < 6; attempt++) {

@@ -3,6 +3,7 @@
 
 mod added;
 mod addition;
+mod guesses;
 mod help;
 mod spellings;
 
@@ -144,7 +145,8 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         true => help::complete(with_additions(released_command())),
         false => command(),
     };
-    let mut matches = definition().try_get_matches_from(&arguments)?;
+    let parsed = definition().try_get_matches_from(&arguments);
+    let mut matches = parsed.map_err(|error| guesses::explained(&arguments, error))?;
     if let Some(arguments) = spellings::without_replacing(&arguments, &matches) {
         matches = definition().try_get_matches_from(arguments)?;
     }

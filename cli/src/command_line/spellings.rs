@@ -48,8 +48,9 @@ fn with_verb_aliases(group: Command) -> Command {
 fn with_flag_aliases(command: Command) -> Command {
     let is_paged = command.get_name() == "list" || has_flag(&command, "page-token");
     let is_term = has_flag(&command, "effective");
-    let free =
-        Vec::from_iter(["since", "until", "page-size", "birth-date"].into_iter().filter(|it| !has_flag(&command, it)));
+    let free = Vec::from_iter(
+        ["since", "until", "page-size", "birth-date", "port"].into_iter().filter(|it| !has_flag(&command, it)),
+    );
     command.mut_args(|arg| {
         let alias = match arg.get_long() {
             // Elsewhere these name a file, a recipient or a position in a log.
@@ -62,11 +63,12 @@ fn with_flag_aliases(command: Command) -> Command {
             // Elsewhere it limits the hits of a query, or the whole output.
             Some("limit") if is_paged => "page-size",
             Some("dob") => "birth-date",
+            Some("station") => "port",
             _ => return arg,
         };
         match (free.contains(&alias), alias) {
             (false, _) => arg,
-            (true, "birth-date") => arg.alias(alias),
+            (true, "birth-date" | "port") => arg.alias(alias),
             (true, _) => arg.visible_alias(alias),
         }
     })

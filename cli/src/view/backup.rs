@@ -152,6 +152,7 @@ impl Approved {
         );
         let _ = writeln!(text, "Its audit log resumes after {} events. What may be lost:", audit.size);
         may_be_lost.iter().for_each(|sentence| text += &format!("  - {sentence}\n"));
+        text += "A restore also drops all proposals, with the invitations and API keys of the open ones.\n";
         self.signed_by.iter().for_each(|name| text += &format!("Signed by {name}\n"));
         text + if self.signed_by.len() < 2 {
             "Two people must sign, each with --accept-the-loss."

@@ -76,7 +76,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
 ];
 
 /// Third-party crates that only these of ours may depend on.
-const ONLY_IN: [(&str, &[&str]); 17] = [
+const ONLY_IN: [(&str, &[&str]); 18] = [
     ("cedar-policy", &["access"]),
     ("openraft", &["raft"]),
     ("rocksdb", &["raft"]),
@@ -85,6 +85,7 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("getrandom", &["node-core", "cli", "cli-base", "bench"]),
     ("argon2", &["node-core"]),
     ("rpassword", &["cli"]),
+    ("qrcodegen", &["portal"]),
     ("axum", &["node", "node-admin", "cli", "portal", "gateway"]),
     ("clap", &["node", "node-core", "cli", "cli-base", "lists", "bench", "chaos"]),
     ("indicatif", &["cli-base"]),

@@ -47,8 +47,8 @@ fn two_administrators_invite_one_user_and_a_spreadsheet_with_every_control_on() 
     let file = |name: &str| installation.dir().join(name);
     std::fs::write(file("bad.csv"), "user,role,port\nkim,analyst,\nroe,officer,\n").unwrap();
     run("user add --file bad.csv").fails(2, &["row 3: port: is missing"]);
-    std::fs::write(file("taken.csv"), "user,role\nkim,analyst\nbob,analyst\n").unwrap();
-    run("user add --file taken.csv").fails(7, &["this id exists", "row 3"]);
+    std::fs::write(file("taken.csv"), "user,role\nkim,analist\nbob,analyst\n").unwrap();
+    run("user add --file taken.csv").fails(2, &["row 2: role: there is no role", "row 3: user: bob exists"]);
     assert!(!file("taken-invitations.csv").exists());
     write_workbook(
         &file("people.xlsx"),
@@ -68,6 +68,14 @@ fn two_administrators_invite_one_user_and_a_spreadsheet_with_every_control_on() 
         assert_eq!((&account["state"], &account["lacks"]), (&json!("active"), &json!([])), "{account}");
         assert!(account["roles"].to_string().contains(role), "{account}");
     }
+
+    let warnings = |line: &str| run(line).ok().json()["changes"].to_string().matches("WARNING").count();
+    assert_eq!(warnings("user add Lee --role officer --port 24O4"), 2);
+    assert_eq!(warnings("user add poe --role officer --port 2404"), 0);
+    run("user add old --role analyst --course 2020-01-01").fails(2, &["--course: is more than a year old"]);
+    run("doctor --user leee").fails(3, &["there is no user leee"]);
+    run("--as bobb approve").fails(2, &["(ann, bob)"]);
+    run("user remove lee").fails(2, &["portcullis user close"]);
 
     // A new invitation takes two administrators too, and can be refused or taken back.
     let invite = || run("user invite lee").ok().json()["proposal"].as_str().unwrap().to_string();

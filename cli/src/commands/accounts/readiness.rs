@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use cli_base::error::CliError;
-use client::v1;
+use client::{ClientError, ErrorKind, v1};
 use model::access::function::Function;
 
 use crate::context::Globals;
@@ -16,18 +16,29 @@ pub(crate) async fn run(globals: &Globals, user: String) -> Result<(), CliError>
     let context = globals.acting_for(Function::UserView)?;
     // One's own account needs no function.
     let user = if user == context.user { String::new() } else { user };
-    let readiness =
-        match context.client(globals.context_path()?)?.check_readiness(v1::CheckReadinessRequest { user }).await {
-            Err(error) if error.is_unknown_call() => {
-                return Err(CliError::Failed("the node's version lacks this check; use `portcullis user show`".into()));
-            }
-            answer => answer?,
-        };
+    let readiness = match context
+        .client(globals.context_path()?)?
+        .check_readiness(v1::CheckReadinessRequest { user: user.clone() })
+        .await
+    {
+        Err(error) if error.is_unknown_call() => {
+            return Err(CliError::Failed("the node's version lacks this check; use `portcullis user show`".into()));
+        }
+        answer => answer.map_err(|error| naming_user(error, &user))?,
+    };
     globals.output.show(&messages::to_json("ReadinessResponse", &readiness)?, |_| to_text(&readiness))?;
     match readiness.ready {
         true => Ok(()),
         false => Err(CliError::Failed(format!("{} cannot do their job", readiness.user))),
     }
+}
+
+/// The nodes refuse a missing account and a hidden one in the same words, which name neither.
+pub(super) fn naming_user(mut error: ClientError, user: &str) -> ClientError {
+    if error.kind == ErrorKind::NotFound {
+        error.text = format!("{}: there is no user {user} that you may see", error.text);
+    }
+    error
 }
 
 fn to_text(readiness: &v1::ReadinessResponse) -> String {

@@ -158,7 +158,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Affirm(args) => user_change::affirm(globals, args).await,
         Command::Assign(args) => user_change::assign(globals, args).await,
         Command::Show { user } => {
-            let user = User::from(globals.client_for(Function::UserView)?.get_user(v1::GetUserRequest { user }).await?);
+            let request = v1::GetUserRequest { user: user.clone() };
+            let found = globals.client_for(Function::UserView)?.get_user(request).await;
+            let user = User::from(found.map_err(|error| super::readiness::naming_user(error, &user))?);
             globals.output.show(&user, User::to_text)
         }
         Command::List(args) => list(globals, args).await,

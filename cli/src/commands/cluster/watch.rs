@@ -158,6 +158,19 @@ async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliEr
     if let Some(team) = team {
         diagnosis.accounts(&cluster.seen, &team);
     }
+    let groups = best.iter().flat_map(|(_, report)| &report.status.groups);
+    let few = Vec::from_iter(groups.filter(|it| matches!(it.voters.len(), 1 | 2)).map(|it| it.group.as_str()));
+    if !few.is_empty() && diagnosis.faults() == 0 {
+        let what = format!("too few voters to survive a failure: {}", few.join(", "));
+        let remedy = "add nodes until every group has three voters";
+        diagnosis.findings.push(Finding {
+            severity: Severity::Warning,
+            code: "too-few-voters",
+            node: None,
+            what,
+            remedy,
+        });
+    }
     Ok(diagnosis)
 }
 

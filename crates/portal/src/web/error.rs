@@ -98,6 +98,8 @@ impl Error {
             return json!({ "status": status, "text": text });
         };
         let text = field.as_ref().and_then(|field| text.strip_prefix(&format!("{field}: "))).unwrap_or(&text);
+        // The page links to Training instead.
+        let text = text.split_once(" in the portal or with `").map_or(text, |(before, _)| before);
         json!({ "status": status, "text": text, "field": field, "code": code, "outcome_unknown": outcome_unknown })
     }
 }

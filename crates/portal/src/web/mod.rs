@@ -5,6 +5,7 @@ mod assets;
 mod context;
 mod error;
 mod form;
+mod qr;
 mod routes;
 mod sealer;
 mod templates;

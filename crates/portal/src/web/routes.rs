@@ -142,9 +142,23 @@ async fn handle(cx: &Cx, route: &Route, body: Body) -> Reply {
     }
     if let Some(needs) = route.needs {
         sign_in::keep_active(cx).await?;
-        cx.needs_any(needs)?;
+        if cx.needs_any(needs).is_err() {
+            // The function may have been granted since the cookie was written.
+            sign_in::refresh(cx).await?;
+            cx.needs_any(needs)?;
+        }
     }
-    route.handler.handle(cx.clone()).await
+    let reply = route.handler.handle(cx.clone()).await;
+    // Some pages check a further function themselves.
+    let is_refused = matches!(reply, Err(Error::Http(StatusCode::FORBIDDEN, _)));
+    if is_refused && route.needs.is_some() && cx.head.method == Method::GET {
+        let before = cx.session()?.functions;
+        sign_in::refresh(cx).await?;
+        if cx.session()?.functions != before {
+            return route.handler.handle(cx.clone()).await;
+        }
+    }
+    reply
 }
 
 fn error_page(cx: &Cx, error: Error) -> Reply {

@@ -7,7 +7,7 @@ use minijinja::{AutoEscape, Environment, UndefinedBehavior};
 use model::records::kind::{CaseSpec, RecordKind};
 use serde_json::Value;
 
-use super::Error;
+use super::{Error, qr};
 
 static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
 
@@ -31,6 +31,7 @@ impl Templates {
         environment
             .add_filter("label", |code: Option<&str>| sentence(&code.unwrap_or_default().replace(['-', '_'], " ")));
         environment.add_filter("percent", |score: Option<f64>| format!("{:.0}%", 100.0 * score.unwrap_or_default()));
+        environment.add_filter("qr", |text: Option<&str>| minijinja::Value::from_serialize(text.and_then(qr::draw)));
         environment.add_global("case_kinds", case_kinds(|_| true));
         environment.add_global("kinds_with_follow_ups", case_kinds(|spec| spec.has_follow_ups));
         environment.add_global("follow_up_kinds", case_kinds(|spec| spec.can_follow_up));

@@ -151,7 +151,9 @@ impl Tester<'_> {
         }
         if steps.0.is_empty() {
             let detail = "no interface, screening agreement or proposal that you may see has this name or agency";
-            steps.add(name, "agreement", Err(detail.into()));
+            let upper = name.to_uppercase();
+            let hint = if upper == *name { String::new() } else { format!("; case matters, so try {upper}") };
+            steps.add(name, "name", Err(format!("{detail}{hint}")));
         }
         Ok(steps)
     }

@@ -187,7 +187,13 @@ impl Engine for RocksEngine {
     fn log(&self) -> Result<Arc<dyn Store>> {
         let path = self.root.join("raft-log");
         // States are opened after the log, so where there is one there was a log, with votes that must not be forgotten.
-        refuse_lost(&path, self.root.join("groups").exists())?;
+        let was_there = self.root.join("groups").exists();
+        refuse_lost(&path, was_there)?;
+        // RocksDB always leaves a WAL, but opens without one and forgets what it held. A single node has no peer to notice.
+        if was_there && !holds(&path, |name| name.ends_with(".log"))? {
+            let reason = "its write-ahead log (*.log) is missing".into();
+            return Err(StorageError::Damaged { place: path.display().to_string(), reason });
+        }
         let mut options = self.options(16 << 20)?;
         // A record cut off at the end of the WAL is taken for one that was never acknowledged, which a crash leaves; damage
         // before it is an error. A whole file cut short reads the same, so groups ask their peers what this node had.
@@ -887,5 +893,20 @@ mod tests {
         fs::rename(group.join("state-1"), group.join("state-2")).expect("moves");
         assert!(open().is_err());
         assert!(group.join("state-2/CURRENT").exists(), "what is there stays");
+    }
+
+    #[test]
+    fn a_log_without_its_write_ahead_log_is_refused() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        engine.log().and_then(|_| engine.state(GroupId::Directory)).expect("new");
+        for file in fs::read_dir(home.path().join("raft-log")).expect("lists") {
+            let path = file.expect("lists").path();
+            if path.extension().is_some_and(|it| it == "log") {
+                fs::remove_file(path).expect("removes");
+            }
+        }
+        let error = engine.log().map(drop).expect_err("refused").to_string();
+        assert!(error.contains("write-ahead log") && error.contains("cluster readmit"), "{error}");
     }
 }

@@ -169,5 +169,6 @@ fn an_outside_ca_needs_no_authority() {
     assert_eq!(site.try_init(&flags).ok().json()["authority"], false);
     assert!(!site.dir().join("authority").exists());
     assert_eq!(site.serve()["failed"], json!([]));
+    site.run(&["backup", "now"]).ok();
     site.run(&["status"]).ok();
 }

@@ -42,7 +42,7 @@ fn two_administrators_connect_partners_with_every_control_on_and_the_samples_sto
     assert_eq!(steps(&run("partner test BANK --key-file bank.key").ok()), "agreement:ok key:ok sample:ok");
     let wrong = run("partner test BANK --key-file gateway/secrets/air-carrier.key");
     assert_eq!(steps(&wrong.fails(1, &["`key` failed"])), "agreement:ok key:failed");
-    assert_eq!(steps(&run("partner test NOBODY").fails(1, &[])), "agreement:failed");
+    assert_eq!(steps(&run("partner test NOBODY").fails(1, &[])), "name:failed");
     for partner in ["AIR", "police-feed"] {
         assert_eq!(steps(&run(&format!("partner test {partner} --wait 90")).ok()), DELIVERED);
     }

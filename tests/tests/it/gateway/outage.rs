@@ -2,7 +2,7 @@
 
 use model::access::interface::Interface;
 use model::base::ids::RecordId;
-use portcullis_tests::{Playground, PlaygroundOptions};
+use portcullis_tests::{Playground, PlaygroundOptions, binary};
 
 use super::*;
 
@@ -28,7 +28,9 @@ fn losable_pair(playground: &Playground, lost: &str) -> Option<[u64; 2]> {
 #[ignore = "long: scripts/test --full"]
 fn boarding_updates_go_on_while_the_group_with_the_lease_is_down() {
     // With six nodes, each records group shares all its voters with another group.
-    let options = PlaygroundOptions { nodes: 5, records_groups: 2, ..Default::default() };
+    // Naming the program founds the nodes together. If they join, a records group may get the audit group's voters.
+    let node_program = Some(binary("portcullis-node"));
+    let options = PlaygroundOptions { nodes: 5, records_groups: 2, node_program, ..Default::default() };
     let site = Site::on(Playground::start_with(options));
     site.declare(carrier(lookouts(&site, "airline", "folder", "airline")));
     let (airline, officer) = (site.system(&site.key("airline", "AIRLINE", "airline")), site.client("officer"));

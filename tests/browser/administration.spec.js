@@ -243,9 +243,11 @@ test("a control officer maintains an account and closes it @full", async ({ page
     await follow("End sessions");
     await press("End sessions");
     await shows("sessions are ended");
-    await follow("Revoke access");
-    await page.locator("#access").selectOption("role officer");
-    await press("Revoke access");
+    for (const role of ["officer", "playground-officer", "ncic"]) {
+      await follow("Revoke access");
+      await page.locator("#access").selectOption(`role ${role}`);
+      await press("Revoke access");
+    }
     await shows("No roles or functions");
     for (const [step, fields, result] of [
       ["Unlock account", {}, "is unlocked"],

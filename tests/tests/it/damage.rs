@@ -275,11 +275,11 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     // Of what names a record, its own row is the first in order of keys. The first bytes of a key may be shared with the
     // key before it, so the rest of the id is looked for.
     let row = |id: &String| places(&bytes, &id_bytes(id)[6..]).first().copied();
-    let mut rows: Vec<usize> = patient.ids.iter().filter_map(row).collect();
+    // The first block of about 4 KiB also holds the applied position, so its damage is met at the start.
+    let mut rows: Vec<usize> = patient.ids.iter().filter_map(row).filter(|at| *at > 8192).collect();
     rows.sort_unstable();
     assert!(rows.len() > 100, "{} records are in {}", rows.len(), file.display());
-    for (what, at) in
-        [("the first record", 0), ("a record in the middle", rows.len() / 2), ("the last", rows.len() - 1)]
+    for (what, at) in [("an early record", 0), ("a record in the middle", rows.len() / 2), ("the last", rows.len() - 1)]
     {
         patient.restore();
         flip(&file, |_| rows[at]);

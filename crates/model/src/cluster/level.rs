@@ -47,8 +47,10 @@ impl Level {
     pub const VERDICT: Self = Self(12);
     /// Automatic repair, recovery of single groups, and purges by group.
     pub const REPAIR: Self = Self(13);
+    /// Layouts and messages for national scale: history by token, cheaper audit entries, and changes pushed to mirrors.
+    pub const NATIONAL: Self = Self(14);
     /// This program's.
-    pub const NEWEST: Self = Self::REPAIR;
+    pub const NEWEST: Self = Self::NATIONAL;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

@@ -241,7 +241,7 @@ async fn shown(stream: &mut TcpStream) -> io::Result<String> {
 }
 
 /// The other side of a connection, with the certificate that it showed.
-fn remote(address: String, bearer: String) -> Remote {
+pub fn remote(address: String, bearer: String) -> Remote {
     if bearer.is_empty() {
         return Remote::unproven(address);
     }

@@ -1,0 +1,205 @@
+//! What each kind of request costs three nodes, counted in the simulation and held against a budget.
+//!
+//! `cargo test --workspace --test costs -- --nocapture` prints the counts. See chaos/README.md for what they cover.
+
+mod cluster;
+mod disk;
+mod meter;
+mod network;
+
+use std::time::Duration;
+
+use chaos::people;
+use client::{Client, convert, v1};
+use futures_util::future::join_all;
+use generator::Traveller;
+
+use cluster::Cluster;
+use meter::{Counts, NAMES};
+
+/// For each request, in the order of [`NAMES`].
+const BUDGETS: [(&str, Counts); 10] = [
+    ("idle second", [3_458, 8_545_065, 809, 57, 86, 5, 4]),
+    ("imported row", [1_909, 483_877, 9, 1, 20, 34, 1]),
+    ("screen", [1_820, 1_962_317, 104, 8, 30, 48, 4]),
+    ("screen, 30 at once", [1_167, 862_994, 21, 3, 12, 29, 1]),
+    ("row of a batch", [1_263, 1_014_179, 26, 2, 12, 44, 1]),
+    ("inspection", [1_684, 1_801_641, 84, 6, 35, 49, 4]),
+    ("disposition", [2_640, 3_569_461, 224, 19, 78, 124, 8]),
+    ("inspection, 30 at once", [1_310, 885_061, 7, 1, 17, 35, 1]),
+    ("new lookout", [3_779, 3_704_923, 232, 21, 86, 126, 7]),
+    ("read by id", [1_243, 2_413_646, 150, 13, 35, 46, 4]),
+];
+
+const LOOKOUTS: usize = 200;
+/// Requests of one kind.
+const REQUESTS: usize = 30;
+/// Requests that come one at a time come at 50 a second.
+const INTERVAL: Duration = Duration::from_millis(20);
+/// Long enough for outboxes, commit indexes and the search index to follow a request.
+const SETTLE_MS: u64 = 500;
+const IDLE_MS: u64 = 2_000;
+
+struct Table {
+    cluster: Cluster,
+    /// The counts of [`IDLE_MS`] without requests.
+    idle: Counts,
+    rows: Vec<(&'static str, Counts)>,
+}
+
+impl Table {
+    fn new(mut cluster: Cluster) -> Self {
+        cluster.wait(2 * SETTLE_MS);
+        meter::take();
+        cluster.wait(IDLE_MS);
+        let idle = meter::take();
+        Self { cluster, idle, rows: vec![("idle second", idle.map(|count| (count * 1_000).div_ceil(IDLE_MS)))] }
+    }
+
+    /// Adds a row: what the work adds to an idle cluster's counts, divided by its requests.
+    fn measure<T: Send + 'static>(
+        &mut self,
+        (name, requests): (&'static str, usize),
+        work: impl Future<Output = T> + Send + 'static,
+    ) -> T {
+        let begun = self.cluster.now_ms;
+        meter::take();
+        let result = self.cluster.run(work);
+        self.cluster.wait(SETTLE_MS);
+        let (counts, ms) = (meter::take(), self.cluster.now_ms - begun);
+        let each = |at: usize| counts[at].saturating_sub(self.idle[at] * ms / IDLE_MS).div_ceil(requests as u64);
+        self.rows.push((name, std::array::from_fn(each)));
+        result
+    }
+
+    /// Adds a row for requests that go to each node in turn, so far apart.
+    fn each<M: Send + 'static, T: Send + 'static, F>(
+        &mut self,
+        (name, interval): (&'static str, Duration),
+        (clients, messages): (&[Client], Vec<M>),
+        call: fn(Client, M) -> F,
+    ) -> Vec<T>
+    where
+        F: Future<Output = Result<T, client::ClientError>> + Send + 'static,
+    {
+        let count = messages.len();
+        let calls =
+            (0..).zip(messages).zip(clients.iter().cloned().cycle()).map(|((turn, message), client)| async move {
+                tokio::time::sleep(interval * turn).await;
+                call(client, message).await.expect(name)
+            });
+        let calls = Vec::from_iter(calls);
+        self.measure((name, count), join_all(calls))
+    }
+
+    fn text(&self) -> String {
+        let line = |name: &str, cells: [String; NAMES.len()]| {
+            format!("{name:<24}{}\n", cells.map(|cell| format!("{cell:>15}")).concat())
+        };
+        let rows = self.rows.iter().map(|(name, counts)| line(name, counts.map(|count| count.to_string())));
+        line("", NAMES.map(String::from)) + &rows.collect::<String>()
+    }
+}
+
+fn traveller(of: &Traveller) -> v1::Traveller {
+    v1::Traveller {
+        name: of.name.clone(),
+        birth_date: of.dob.clone().unwrap_or_default(),
+        nationality: of.nationality.clone().unwrap_or_default(),
+        document: of.document.clone().unwrap_or_default(),
+        ..Default::default()
+    }
+}
+
+fn screen(of: &Traveller) -> v1::ScreenRequest {
+    let v1::Traveller { name, birth_date, nationality, document, .. } = traveller(of);
+    v1::ScreenRequest { name, birth_date, nationality, document, freshness: "local".into(), ..Default::default() }
+}
+
+fn inspection(of: &Traveller) -> v1::InspectRequest {
+    v1::InspectRequest { lane: "4".into(), travellers: vec![traveller(of)], ..Default::default() }
+}
+
+fn disposition((of, answer): (&Traveller, &v1::InspectResponse)) -> v1::DisposeRequest {
+    let disposition = if answer.travellers[0].refer { "referred" } else { "admitted" }.into();
+    let travellers = vec![v1::Disposition { traveller: Some(traveller(of)), disposition, ..Default::default() }];
+    v1::DisposeRequest { encounter: answer.encounter.clone(), lane: "4".into(), travellers, ..Default::default() }
+}
+
+async fn import(client: Client, lookouts: Vec<v1::Lookout>) {
+    let entry = |(row, lookout)| v1::ImportEntry { row, source_ref: format!("ref-{row}"), lookout: Some(lookout) };
+    let mut session = client.begin_import("LIST", &"01".repeat(16)).await.expect("begins");
+    session.send((1..).zip(lookouts).map(entry).collect()).await.expect("is sent");
+    while session.acknowledged().await.expect("is stored").is_some() {}
+    session.finish().await.expect("ends");
+}
+
+/// A signed-in client of each node.
+fn signed_in(cluster: &mut Cluster, user: &str, first: &Traveller) -> Vec<Client> {
+    let (client, message) = (cluster.client(user), screen(first));
+    cluster.run(async move {
+        let clients = client.per_endpoint(client.config().deadline);
+        for client in &clients {
+            client.screen(message.clone()).await.expect("signs in");
+        }
+        clients
+    })
+}
+
+fn measure() -> Table {
+    let lists = generator::lists(&generator::Config { seed: 1, people: LOOKOUTS + REQUESTS });
+    let mut lookouts = Vec::from_iter(lists.people().map(|subject| convert::lookout_to(&subject.lookout)));
+    let (created, travellers) = (lookouts.split_off(LOOKOUTS), Vec::from_iter(lists.travellers().take(REQUESTS)));
+    let screens = || Vec::from_iter(travellers.iter().map(screen));
+    let inspections = || Vec::from_iter(travellers.iter().map(inspection));
+
+    let mut cluster = Cluster::start();
+    let officers = signed_in(&mut cluster, "officer-0", &travellers[0]);
+    let agents = signed_in(&mut cluster, "agency-0", &travellers[0]);
+    let importer = cluster.client(people::IMPORTER);
+    let mut table = Table::new(cluster);
+    table.measure(("imported row", LOOKOUTS), import(importer, lookouts));
+
+    let screen = |client: Client, message| async move { client.screen(message).await };
+    let answers = table.each(("screen", INTERVAL), (&officers, screens()), screen);
+    assert!(answers.iter().all(|answer| !answer.partial) && answers.iter().any(|answer| !answer.hits.is_empty()));
+    table.each(("screen, 30 at once", Duration::ZERO), (&officers, screens()), screen);
+    let (officer, batch) = (officers[0].clone(), screens());
+    table.measure(("row of a batch", REQUESTS), async move {
+        officer.batch(batch, |answer| drop(answer.expect("a row"))).await.expect("a batch");
+    });
+
+    let inspect = |client: Client, message| async move { client.inspect(message).await };
+    let answers = table.each(("inspection", INTERVAL), (&officers, inspections()), inspect);
+    let decided = travellers.iter().zip(&answers).map(disposition).collect();
+    table.each(("disposition", INTERVAL), (&officers, decided), |client, it| async move { client.dispose(it).await });
+    let answers = table.each(("inspection, 30 at once", Duration::ZERO), (&officers, inspections()), inspect);
+    assert!(answers.iter().all(|answer| answer.unchecked.is_empty()));
+
+    let create = |lookout| v1::CreateLookoutRequest { lookout: Some(lookout), ..Default::default() };
+    let created = (&agents[..], created.into_iter().map(create).collect());
+    let created =
+        table.each(("new lookout", INTERVAL), created, |client, it| async move { client.create_lookout(it).await });
+    let reads = created.into_iter().map(|change| v1::GetLookoutRequest { id: change.id, version: 0 }).collect();
+    table.each(("read by id", INTERVAL), (&agents, reads), |client, it| async move { client.get_lookout(it).await });
+    table
+}
+
+#[test]
+fn every_request_keeps_its_budget() {
+    let table = measure();
+    eprintln!("{}", table.text());
+    let mut faults = Vec::new();
+    for (name, counts) in &table.rows {
+        let (_, budgets) = BUDGETS.iter().find(|(of, _)| of == name).unwrap_or_else(|| panic!("{name} has no budget"));
+        for ((what, count), budget) in NAMES.iter().zip(counts).zip(budgets) {
+            if count > budget {
+                faults.push(format!("{name}: {count} {what}, and the budget is {budget}"));
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+    // A counter that has come loose would keep any budget.
+    let (_, counts) = table.rows.iter().find(|(name, _)| *name == "disposition").expect("a row");
+    assert!(counts.iter().all(|count| *count > 0), "{counts:?}");
+}

@@ -22,6 +22,19 @@ impl Client {
         self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Worth::of(answer.partial, &answer.as_of)).await
     }
 
+    /// The same, with the records of the best hits in the same answer and audit event.
+    #[doc(hidden)]
+    pub async fn screen_with_records(
+        &self,
+        message: v1::ScreenWithRecordsRequest,
+    ) -> Result<v1::ScreenWithRecordsResponse, ClientError> {
+        let plan = if message.entity.as_ref().is_some_and(is_long) { self.long_question() } else { self.question() };
+        self.unary_whole(plan, message, rpc::entities::SCREEN_WITH_RECORDS, |answer| {
+            Worth::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
+        })
+        .await
+    }
+
     /// Reads a lookout by its own id or by that of its source list.
     pub async fn get_entity(&self, message: v1::GetEntityRequest) -> Result<v1::LookoutRecord, ClientError> {
         self.unary(self.read(), message, rpc::entities::GET).await

@@ -1,10 +1,12 @@
 //! What nodes and clients agree on about whole entities.
 
+use std::cmp::Ordering;
+
 use model::base::ids::{check_code, to_hex};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-use crate::v1::ScreenEntityRequest;
+use crate::v1::{Hit, Lookout, ScreenEntityRequest};
 
 /// So many names of an entity get the time of one query.
 pub const SHORT_ENTITY_NAMES: usize = 16;
@@ -13,6 +15,27 @@ const SHORT_ENTITY_BYTES: usize = 1_024;
 /// Whether an entity is a long search, which waits for other long ones.
 pub fn is_long(entity: &ScreenEntityRequest) -> bool {
     entity.names.len() > SHORT_ENTITY_NAMES || entity.encoded_len() > SHORT_ENTITY_BYTES
+}
+
+/// The order of an entity's results: those marked as matches first, each group by score.
+#[doc(hidden)]
+pub fn rank((is_match, hit): (bool, &Hit), (other_is_match, other): (bool, &Hit)) -> Ordering {
+    other_is_match.cmp(&is_match).then(other.score.total_cmp(&hit.score)).then_with(|| hit.id.cmp(&other.id))
+}
+
+/// Whether a hit agrees with the query in a number. A car's plate may be on the lookout for its driver.
+#[doc(hidden)]
+pub fn shares_number(hit: &Hit) -> bool {
+    let is_number = |field: &str| ["document", "plate", "registration"].contains(&field);
+    hit.explanation.iter().any(|it| is_number(&it.field) && it.agreement > 0.0)
+}
+
+/// Whether a lookout may be of one of these kinds of subject. Lists store a party of unknown kind as a person, so one
+/// without personal details may be of any kind.
+#[doc(hidden)]
+pub fn may_be(lookout: &Lookout, subjects: &[impl AsRef<str>]) -> bool {
+    let has_details = !lookout.birth_dates.is_empty() || ["female", "male"].contains(&lookout.sex.as_str());
+    subjects.iter().any(|kind| kind.as_ref() == lookout.subject) || (lookout.subject == "person" && !has_details)
 }
 
 /// The reference of an entry: its id, or a digest if that is too long or has other characters.

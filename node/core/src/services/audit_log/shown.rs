@@ -30,6 +30,7 @@ use crate::screening::question::Rules;
 use crate::screening::replica::Again;
 use crate::services::audit_log::{AuditService, SHOWN};
 use crate::services::reading::{audit_reference, require_visible};
+use crate::services::requests::terms::entities::asks_for_records;
 use crate::services::search::bands::more;
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::{Screened, grounds_of, lacked_standing};
@@ -179,6 +180,23 @@ impl AuditService {
         Ok(RebuiltAnswer { record: Some(record), results: vec![result.clone()], ..RebuiltAnswer::new(compared) })
     }
 
+    /// The records that an answer had beside its hits, as far as the reader sees them. None for other kinds of query.
+    async fn records_with_hits(
+        &self,
+        admitted: &Admitted,
+        payload: &EventPayload,
+    ) -> Result<Option<Vec<message::LookoutRecord>>, ApiError> {
+        if !asks_for_records(&payload.terms) {
+            return Ok(None);
+        }
+        let beside = payload.beside.iter().flat_map(|beside| &beside.records);
+        let results = beside.filter_map(|id| payload.results.iter().find(|result| result.id == id.0));
+        let wanted = Vec::from_iter(results.map(|result| (DATASET, RecordId(result.id), Some(result.version))));
+        let stored = self.store.get_many(&wanted).await?.into_iter();
+        let visible = stored.filter_map(|record| require_visible(&admitted.visibility, record).ok());
+        visible.map(|record| self.records.message(&record)).collect::<Result<_, _>>().map(Some)
+    }
+
     async fn rebuild_screen(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
         let AuditedAnswer { header, payload } = given;
         let at = UnixMillis(header.at_ms);
@@ -224,8 +242,15 @@ impl AuditService {
             partial: self.shards.was_partial(payload)?,
             policy_version: version,
         };
+        let records = Box::pin(self.records_with_hits(admitted, payload)).await?;
         let answer = |hits| {
             let mut answer = screened.answer(hits, more);
+            if let Some(records) = records.clone() {
+                let mut whole =
+                    message::ScreenWithRecordsResponse { screen: Some(answer), records, as_of: None, audit: None };
+                let is_same = given.is(&mut whole);
+                return (whole.screen.unwrap_or_default(), is_same);
+            }
             // Earlier releases answered without a verdict, and those without a calibration also without `unchecked`.
             let mut earlier = message::ScreenResponse { advice: String::new(), verdict: None, ..answer.clone() };
             earlier.unchecked.retain(|_| payload.list_size.is_some());

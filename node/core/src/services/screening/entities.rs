@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::access::function::Function;
-use model::audit::event::EventKind;
+use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::limits::LIST_LOOKED_AT_MAX;
@@ -13,31 +13,38 @@ use model::storage::tables::IMPORTS;
 use proto::entities::{is_long, reference_of};
 use proto::v1 as message;
 
+use crate::audit::Answer;
 use crate::gate::{Admitted, Need, PRIMARY};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::reading::require_visible;
 use crate::services::requests::Call;
+use crate::services::requests::shown::Fetched;
 use crate::services::requests::terms::AuditTerms;
-use crate::services::screening::ScreeningService;
+use crate::services::screening::{ScreeningService, as_it_is};
 use crate::services::search::input::QueryInput;
 use crate::services::writing::handlers::Reply;
 
 rpcs! { entities_server::Entities for ScreeningService, |service, admitted, call, it| {
     screen as SCREEN: Call { name: "screen_entity", kind: EventKind::Query, need: Need::Question },
         audit (it.terms())
-        => service.screen_entity(admitted, it).await;
+        => service.screen_entity(admitted, it, as_it_is).await;
+    screen_with_records: Call { name: "screen_with_records", ..SCREEN },
+        audit (it.terms())
+        => service.screen_with_records(admitted, it).await;
     get as GET: Call::new("entity_get", EventKind::RecordView, Function::RecordView),
         audit ["id" = it.id.clone()]
         => service.get_entity(admitted, it).await;
 } }
 
 impl ScreeningService {
-    async fn screen_entity(
+    /// `wrap` is as for [`Self::answer_screen`].
+    pub(super) async fn screen_entity<T: Answer>(
         &self,
         admitted: &Admitted,
         request: message::ScreenEntityRequest,
-    ) -> Reply<message::ScreenResponse> {
+        wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
+    ) -> Reply<T> {
         if admitted.caller.purpose.as_str() == PRIMARY {
             return Err(
                 Invalid::new("purpose", "an entity cannot be screened at primary; use another purpose".into()).into()
@@ -64,7 +71,7 @@ impl ScreeningService {
         };
         let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
         drop(permit);
-        self.answer_screen((SCREEN.kind, admitted), (&input, &rules), answered, None).await
+        self.answer_screen((SCREEN.kind, admitted), (&input, &rules), answered, None, wrap).await
     }
 
     /// The records that an id may stand for, whether they exist or not.

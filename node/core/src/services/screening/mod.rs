@@ -4,6 +4,7 @@ pub mod batch;
 pub mod calibration;
 pub mod entities;
 pub mod explain;
+mod hit_records;
 pub mod matching;
 
 use std::sync::Arc;
@@ -23,7 +24,7 @@ use proto::v1 as message;
 use raft::groups::Groups;
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::audit::{Released, Unreleased};
+use crate::audit::{Answer, Released, Unreleased};
 use crate::cluster::scale::Replicas;
 use crate::gate::{Admission, Admitted, Gate, Need};
 use crate::records::notices::Notices;
@@ -127,18 +128,19 @@ impl ScreeningService {
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
         let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
         let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
-        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request))).await
+        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), as_it_is).await
     }
 
     /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
-    /// partners, they count as unchecked.
-    async fn answer_screen(
+    /// partners, they count as unchecked. `wrap` makes the response, and adds what else that shows to the event.
+    async fn answer_screen<T: Answer>(
         &self,
         (kind, admitted): (EventKind, &Admitted),
         (input, rules): (&QueryInput, &Rules),
         answered: GroupResults,
         for_partners: Option<message::AskPartnersRequest>,
-    ) -> Result<Released<message::ScreenResponse>, ApiError> {
+        wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
+    ) -> Result<Released<T>, ApiError> {
         let policy_version = rules.policies.version;
         let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
@@ -210,12 +212,22 @@ impl ScreeningService {
         let overridden = hits.iter().filter(|hit| hit.overridden.is_some()).count();
         payload.terms.extend(screened.terms());
         let body = screened.answer(hits, more(&payload, 0));
+        let body = wrap(body, &mut payload, &mut fetched)?;
         let unreleased = Unreleased::new(body, Some(as_of), admitted.event(kind), payload);
         let released = self.requests.release_with(admitted, unreleased, &fetched).await?;
         self.metrics.overridden(overridden);
         self.notices.send(&admitted.caller.user, requested);
         Ok(released)
     }
+}
+
+/// For a call whose response is the screening alone.
+fn as_it_is(
+    screen: message::ScreenResponse,
+    _: &mut EventPayload,
+    _: &mut Fetched,
+) -> Result<message::ScreenResponse, ApiError> {
+    Ok(screen)
 }
 
 pub fn check_message(DocumentCheck { field, value, result, note }: DocumentCheck) -> message::DocumentCheck {

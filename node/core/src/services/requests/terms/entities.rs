@@ -11,6 +11,10 @@ use crate::services::requests::terms::{AuditTerms, check_whole, cut, number, que
 const ENTITY: &str = "entity";
 /// A number within a longer value, by which the event is found.
 const NUMBER: &str = "number";
+/// The terms that say which records were wanted with the hits. The first is always there.
+const RECORDS: &str = "records";
+const SUBJECTS: &str = "subjects";
+const SOURCES: &str = "sources";
 
 /// Blank values are kept, so that the others keep their numbers.
 impl AuditTerms for v1::ScreenEntityRequest {
@@ -51,11 +55,30 @@ impl AuditTerms for v1::ScreenEntityRequest {
     }
 }
 
+impl AuditTerms for v1::ScreenWithRecordsRequest {
+    fn terms(&self) -> Vec<Term> {
+        let mut terms = self.entity.as_ref().unwrap_or(&v1::ScreenEntityRequest::default()).terms();
+        let wanted = stated([
+            (RECORDS, self.records.to_string()),
+            (SUBJECTS, self.subjects.join(", ")),
+            (SOURCES, self.sources.join(", ")),
+        ]);
+        // After the first term, and before those of any traveller.
+        terms.splice(1..1, wanted);
+        terms
+    }
+}
+
+/// Whether an event is of a query whose answer also had records.
+pub(crate) fn asks_for_records(terms: &[Term]) -> bool {
+    terms.iter().any(|term| term.field == RECORDS)
+}
+
 /// The entity whose terms an event holds. None if the event is of another query.
 pub(crate) fn entity_of(terms: &[Term]) -> Result<Option<v1::ScreenEntityRequest>, String> {
     let Some((_, terms)) = terms.split_first().filter(|(first, _)| first.field == ENTITY) else { return Ok(None) };
     let (mut entity, mut others) = (v1::ScreenEntityRequest::default(), Vec::new());
-    for term in terms {
+    for term in terms.iter().filter(|term| ![RECORDS, SUBJECTS, SOURCES].contains(&term.field.as_str())) {
         check_whole(term)?;
         if term.field == "document" && term.value.contains("***-**-") {
             return Err("its event holds only the last four digits of a social security number".into());
@@ -106,7 +129,11 @@ mod tests {
             threshold: Some(0.5),
         };
         let terms = entity.terms();
-        assert_eq!(entity_of(&terms), Ok(Some(entity)));
+        assert_eq!(entity_of(&terms), Ok(Some(entity.clone())));
+        let sources = vec!["list".to_string(); 1_000];
+        let with_records = v1::ScreenWithRecordsRequest { entity: Some(entity.clone()), sources, ..Default::default() };
+        assert_eq!(entity_of(&with_records.terms()), Ok(Some(entity)));
+        assert!(asks_for_records(&with_records.terms()) && !asks_for_records(&terms));
         assert!(query_from_terms(&terms).is_err());
         let each = misuse::Asked::each(&EventPayload { terms, ..EventPayload::default() }, UnixMillis(0));
         assert_eq!(Vec::from_iter(each.into_iter().filter_map(|it| it.name)), ["Ilse Marquardt", "", "Ilse Brandt"]);

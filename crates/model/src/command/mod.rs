@@ -6,6 +6,8 @@ pub mod advance;
 pub mod append;
 pub mod archive;
 pub mod attach_image;
+#[doc(hidden)]
+pub mod carry_changes;
 pub mod cluster;
 pub mod correct_crossing;
 pub mod create;

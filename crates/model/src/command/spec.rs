@@ -242,6 +242,7 @@ specify! { Later, it;
         signed(Act::propose(&it.bundle));
     ApproveProposal: Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text));
     CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
+    CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
 }
 
 impl Level {

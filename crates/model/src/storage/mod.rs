@@ -21,6 +21,10 @@ mod schema;
 #[doc(hidden)]
 pub mod scrub;
 mod slot_rows;
+#[doc(hidden)]
+pub mod station;
+#[cfg(test)]
+mod station_test;
 mod table;
 mod table_view;
 pub mod tables;

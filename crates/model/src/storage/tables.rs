@@ -195,6 +195,16 @@ declare! {
     /// How many entries of another group's retention ledger were appended to this one's.
     [0xe6] CARRIED: GroupId => u64, Group, Plain, UntilRestore;
 
+    // Ports. From feature level 14.
+    /// Copies of sessions, by station. Only in a sharded cluster.
+    [0xe7] STATION_SESSIONS: (PortId, Hash) => Session, Group, Plain, UntilRestore;
+    /// Copies of the lane quotas of the users who have a session at a station.
+    [0xea] STATION_QUOTAS: (PortId, UserId) => Shown, Group, Plain, UntilRestore;
+    /// In `records-0`, the `LOOKOUT_CHANGES` of removed groups.
+    [0xec] REMOVED_CHANGES: (GroupId, u64, RecordId) => u64, Group, Plain, Always;
+    /// For each of those groups, an index of the directory's log shortly before its removal.
+    [0xed] REMOVED_AT: GroupId => u64, Group, Plain, Always;
+
     // The recovery of groups. From feature level 13.
     [0x3b] RECOVERIES: GroupId => Recovery, Group, Plain, UntilRestore;
     /// The log index that a group must have reached for its messages to be taken.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::station::{self, OF_STATIONS, Station};
 use super::table::Range;
 use super::tables::*;
 use super::{Batch, Encryption, Op, Reader, Result, Slotted, State, StorageError, Value, Visit, after_prefix};
@@ -35,6 +36,17 @@ const OF_RECORDS: &[&[u8]] = &[
 ];
 /// Those of them that grow with every imported document, and are mirrored only below feature level 13.
 const OF_IMPORTS: &[&[u8]] = &[SOURCE_MARKS.tag, JOURNAL.tag];
+/// The tables of the directory that change with every sign-in or answer, and are mirrored only below feature level 14.
+const OF_SIGN_INS: &[&[u8]] = &[
+    SESSIONS.tag,
+    SESSIONS_BY_USER.tag,
+    SHOWN.tag,
+    REQUESTS.tag,
+    REQUESTS_BY_TIME.tag,
+    OUTBOX.tag,
+    POSTED.tag,
+    CURSORS.tag,
+];
 /// The tables of an audit group that are mirrored whole.
 const OF_AUDIT: &[&[u8]] = &[LEVEL.tag, MIRRORED.tag, FENCE.tag, CHAINS.tag];
 
@@ -53,7 +65,27 @@ fn is_in(tags: &[&[u8]], key: &[u8]) -> bool {
 /// Whether a row that [`project`] gives is left out of the mirrors of a group at a level.
 #[doc(hidden)]
 pub fn is_left_out(level: Level, key: &[u8]) -> bool {
-    level >= Level::REPAIR && is_in(OF_IMPORTS, key)
+    (level >= Level::REPAIR && is_in(OF_IMPORTS, key)) || (level >= Level::NATIONAL && is_in(OF_SIGN_INS, key))
+}
+
+/// Drops the projected changes that mirrors are not sent. `before` is the state without them, so a batch that raises the
+/// level is sent as before, and mirrors delete the rows themselves.
+#[doc(hidden)]
+pub fn leave_out(before: &State<'_>, changes: &mut Changes) -> Result<()> {
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let (level, mut failure) = (before.level()?, Ok(()));
+    let mut is_sign_in = |key: &[u8], value: Option<&[u8]>| {
+        station::is_sign_in(before, key, value).unwrap_or_else(|error| {
+            failure = Err(error);
+            false
+        })
+    };
+    changes.retain(|key, value| {
+        !(is_left_out(level, key) || (level >= Level::NATIONAL && is_sign_in(key, value.as_deref())))
+    });
+    failure
 }
 
 /// The prefixes under which lookouts and documents lie among other records.
@@ -97,9 +129,27 @@ pub fn project(group: GroupId, batch: &Batch) -> Result<Changes> {
 
 /// The watched rows from a key on, and the key to continue with. The search feed is left out: a new copy starts its own.
 pub fn page(group: GroupId, state: &State<'_>, from: &[u8]) -> Result<(Changes, Option<Vec<u8>>)> {
+    page_for(group, None, state, from)
+}
+
+/// The same. With a station, the rows of other stations are left out.
+#[doc(hidden)]
+pub fn page_for(
+    group: GroupId,
+    station: Option<&Station>,
+    state: &State<'_>,
+    from: &[u8],
+) -> Result<(Changes, Option<Vec<u8>>)> {
     let whole = whole_tables(group).iter().filter(|tag| **tag != FEED.tag).map(|tag| tag.to_vec());
     let mut prefixes: Vec<_> = whole.chain(mixed_prefixes().into_iter().filter(|_| group.is_records())).collect();
     let level = state.level()?;
+    if group == GroupId::Directory && level >= Level::NATIONAL {
+        prefixes = Vec::from_iter((0..u8::MAX).map(|tag| vec![tag]));
+        if let Some(station) = station {
+            prefixes.retain(|prefix| !is_in(&OF_STATIONS, prefix));
+            prefixes.extend(station.prefixes());
+        }
+    }
     prefixes.retain(|prefix| !is_left_out(level, prefix));
     prefixes.sort();
     let (mut rows, mut examined, mut bytes, mut next) = (Changes::new(), 0, 0, None);
@@ -154,7 +204,7 @@ pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
     }
     if let Some(Some(row)) = changes.get(LEVEL.tag) {
         let level = Level::from_row(LEVEL.tag, row)?;
-        let tags = OF_IMPORTS.iter().filter(|tag| is_left_out(level, tag));
+        let tags = OF_IMPORTS.iter().chain(OF_SIGN_INS).filter(|tag| is_left_out(level, tag));
         batch.extend(tags.map(|tag| Op::DeleteRange(tag.to_vec(), after_prefix(tag))));
     }
     Ok(batch)
@@ -194,7 +244,7 @@ impl Guarded<'_> {
         let within = |tag: &&[u8]| from.starts_with(tag) && (to.starts_with(tag) || to <= &after_prefix(tag)[..]);
         let is_allowed = whole_tables(self.group).iter().chain(OWN).any(within)
             || (self.is_watch_read && (within(&TOKENS.tag) || is_mixed(from)));
-        let is_allowed = is_allowed && !(is_in(OF_IMPORTS, from) && is_left_out(self.rows.level()?, from));
+        let is_allowed = is_allowed && !(is_left_out(Level::NEWEST, from) && is_left_out(self.rows.level()?, from));
         is_allowed.then_some(()).ok_or_else(|| StorageError::NotMirrored(of(from).map_or("", |table| table.name)))
     }
 }

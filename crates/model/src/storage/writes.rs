@@ -182,11 +182,12 @@ impl Overlay<'_> {
             Write::PutCeremony(it) => self.put(CEREMONY, &(), &it),
             Write::PutSession(it) => {
                 self.put(SESSIONS_BY_USER, &(it.user.clone(), it.handle), &())?;
+                self.copy_session(&it, level)?;
                 self.put(SESSIONS, &it.handle, &it)
             }
             Write::DeleteSession(user, handle) => {
                 self.delete(SESSIONS_BY_USER, &(user, handle))?;
-                self.delete(SESSIONS, &handle)
+                self.delete_session(handle, level)
             }
             Write::PutCredential(it) => self.put(CREDENTIALS, &it.user, &it),
             Write::PutSigningKey(it) => self.put(SIGNING_KEYS, &it.user, &it),
@@ -199,7 +200,10 @@ impl Overlay<'_> {
             Write::PutProposedBundle(it) => self.put(PROPOSED_BUNDLE, &(), &it),
             Write::PutDisclosureCase(it) => self.put(DISCLOSURE_CASES, &it.id, &it),
             Write::PutAccounting(it) => self.put(ACCOUNTING, &(), &it),
-            Write::PutShown(it) => self.set(SHOWN, &(it.holder.clone(), it.way), (!it.is_empty()).then_some(&it)),
+            Write::PutShown(it) => {
+                self.copy_quota(&it, level)?;
+                self.set(SHOWN, &(it.holder.clone(), it.way), (!it.is_empty()).then_some(&it))
+            }
             Write::PutBudgets(it) => self.put(BUDGETS, &(), &it),
         }
     }

@@ -78,6 +78,7 @@ pub struct Portal {
     pub(crate) uploads: Semaphore,
     pub(crate) readers: Arc<Semaphore>,
     pub(crate) classes: crate::screens::Classes,
+    pub(crate) accepted_keys: gateway::AcceptedKeys,
 }
 
 /// Whether `HOST[:PORT]` is this machine.
@@ -102,6 +103,7 @@ impl Portal {
             uploads: Semaphore::new(UPLOADS_MAX),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
             classes: Default::default(),
+            accepted_keys: Default::default(),
             settings,
         })
     }

@@ -1,5 +1,6 @@
 //! The APIs for programs with an API key. They read no cookies.
 
+mod accepted;
 mod caller;
 mod health;
 pub mod openapi;
@@ -14,6 +15,7 @@ use axum::routing::{any, get};
 use axum::{Extension, Router};
 
 use crate::Portal;
+pub use accepted::AcceptedKeys;
 
 pub fn routes() -> Router<Arc<Portal>> {
     yente::routes()

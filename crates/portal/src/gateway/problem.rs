@@ -11,7 +11,10 @@ const KEY_REFUSED: &str = "api-key-refused";
 pub type Answer = Result<Response, Problem>;
 
 pub fn json(value: &Value) -> Response {
-    ([(header::CONTENT_TYPE, "application/json")], format!("{value}\n")).into_response()
+    // A `Value` has only string keys, so this cannot fail.
+    let mut text = serde_json::to_vec(value).unwrap_or_default();
+    text.push(b'\n');
+    ([(header::CONTENT_TYPE, "application/json")], text).into_response()
 }
 
 #[derive(Debug, thiserror::Error)]

@@ -30,8 +30,13 @@ pub async fn serve(State(portal): State<Arc<Portal>>, request: Request) -> Answe
     let (mut head, body) = request.into_parts();
     let caller = Caller::of(&head)?;
     let client = caller.client(&portal, None)?;
-    // Checks the key before the body is read, and fails over to a working node, which a change or stream cannot do later.
-    client.banner().await?;
+    let keys = &portal.accepted_keys;
+    if !(is_read(head.uri.path()) && keys.was_just_answered(&caller.key)) {
+        // Checks the key before the body is read, and fails over to a working node, which a change or stream cannot do
+        // later.
+        client.banner().await?;
+        keys.note_answered(&caller.key);
+    }
     let (permit, api) = (caller.permit()?, openapi::rest().await?);
     if api.document["paths"].get(head.uri.path()).is_none() {
         return Err(Problem::new(StatusCode::NOT_FOUND, "unknown-call", "there is no such call: see /api-docs"));
@@ -45,6 +50,9 @@ pub async fn serve(State(portal): State<Arc<Portal>>, request: Request) -> Answe
     let nodes = Router::new().fallback(move |call: Request| send(client.channels(), call));
     let request = Request::from_parts(head, tonic::body::Body::new(body));
     let Ok(response) = api.translator.layer(nodes.into()).oneshot(request).await;
+    if response.status() == StatusCode::UNAUTHORIZED {
+        keys.forget(&caller.key);
+    }
     // A stream keeps its permit until it ends.
     let keep_permit = move |error| {
         let _held = &permit;
@@ -64,8 +72,10 @@ fn forwarded(given: &HeaderMap, caller: &Caller) -> Result<HeaderMap, Problem> {
     Ok(headers)
 }
 
+/// Takes the path of a gRPC call or of its REST route.
 fn is_read(path: &str) -> bool {
-    path.rsplit('/').next().is_some_and(|method| READS.iter().any(|start| method.starts_with(start)))
+    let method = path.rsplit('/').next().unwrap_or_default().replace('-', "");
+    READS.iter().any(|start| method.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start)))
 }
 
 /// Sends a gRPC call to the first node; a read goes on to the next while nodes are unavailable.
@@ -129,6 +139,7 @@ mod tests {
             );
         }
         assert!(is_read(rpc::screening::SCREEN.path) && !is_read(rpc::cluster::ROTATE_KEYS.path));
+        assert!(is_read("/v1/sessions/who-am-i") && !is_read("/v1/screening/batch") && !is_read("/v1/lookouts/create"));
     }
 
     #[test]

@@ -1,11 +1,13 @@
 //! Screens the requests of one query and merges their answers, keeping track of what the nodes left out.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::StatusCode;
 use client::Client;
-use client::v1::{Hit, ScreenEntityRequest, ScreenResponse, Verdict};
+use client::v1::{Hit, LookoutRecord, ScreenEntityRequest, ScreenResponse, ScreenWithRecordsRequest, Verdict};
 use model::base::limits::HITS_MAX;
+use proto::entities::{rank, shares_number};
 
 use crate::gateway::problem::Problem;
 
@@ -27,6 +29,8 @@ pub struct Candidate {
 #[derive(Default)]
 pub struct Candidates {
     by_id: BTreeMap<String, Candidate>,
+    /// The records that came with the hits.
+    records: Vec<LookoutRecord>,
     /// What issuers report about the query's documents.
     pub document_states: BTreeSet<String>,
     pub more_matches: bool,
@@ -39,21 +43,37 @@ impl Candidates {
     pub async fn screen(
         client: &Client,
         requests: Vec<ScreenEntityRequest>,
+        wanted: ScreenWithRecordsRequest,
         scores: Option<Scores>,
     ) -> Result<Self, Problem> {
         let (mut all, threshold, cutoff) = (Self::default(), scores.map(|it| it.threshold), scores.map(|it| it.cutoff));
         for request in &requests {
-            let from = |threshold| ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() };
-            let mut answer = client.screen_entity(from(cutoff)).await?;
+            let from = |threshold| ScreenWithRecordsRequest {
+                entity: Some(ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() }),
+                ..wanted.clone()
+            };
+            let mut answer = all.ask(client, from(cutoff)).await?;
             // Nodes keep the most severe hits, so weak ones may have displaced a match.
             if answer.more_hits && cutoff < threshold {
                 all.add(ScreenResponse { more_hits: false, more_possible: true, ..answer }, threshold)?;
-                answer = client.screen_entity(from(threshold)).await?;
+                answer = all.ask(client, from(threshold)).await?;
             }
             all.verdict = answer.verdict.take();
             all.add(answer, threshold)?;
         }
         Ok(all)
+    }
+
+    /// Keeps the records of an answer, and returns the rest.
+    async fn ask(&mut self, client: &Client, request: ScreenWithRecordsRequest) -> Result<ScreenResponse, Problem> {
+        let mut answer = Box::pin(client.screen_with_records(request)).await?;
+        self.records.append(&mut answer.records);
+        answer.screen.ok_or_else(|| Problem::internal("an answer has no screening"))
+    }
+
+    /// The record of a hit, if it came with it.
+    pub fn record(&self, hit: &Hit) -> Option<&LookoutRecord> {
+        self.records.iter().find(|record| record.id == hit.id && record.version == hit.version)
     }
 
     pub fn add(&mut self, answer: ScreenResponse, threshold: Option<f64>) -> Result<(), Problem> {
@@ -74,20 +94,25 @@ impl Candidates {
 
     /// Keeps the strongest hit on each lookout.
     fn keep(&mut self, is_match: bool, hit: Hit) {
-        let is_number = |field: &str| ["document", "plate", "registration"].contains(&field);
-        let shares_number = hit.explanation.iter().any(|it| is_number(&it.field) && it.agreement > 0.0);
-        let kept = self.by_id.entry(hit.id.clone());
-        let kept = kept.or_insert_with(|| Candidate { hit: hit.clone(), is_match, shares_number });
-        kept.shares_number |= shares_number;
-        if (is_match, hit.score) > (kept.is_match, kept.hit.score) {
-            (kept.is_match, kept.hit) = (is_match, hit);
+        let shares_number = shares_number(&hit);
+        match self.by_id.entry(hit.id.clone()) {
+            Entry::Vacant(new) => {
+                new.insert(Candidate { hit, is_match, shares_number });
+            }
+            Entry::Occupied(kept) => {
+                let kept = kept.into_mut();
+                kept.shares_number |= shares_number;
+                if (is_match, hit.score) > (kept.is_match, kept.hit.score) {
+                    (kept.is_match, kept.hit) = (is_match, hit);
+                }
+            }
         }
     }
 
     /// Matches first, each group by score.
     pub fn ranked(&self) -> Vec<&Candidate> {
         let mut ranked: Vec<_> = self.by_id.values().collect();
-        ranked.sort_by(|one, other| other.is_match.cmp(&one.is_match).then(other.hit.score.total_cmp(&one.hit.score)));
+        ranked.sort_by(|one, other| rank((one.is_match, &one.hit), (other.is_match, &other.hit)));
         ranked
     }
 

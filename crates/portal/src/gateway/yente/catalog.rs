@@ -19,6 +19,11 @@ pub fn dataset_of(source: &str) -> &str {
     if source.is_empty() { UNLISTED } else { source }
 }
 
+/// The name by which nodes know a dataset.
+pub fn source_of(dataset: &str) -> &str {
+    if dataset == UNLISTED { "" } else { dataset }
+}
+
 /// The datasets within the default one.
 pub fn names(sources: &[CatalogEntry]) -> BTreeSet<&str> {
     sources.iter().map(|it| it.source.as_str()).chain([UNLISTED]).filter(|name| *name != DEFAULT).collect()

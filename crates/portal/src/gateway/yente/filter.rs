@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
+use client::Client;
 use client::source_ids::reference_of;
-use client::v1::{CatalogRequest, Hit, Lookout, LookoutRecord};
+use client::v1::{CatalogRequest, Hit, Lookout, LookoutRecord, ScreenWithRecordsRequest};
+use model::base::limits::HITS_MAX;
 use model::base::time::UnixMillis;
 
 use super::catalog::{self, DEFAULT, dataset_of};
@@ -12,7 +14,6 @@ use super::entity::schema_of;
 use super::example::country_code;
 use super::parameters::Parameters;
 use super::source;
-use super::system::System;
 use crate::gateway::problem::Problem;
 
 /// Lookouts have nothing that these could be applied to.
@@ -37,12 +38,6 @@ pub fn subjects_of(schema: &str) -> Result<Subjects, Problem> {
     })
 }
 
-/// Lists store a party of unknown kind as a person, so one without personal details may be of any kind.
-pub fn may_be(lookout: &Lookout, subjects: Subjects) -> bool {
-    let has_details = !lookout.birth_dates.is_empty() || ["female", "male"].contains(&lookout.sex.as_str());
-    subjects.contains(&lookout.subject.as_str()) || (lookout.subject == "person" && !has_details)
-}
-
 pub struct Filter<'a> {
     /// Empty: all.
     pub datasets: BTreeSet<&'a str>,
@@ -56,17 +51,29 @@ pub struct Filter<'a> {
 }
 
 impl<'a> Filter<'a> {
-    /// Reads the filter, and checks that the caller can see the datasets that it names.
-    pub async fn checked(system: &'a System, dataset: &'a str) -> Result<Self, Problem> {
-        let filter = Self::read(&system.parameters, dataset)?;
-        if !filter.datasets.is_empty() {
-            let sources = system.client.catalog(CatalogRequest {}).await?.sources;
-            if let Some(name) = filter.datasets.difference(&catalog::names(&sources)).next() {
+    /// Names a dataset that the caller cannot see. Nodes refuse a query with one, but do not say which it is.
+    pub async fn check_datasets(&self, client: &Client) -> Result<(), Problem> {
+        if !self.datasets.is_empty() {
+            let sources = client.catalog(CatalogRequest {}).await?.sources;
+            if let Some(name) = self.datasets.difference(&catalog::names(&sources)).next() {
                 let detail = format!("there is no dataset `{name}` that you may see: see /catalog");
                 return Err(Problem::new(StatusCode::NOT_FOUND, "unknown-dataset", detail));
             }
         }
-        Ok(filter)
+        Ok(())
+    }
+
+    /// A request, so far without an entity, for the records that are likely to fill a page.
+    pub fn wanted_records(&self, limit: usize, subjects: Subjects) -> ScreenWithRecordsRequest {
+        let all = 2 * HITS_MAX;
+        let is_open = self.needs_records() || !self.excluded_datasets.is_empty();
+        let count = if is_open { all } else { all.min(limit + self.excluded_ids.len()) };
+        ScreenWithRecordsRequest {
+            entity: None,
+            records: count as u32,
+            subjects: subjects.iter().map(|kind| kind.to_string()).collect(),
+            sources: self.datasets.iter().map(|name| catalog::source_of(name).to_string()).collect(),
+        }
     }
 
     pub fn read(parameters: &'a Parameters, dataset: &'a str) -> Result<Self, Problem> {
@@ -106,8 +113,9 @@ impl<'a> Filter<'a> {
         let dataset = dataset_of(&hit.source);
         (self.datasets.is_empty() || self.datasets.contains(dataset))
             && !self.excluded_datasets.contains(dataset)
-            && !self.excluded_ids.contains(hit.id.as_str())
-            && !self.excluded_ids.contains(format!("{}:{}", hit.source, hit.source_ref).as_str())
+            && (self.excluded_ids.is_empty()
+                || !self.excluded_ids.contains(hit.id.as_str())
+                    && !self.excluded_ids.contains(format!("{}:{}", hit.source, hit.source_ref).as_str()))
     }
 
     /// Whether the caller excludes the source's id of a hit. Another list may use the same id.
@@ -122,10 +130,10 @@ impl<'a> Filter<'a> {
     }
 
     pub fn admits_record(&self, record: &LookoutRecord, lookout: &Lookout) -> bool {
-        let topics = source::topics(record, lookout);
+        let topics = if self.topics.is_empty() { Vec::new() } else { source::topics(record, lookout) };
         !self.excluded_schemas.contains(schema_of(lookout))
             // Unknown topics rule nobody out.
-            && (self.topics.is_empty() || topics.is_empty() || topics.iter().any(|it| self.topics.contains(it)))
+            && (topics.is_empty() || topics.iter().any(|it| self.topics.contains(it)))
             && self.changed_since.as_ref().is_none_or(|since| record.updated_at >= *since)
             && (self.countries.is_empty()
                 || lookout.countries.iter().any(|it| self.countries.contains(&it.code.as_str())))

@@ -9,14 +9,14 @@ use axum::http::StatusCode;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use serde::de::{self, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::candidates::Scores;
 use super::example::{Example, Query, is_blank};
 use super::filter::Filter;
 use super::parameters::Parameters;
 use super::results::{Finder, in_time};
-use super::system::System;
+use super::system::{Recalled, System};
 use crate::gateway::problem::{Answer, Problem, json};
 
 const BODY_BYTES_MAX: usize = 4_000_000;
@@ -83,8 +83,9 @@ fn scores(parameters: &Parameters) -> Result<Option<Scores>, Problem> {
     Ok(given.or(cutoff).map(|_| Scores { threshold, cutoff: cutoff.unwrap_or(THRESHOLD).clamp(SCORE_MIN, threshold) }))
 }
 
-pub async fn serve(system: System, Path(dataset): Path<String>, body: Body) -> Answer {
-    in_time(answer(&system, &dataset, body)).await
+pub async fn serve(caller: Recalled, Path(dataset): Path<String>, body: Body) -> Answer {
+    let answer = in_time(Box::pin(answer(&caller.system, &dataset, body))).await;
+    caller.confirm(answer).await
 }
 
 async fn answer(system: &System, dataset: &str, body: Body) -> Answer {
@@ -93,7 +94,7 @@ async fn answer(system: &System, dataset: &str, body: Body) -> Answer {
         Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "invalid", detail)
     })?;
     let (queries, scores, limit) = (read_queries(&body)?, scores(&system.parameters)?, system.parameters.limit(LIMIT)?);
-    let finder = Finder::new(system, Filter::checked(system, dataset).await?, scores, limit);
+    let finder = Finder::new(system, Filter::read(&system.parameters, dataset)?, scores, limit);
     let pending: Vec<_> = queries.into_iter().map(|(key, query)| respond(&finder, key, query)).collect();
     let responses: Map<_, _> = stream::iter(pending).buffer_unordered(CONCURRENT_QUERIES).try_collect().await?;
     Ok(json(&Value::from_iter([("responses", Value::from(responses)), ("limit", limit.into())])))
@@ -101,6 +102,13 @@ async fn answer(system: &System, dataset: &str, body: Body) -> Answer {
 
 async fn respond(finder: &Finder<'_>, key: String, query: Query) -> Result<(String, Value), Problem> {
     let page = finder.find(vec![query.request], query.subjects).await.map_err(|problem| problem.in_query(&key))?;
-    let (total, results, verdict) = (page.total_matches(), page.results, page.verdict);
-    Ok((key, json!({ "status": 200, "query": query.echo, "total": total, "results": results, "verdict": verdict })))
+    // `json!` would copy the values.
+    let fields = [
+        ("status", Value::from(200)),
+        ("query", query.echo),
+        ("total", page.total_matches()),
+        ("results", Value::Array(page.results)),
+        ("verdict", page.verdict),
+    ];
+    Ok((key, Value::from_iter(fields)))
 }

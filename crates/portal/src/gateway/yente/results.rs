@@ -1,16 +1,18 @@
-//! Reads the records of the best candidates until a page is full, within the limits of one request.
+//! Fills a page with the records of the best candidates, within the limits of one request.
 
+use std::borrow::Cow;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::http::StatusCode;
 use client::v1::{GetLookoutRequest, Hit, LookoutRecord, ScreenEntityRequest, Verdict};
 use prost::Message;
+use proto::entities::may_be;
 use serde_json::{Map, Value, json};
 
 use super::candidates::{Candidates, Scores};
 use super::entity;
-use super::filter::{Filter, Subjects, may_be};
+use super::filter::{Filter, Subjects};
 use super::system::System;
 use crate::gateway::problem::{Answer, Problem};
 
@@ -77,7 +79,12 @@ impl<'a> Finder<'a> {
     }
 
     pub async fn find(&self, requests: Vec<ScreenEntityRequest>, subjects: Subjects) -> Result<Page, Problem> {
-        let candidates = Candidates::screen(&self.system.client, requests, self.scores).await?;
+        let (client, wanted) = (&self.system.client, self.filter.wanted_records(self.limit, subjects));
+        let candidates = Candidates::screen(client, requests, wanted, self.scores).await;
+        if candidates.as_ref().is_err_and(|problem| problem.status == StatusCode::BAD_REQUEST) {
+            Box::pin(self.filter.check_datasets(client)).await?;
+        }
+        let candidates = candidates?;
         let mut page =
             Page { more_matches: candidates.more_matches, more_weak: candidates.more_weak, ..Page::default() };
         if let Some(Verdict { advice, state, reason, reasons, safety, unchecked, .. }) = &candidates.verdict {
@@ -102,9 +109,8 @@ impl<'a> Finder<'a> {
                 page.count_beyond(candidate.is_match);
                 continue;
             }
-            let record = self.read(&candidate.hit.id).await?;
+            let record = self.record_of(&candidates, &candidate.hit).await?;
             let lookout = entity::content(&record)?;
-            // A car's plate may be on the lookout for its driver.
             if !(candidate.shares_number || may_be(lookout, subjects)) || !self.filter.admits_record(&record, lookout) {
                 continue;
             }
@@ -125,22 +131,32 @@ impl<'a> Finder<'a> {
         if !self.filter.excludes_reference(hit) {
             return Ok(false);
         }
-        match entity::by_any_id(&self.system.client, &hit.source_ref).await {
+        match Box::pin(entity::by_any_id(&self.system.client, &hit.source_ref)).await {
             Ok(_) => Ok(true),
             Err(problem) if [StatusCode::BAD_REQUEST, StatusCode::NOT_FOUND].contains(&problem.status) => Ok(false),
             Err(problem) => Err(problem),
         }
     }
 
-    async fn read(&self, id: &str) -> Result<LookoutRecord, Problem> {
+    /// Reads the record only if it did not come with its hit.
+    async fn record_of<'r>(&self, candidates: &'r Candidates, hit: &Hit) -> Result<Cow<'r, LookoutRecord>, Problem> {
         if self.records.fetch_add(1, Ordering::Relaxed) >= RECORDS_MAX
             || self.bytes.load(Ordering::Relaxed) > RECORD_BYTES_MAX
         {
             let detail = "the answer is too large; send fewer queries or lower the limit";
             return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "too-broad", detail));
         }
+        let record = match candidates.record(hit) {
+            Some(record) => Cow::Borrowed(record),
+            None => Cow::Owned(Box::pin(self.read(&hit.id)).await?),
+        };
+        self.bytes.fetch_add(record.encoded_len(), Ordering::Relaxed);
+        Ok(record)
+    }
+
+    async fn read(&self, id: &str) -> Result<LookoutRecord, Problem> {
         let record = self.system.client.get_lookout(GetLookoutRequest { id: id.into(), version: 0 }).await;
-        let record = record.map_err(Problem::from).map_err(|problem| match problem.status {
+        record.map_err(Problem::from).map_err(|problem| match problem.status {
             // A client could take a 404 to mean that nothing matched.
             StatusCode::NOT_FOUND => Problem::new(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -148,9 +164,7 @@ impl<'a> Finder<'a> {
                 "a matching lookout could not be read; try again",
             ),
             _ => problem,
-        })?;
-        self.bytes.fetch_add(record.encoded_len(), Ordering::Relaxed);
-        Ok(record)
+        })
     }
 }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::candidates::Scores;
 use super::filter::{Filter, subjects_of};
 use super::results::{Finder, in_time};
-use super::system::System;
+use super::system::{Recalled, System};
 use crate::gateway::problem::{Answer, Problem, json};
 
 const LIMIT: usize = 10;
@@ -39,8 +39,9 @@ pub fn requests(text: &str) -> Result<Vec<ScreenEntityRequest>, Problem> {
     Ok(by_number.into_iter().chain([ScreenEntityRequest { names: vec![text.into()], ..Default::default() }]).collect())
 }
 
-pub async fn serve(system: System, Path(dataset): Path<String>) -> Answer {
-    in_time(answer(&system, &dataset)).await
+pub async fn serve(caller: Recalled, Path(dataset): Path<String>) -> Answer {
+    let answer = in_time(Box::pin(answer(&caller.system, &dataset))).await;
+    caller.confirm(answer).await
 }
 
 async fn answer(system: &System, dataset: &str) -> Answer {
@@ -52,7 +53,7 @@ async fn answer(system: &System, dataset: &str) -> Answer {
     let subjects = subjects_of(parameters.one("schema")?.unwrap_or("Thing"))?;
     let (limit, offset) = (parameters.limit(LIMIT)?, parameters.number("offset", 0..=HITS_MAX)?.unwrap_or(0));
     // One more than the page, so that the total tells a client to ask for the next.
-    let finder = Finder::new(system, Filter::checked(system, dataset).await?, Some(SCORES), offset + limit + 1);
+    let finder = Finder::new(system, Filter::read(parameters, dataset)?, Some(SCORES), offset + limit + 1);
     let mut page = finder.find(requests, subjects).await?;
     // A search makes no claim that a result is the same party.
     page.results.iter_mut().filter_map(|it| it.as_object_mut()).for_each(|it| drop(it.remove("match")));

@@ -13,7 +13,7 @@ use super::parameters::Parameters;
 use crate::Portal;
 use crate::gateway::caller::{Caller, parameters};
 use crate::gateway::permits::Permit;
-use crate::gateway::problem::Problem;
+use crate::gateway::problem::{Answer, Problem};
 
 pub struct System {
     pub client: Client,
@@ -23,22 +23,72 @@ pub struct System {
     _permit: Permit,
 }
 
+/// A system for a route that succeeds only if a node accepts its key and functions. A key that was lately accepted is
+/// therefore not checked in advance.
+pub struct Recalled {
+    pub system: System,
+    /// Set if the check was left out.
+    unchecked: Option<(Arc<Portal>, Caller)>,
+}
+
+impl System {
+    fn new(head: &Parts, portal: &Portal, caller: &Caller, may_ask_primary: bool) -> Result<Self, Problem> {
+        let named = head.headers.get(metadata::PURPOSE).map(|value| String::from_utf8_lossy(value.as_bytes()));
+        let client = caller.client(portal, purpose(named.as_deref(), may_ask_primary)?)?;
+        let (parameters, wants_source_ids) =
+            (Parameters(parameters(head).into_owned().collect()), caller.key.ends_with(KEY_SUFFIX));
+        Ok(Self { client, parameters, wants_source_ids, _permit: caller.permit()? })
+    }
+}
+
+/// Has a node check the key and its functions. Returns whether the system may make primary queries.
+async fn check(portal: &Portal, caller: &Caller) -> Result<bool, Problem> {
+    let client = caller.client(portal, None)?;
+    let account = client.who_am_i().await.inspect_err(|_| portal.accepted_keys.forget(&caller.key))?;
+    let may = |function: Function| account.functions.iter().any(|code| code == function.code());
+    if !may(Function::SubjectQuery) || !may(Function::RecordView) {
+        portal.accepted_keys.forget(&caller.key);
+        let detail = "this API needs an agreement in force with the functions subject-query and record-view";
+        return Err(Problem::new(StatusCode::FORBIDDEN, "not-entitled", detail));
+    }
+    portal.accepted_keys.note_entitled(&caller.key, may(Function::PrimaryQuery));
+    Ok(may(Function::PrimaryQuery))
+}
+
 impl FromRequestParts<Arc<Portal>> for System {
     type Rejection = Problem;
 
     async fn from_request_parts(head: &mut Parts, portal: &Arc<Portal>) -> Result<Self, Problem> {
         let caller = Caller::of(head)?;
-        let account = caller.client(portal, None)?.who_am_i().await?;
-        let may = |function: Function| account.functions.iter().any(|code| code == function.code());
-        if !may(Function::SubjectQuery) || !may(Function::RecordView) {
-            let detail = "this API needs an agreement in force with the functions subject-query and record-view";
-            return Err(Problem::new(StatusCode::FORBIDDEN, "not-entitled", detail));
+        let may_ask_primary = check(portal, &caller).await?;
+        Self::new(head, portal, &caller, may_ask_primary)
+    }
+}
+
+impl FromRequestParts<Arc<Portal>> for Recalled {
+    type Rejection = Problem;
+
+    async fn from_request_parts(head: &mut Parts, portal: &Arc<Portal>) -> Result<Self, Problem> {
+        let caller = Caller::of(head)?;
+        if let Some(may_ask_primary) = portal.accepted_keys.may_ask_primary(&caller.key) {
+            let system = System::new(head, portal, &caller, may_ask_primary)?;
+            return Ok(Self { system, unchecked: Some((portal.clone(), caller)) });
         }
-        let named = head.headers.get(metadata::PURPOSE).map(|value| String::from_utf8_lossy(value.as_bytes()));
-        let client = caller.client(portal, purpose(named.as_deref(), may(Function::PrimaryQuery))?)?;
-        let (parameters, wants_source_ids) =
-            (Parameters(parameters(head).into_owned().collect()), caller.key.ends_with(KEY_SUFFIX));
-        Ok(Self { client, parameters, wants_source_ids, _permit: caller.permit()? })
+        let may_ask_primary = Box::pin(check(portal, &caller)).await?;
+        Ok(Self { system: System::new(head, portal, &caller, may_ask_primary)?, unchecked: None })
+    }
+}
+
+impl Recalled {
+    /// Checks the key after a refusal, so that the caller learns first if it is no longer accepted.
+    pub async fn confirm(self, answer: Answer) -> Answer {
+        let is_refusal = |it: &Problem| it.status.is_client_error() && it.status != StatusCode::TOO_MANY_REQUESTS;
+        if let Some((portal, caller)) = &self.unchecked
+            && answer.as_ref().is_err_and(is_refusal)
+        {
+            Box::pin(check(portal, caller)).await?;
+        }
+        answer
     }
 }
 

@@ -124,6 +124,19 @@ fn topics_rule_out_only_lookouts_that_are_known_to_have_others() {
 }
 
 #[test]
+fn a_query_asks_for_the_records_that_its_page_needs() {
+    let wanted = |name: &str, value: &str, dataset| {
+        let parameters = Parameters(vec![(name.into(), value.into())]);
+        let request = Filter::read(&parameters, dataset).expect("valid").wanted_records(5, &["person"]);
+        (request.records, request.sources.join("|"))
+    };
+    assert_eq!(wanted("fuzzy", "true", "default"), (5, String::new()));
+    assert_eq!(wanted("exclude_entity_ids", "NK-7", "default"), (6, String::new()));
+    assert_eq!(wanted("topics", "sanction", "un-sc"), (200, "un-sc".into()));
+    assert_eq!(wanted("include_dataset", "lookouts", "un-sc"), (5, "|un-sc".into()));
+}
+
+#[test]
 fn a_former_state_is_left_out_and_named() {
     let body = json!({ "queries": { "q": { "schema": "Person", "properties": { "name": "Ann Lee", "country": ["suhh", "ru"] } } } });
     let query = read_queries(body.to_string().as_bytes()).expect("valid").remove(0).1;

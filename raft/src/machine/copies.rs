@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use self::replaced::Replaced;
 use super::{Machine, Overlay, State};
 use crate::mirror::{Journal, Mirror};
-use crate::storage::{Engine, Op, Part, Result, StorageError, Store, keys};
+use crate::storage::{CachedStore, Engine, Op, Part, Result, StorageError, Store, keys};
 use crate::types::Position;
 
 /// The longest search feed that is carried over to another copy.
@@ -203,7 +203,10 @@ impl Machine {
         let mut stores = self.0.copies.stores.lock().unwrap_or_else(PoisonError::into_inner);
         match &mut stores[usize::from(side)] {
             Some(store) => Ok(store.clone()),
-            none => Ok(none.insert(self.0.engine.mirror(self.0.group, side)?).clone()),
+            none => {
+                let store = CachedStore::new(self.0.group, self.0.engine.mirror(self.0.group, side)?);
+                Ok(none.insert(Arc::new(store)).clone())
+            }
         }
     }
 

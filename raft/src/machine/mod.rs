@@ -41,7 +41,7 @@ use tokio::time::Instant;
 use crate::metrics::GroupMetrics;
 use crate::mirror::Journal;
 use crate::outbox::Posts;
-use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
+use crate::storage::{CachedStore, Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{
     Applied, Config, LogId, Position, Snapshot, SnapshotFiles, SnapshotMeta, StoredLogId, StoredMembership,
 };
@@ -102,7 +102,7 @@ struct Inner {
 impl Machine {
     /// Opens the state of a group.
     pub fn open(group: GroupId, engine: Arc<dyn Engine>, metrics: GroupMetrics) -> Result<Self> {
-        let store = engine.state(group)?;
+        let store: Arc<dyn StateStore> = Arc::new(CachedStore::new(group, engine.state(group)?));
         if planted(KnownBug::SequenceResetAfterRestart) {
             store.write(vec![Op::DeleteRange(vec![0x45], vec![0x47])])?;
         }

@@ -3,6 +3,7 @@
 //! Two engines stand behind it: RocksDB, and one in memory that forgets what was not synced. One conformance suite
 //! (`conformance`) runs on both, so what holds in the simulation holds on disk.
 
+mod cached;
 pub mod conformance;
 #[cfg(feature = "rocksdb")]
 mod digests;
@@ -19,6 +20,8 @@ use std::sync::Arc;
 use model::base::ids::GroupId;
 pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use proto::transport::BoxFuture;
+
+pub(crate) use self::cached::CachedStore;
 
 /// What to do about a damaged store that the node rebuilds by itself.
 #[doc(hidden)]

@@ -23,7 +23,7 @@ fn pass(hub: &Hub, time: Duration) {
     }
 }
 
-/// Puts an accepted memorandum of CBP on every disk. Accepting one takes a third agency's user, and the hub has none.
+/// Puts an accepted memorandum of CBP in every replica. Accepting one takes a third agency's user, and the hub has none.
 fn store_memorandum(hub: &Hub, id: &str) {
     let now = new_id().time();
     let terms = json!({"owner": "CBP", "subject": [1, "agency:CBP"], "grantee": [1, "FBI"], "verbs": [InterfaceExchange],
@@ -35,7 +35,8 @@ fn store_memorandum(hub: &Hub, id: &str) {
     rows.write((0, Level::NEWEST), vec![Write::PutMemorandum(serde_json::from_value(memorandum).unwrap())]).unwrap();
     let batch = rows.into_batch();
     for node in 1..=3 {
-        hub.cluster.disk(node).state(GroupId::Directory).unwrap().write(batch.clone()).unwrap();
+        let directory = hub.cluster.node(node).groups().get(GroupId::Directory).unwrap();
+        directory.machine().store().write(batch.clone()).unwrap();
     }
 }
 

@@ -1,0 +1,113 @@
+//! Views through the memory against views of the store itself.
+
+use super::*;
+use crate::storage::memory::MemoryEngine;
+use crate::storage::{Engine, Op, conformance};
+
+const GROUP: GroupId = GroupId::Records(0);
+
+fn cached() -> CachedStore<dyn StateStore> {
+    CachedStore::new(GROUP, MemoryEngine::default().state(GROUP).expect("opens"))
+}
+
+fn token(number: u16) -> Token {
+    let mut bytes = [0xff; 16];
+    bytes[..2].copy_from_slice(&number.to_be_bytes());
+    Token(bytes)
+}
+
+fn token_row(number: u16) -> Vec<u8> {
+    TOKENS.key(&(token(number), Dataset::Tecs, RecordId::default()))
+}
+
+fn record_row(number: u16) -> Vec<u8> {
+    RECORDS.key(&(Dataset::Tecs, Slotted(RecordId(token(number).0))))
+}
+
+fn feed_row(number: u16) -> Vec<u8> {
+    FEED.key(&(number.into(), 0))
+}
+
+/// A row, the holders of a token and the end of the feed.
+fn read(rows: &dyn Reader, number: u16) -> Result<(Option<Vec<u8>>, usize, usize)> {
+    let holders = rows.with_token(token(number), usize::MAX)?.len();
+    let fed = conformance::keys(rows, &feed_row(number), &after_prefix(FEED.tag), false)?.len();
+    Ok((rows.get(&record_row(number))?, holders, fed))
+}
+
+fn read_now(store: &dyn Store, number: u16) -> (Option<Vec<u8>>, usize, usize) {
+    let mut found = None;
+    let mut keep = |rows: &dyn Reader| {
+        found = Some(read(rows, number)?);
+        Ok(())
+    };
+    store.view(&mut keep).expect("reads");
+    found.expect("was read")
+}
+
+#[test]
+fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
+    let (store, mut seed) = (cached(), 1_u32);
+    let mut below = |end: u16| {
+        seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
+        (seed >> 16) as u16 % end
+    };
+    let rows: [fn(u16) -> Vec<u8>; 3] = [token_row, record_row, feed_row];
+    for round in 0..2_000_u16 {
+        let (key, asked) = (rows[usize::from(below(3))](below(6)), below(6));
+        let op = match below(30) {
+            0 => Op::DeleteRange(key.clone(), after_prefix(&key[..1])),
+            1..12 => Op::Put(key, round.to_be_bytes().to_vec()),
+            _ => Op::Delete(key),
+        };
+        let before = read_now(&*store.store, asked);
+        let mut overtaken = |rows: &dyn Reader| {
+            store.write(vec![op.clone()])?;
+            if round.is_multiple_of(2) {
+                assert_eq!(read_now(&store, asked), read_now(&*store.store, asked), "a newer view, round {round}");
+            }
+            assert_eq!(read(rows, asked)?, before, "the older view, round {round}");
+            Ok(())
+        };
+        store.view(&mut overtaken).expect("reads");
+        assert_eq!(read_now(&store, asked), read_now(&*store.store, asked), "round {round}");
+    }
+}
+
+#[test]
+fn a_filter_is_built_by_reads_and_keeps_a_token_that_only_an_open_view_has() {
+    let store = cached();
+    store.store.write((0..1_000).map(|number| Op::Put(token_row(2 * number), Vec::new())).collect()).expect("writes");
+    let mut overtaken = |rows: &dyn Reader| {
+        store.write(vec![Op::Delete(token_row(1_998))])?;
+        for number in (0..1_998).rev() {
+            assert_eq!(read_now(&store, number).1, usize::from(number.is_multiple_of(2)), "{number}");
+        }
+        assert_eq!(lock(&store.memory).next_step(0), None, "the filter is complete");
+        assert_eq!((read(rows, 1_998)?.1, read_now(&store, 1_998).1), (1, 0));
+        Ok(())
+    };
+    store.view(&mut overtaken).expect("reads");
+}
+
+#[test]
+fn what_is_remembered_is_not_read_from_the_store() {
+    let store = cached();
+    store.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
+    assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));
+    let behind = [record_row(1), token_row(1), feed_row(1)].map(|key| Op::Put(key, Vec::new()));
+    store.store.write(behind.into()).expect("writes");
+    assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));
+}
+
+#[tokio::test]
+async fn an_installed_snapshot_replaces_all_that_is_remembered() {
+    let (from, to) = (cached(), cached());
+    to.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
+    assert_eq!(read_now(&to, 1), (Some(vec![1]), 0, 0));
+    from.write([record_row(1), token_row(1), feed_row(1)].map(|key| Op::Put(key, Vec::new())).into()).expect("writes");
+    from.checkpoint("one").await.expect("is taken");
+    let manifest = conformance::transfer(&from, "one", &to, None).await;
+    to.install(&manifest).await.expect("installs");
+    assert_eq!(read_now(&to, 1), (Some(Vec::new()), 1, 1));
+}

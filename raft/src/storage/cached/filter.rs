@@ -1,0 +1,106 @@
+//! A Bloom filter of the key prefixes of one table. It only grows, so it may name a prefix that is gone but never misses
+//! one.
+
+use std::hash::{DefaultHasher, Hasher};
+
+/// The words of the first layer. Each further layer has four times as many as the one before.
+const FIRST_WORDS: usize = 1 << 10;
+/// Together they take 11 MiB and hold 5.6 million prefixes. A larger table has no filter.
+const LAYERS_MAX: usize = 6;
+const PREFIXES_PER_WORD: usize = 4;
+/// The bits that a prefix sets, all in one word.
+const BITS: u32 = 6;
+
+pub(super) struct Filter {
+    pub tag: u8,
+    prefix_bytes: usize,
+    layers: Vec<Vec<u64>>,
+    /// The prefixes that the last layer can still take.
+    room: usize,
+    has_overflowed: bool,
+    /// The key from which stored rows have not been added. None: all have been, or the filter has overflowed.
+    pub next: Option<Vec<u8>>,
+    /// Whether no write has taken its first step yet.
+    pub is_new: bool,
+}
+
+/// A number that selects a prefix's word in each layer, and its bits in that word.
+fn place_of(prefix: &[u8]) -> (usize, u64) {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(prefix);
+    let hash = hasher.finish();
+    ((hash >> (6 * BITS)) as usize, (0..BITS).fold(0, |bits, at| bits | (1 << ((hash >> (6 * at)) & 63))))
+}
+
+impl Filter {
+    pub fn new(tag: u8, prefix_bytes: usize) -> Self {
+        let next = Some(vec![tag]);
+        Self { tag, prefix_bytes, layers: Vec::new(), room: 0, has_overflowed: false, next, is_new: true }
+    }
+
+    pub fn reset(&mut self) {
+        *self = Self::new(self.tag, self.prefix_bytes);
+    }
+
+    /// Whether the stored rows with this prefix have been added.
+    pub fn covers(&self, prefix: &[u8]) -> bool {
+        self.next.as_ref().is_none_or(|next| prefix < next.as_slice())
+    }
+
+    pub fn may_have(&self, prefix: &[u8]) -> bool {
+        self.has(place_of(prefix))
+    }
+
+    fn has(&self, (word, bits): (usize, u64)) -> bool {
+        self.has_overflowed || self.layers.iter().any(|layer| layer[word % layer.len()] & bits == bits)
+    }
+
+    /// Adds the prefix of a key, unless it is of another table.
+    pub fn add(&mut self, key: &[u8]) {
+        let Some(prefix) = key.get(..self.prefix_bytes).filter(|it| it.first() == Some(&self.tag)) else { return };
+        let (word, bits) = place_of(prefix);
+        if self.has((word, bits)) {
+            return;
+        }
+        if self.room == 0 && self.layers.len() == LAYERS_MAX {
+            (self.layers, self.has_overflowed, self.next) = (Vec::new(), true, None);
+            return;
+        }
+        if self.room == 0 {
+            let words = FIRST_WORDS << (2 * self.layers.len());
+            self.layers.push(vec![0; words]);
+            self.room = words * PREFIXES_PER_WORD;
+        }
+        self.room -= 1;
+        if let Some(layer) = self.layers.last_mut() {
+            let at = word % layer.len();
+            layer[at] |= bits;
+        }
+    }
+
+    /// Adds stored keys, in order, that were read from `next` or from an earlier value of it.
+    pub fn advance(&mut self, keys: &[Vec<u8>], is_last: bool) {
+        keys.iter().for_each(|key| self.add(key));
+        let reached = keys.last().filter(|_| !is_last).map(|last| [last.as_slice(), &[0]].concat());
+        self.next = self.next.take().zip(reached).map(|(next, reached)| next.max(reached));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_growing_filter_misses_nothing_and_names_few_absent_prefixes() {
+        let (mut filter, prefix) = (Filter::new(7, 5), |number: u32| [&[7][..], &number.to_be_bytes()].concat());
+        (0..30_000).for_each(|number| filter.add(&[prefix(number), vec![1, 2]].concat()));
+        assert_eq!(filter.layers.len(), 3);
+        assert!((0..30_000).all(|number| filter.may_have(&prefix(number))));
+        assert!((30_000..40_000).filter(|number| filter.may_have(&prefix(*number))).count() < 300);
+
+        filter.layers.resize(LAYERS_MAX, vec![0]);
+        filter.room = 0;
+        (40_000..40_010).for_each(|number| filter.add(&prefix(number)));
+        assert!(filter.layers.is_empty() && filter.next.is_none() && filter.may_have(&prefix(50_000)), "overflowed");
+    }
+}

@@ -1,0 +1,159 @@
+//! What is remembered of a store, and for which views it holds.
+//!
+//! The version rises when a change begins and when it ends. A view has a fact noted only if no change was under way
+//! or has begun since its version, and a change removes the facts that it touches before it is visible. So a fact holds
+//! from its version until now, and therefore for every view of that version or a later one.
+
+use std::collections::HashMap;
+
+use super::filter::Filter;
+use super::rows::Rows;
+use crate::storage::{Op, after_prefix};
+
+/// Empty ranges that are remembered. A full map starts again.
+const EMPTY_RANGES_MAX: usize = 4_096;
+
+/// Whether a table has keys with a prefix.
+pub(super) enum Presence {
+    Absent,
+    Possible,
+    /// The filter has not reached the prefix.
+    NotYetKnown,
+}
+
+pub(super) struct Memory {
+    version: u64,
+    /// Changes that are under way.
+    changing: usize,
+    rows: Rows,
+    /// By the start of an empty range: its end, and the version at which it was found empty.
+    empty: HashMap<Vec<u8>, (Vec<u8>, u64)>,
+    /// By tag, the version at which a row was last put.
+    last_put: Vec<u64>,
+    filters: Vec<Filter>,
+    /// The version at which the filters were started. None during a change whose keys they cannot follow.
+    epoch: Option<u64>,
+}
+
+impl Memory {
+    /// `filters` has the tag and the prefix length of each.
+    pub fn new(filters: &[(u8, usize)]) -> Self {
+        Self {
+            version: 0,
+            changing: 0,
+            rows: Rows::default(),
+            empty: HashMap::new(),
+            last_put: vec![0; 256],
+            filters: filters.iter().map(|(tag, bytes)| Filter::new(*tag, *bytes)).collect(),
+            epoch: Some(0),
+        }
+    }
+
+    pub fn version(&self) -> u64 {
+        self.version
+    }
+
+    /// Call it before the batch is written.
+    pub fn begin_write(&mut self, batch: &[Op], is_cached: impl Fn(&[u8]) -> bool) {
+        self.changing += 1;
+        self.version += 1;
+        for op in batch {
+            let key = match op {
+                Op::Put(key, _) | Op::Delete(key) => key,
+                Op::DeleteRange(from, to) => {
+                    self.rows = Rows::default();
+                    let overlaps = |filter: &Filter| *from < after_prefix(&[filter.tag]) && to[..] > [filter.tag][..];
+                    if self.filters.iter().any(overlaps) {
+                        self.epoch = None;
+                    }
+                    continue;
+                }
+            };
+            if is_cached(key) {
+                self.rows.remove(key);
+            }
+            if let (Op::Put(..), Some(tag)) = (op, key.first()) {
+                self.last_put[usize::from(*tag)] = self.version;
+            }
+            // Deleted keys too: an open view still has them, and a later step of the filter does not see them.
+            self.filters.iter_mut().for_each(|filter| filter.add(key));
+        }
+    }
+
+    /// Call it before all rows are replaced.
+    pub fn begin_replacement(&mut self) {
+        self.changing += 1;
+        self.version += 1;
+        self.rows = Rows::default();
+        self.empty.clear();
+        self.epoch = None;
+    }
+
+    /// Call it after either, whatever the outcome.
+    pub fn end_change(&mut self) {
+        self.changing -= 1;
+        self.version += 1;
+        if self.changing == 0 && self.epoch.is_none() {
+            self.filters.iter_mut().for_each(Filter::reset);
+            self.epoch = Some(self.version);
+        }
+    }
+
+    /// Whether a view of this version shows the store as it is now.
+    fn is_current(&self, version: u64) -> bool {
+        self.changing == 0 && self.version == version
+    }
+
+    /// A row as a view of this version has it, if that is known.
+    pub fn row(&mut self, key: &[u8], version: u64) -> Option<Option<Vec<u8>>> {
+        self.rows.get(key).filter(|row| row.since <= version).map(|row| row.value.clone())
+    }
+
+    pub fn note_row(&mut self, key: &[u8], value: Option<&[u8]>, version: u64) {
+        if self.is_current(version) {
+            self.rows.insert(key, value, version);
+        }
+    }
+
+    /// Whether a range within one table is known to be empty in a view of this version.
+    pub fn is_empty(&self, (from, to): (&[u8], &[u8]), version: u64) -> bool {
+        let (Some(tag), Some((end, since))) = (from.first(), self.empty.get(from)) else { return false };
+        end == to && (self.last_put[usize::from(*tag)]..=version).contains(since)
+    }
+
+    pub fn note_empty(&mut self, (from, to): (&[u8], &[u8]), version: u64) {
+        if self.is_current(version) {
+            if self.empty.len() >= EMPTY_RANGES_MAX {
+                self.empty.clear();
+            }
+            self.empty.insert(from.to_vec(), (to.to_vec(), version));
+        }
+    }
+
+    /// What a filter says of a prefix, for a view of this version.
+    pub fn presence(&self, (filter, prefix): (usize, &[u8]), version: u64) -> Presence {
+        let filter = &self.filters[filter];
+        match self.epoch {
+            Some(epoch) if epoch <= version && !filter.covers(prefix) => Presence::NotYetKnown,
+            Some(epoch) if epoch <= version && !filter.may_have(prefix) => Presence::Absent,
+            _ => Presence::Possible,
+        }
+    }
+
+    /// Whether the caller is the first to ask since the filter was started.
+    pub fn claim_first_step(&mut self, filter: usize) -> bool {
+        self.epoch.is_some() && std::mem::take(&mut self.filters[filter].is_new)
+    }
+
+    /// The epoch, and the key from which a filter lacks the stored rows.
+    pub fn next_step(&self, filter: usize) -> Option<(u64, Vec<u8>)> {
+        self.epoch.zip(self.filters[filter].next.clone())
+    }
+
+    /// Takes the keys that were read from there. `is_last`: the table ends with them.
+    pub fn take_step(&mut self, (filter, epoch): (usize, u64), keys: &[Vec<u8>], is_last: bool) {
+        if self.epoch == Some(epoch) {
+            self.filters[filter].advance(keys, is_last);
+        }
+    }
+}

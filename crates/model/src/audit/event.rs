@@ -428,6 +428,20 @@ impl EventPayload {
 }
 
 impl EventDraft {
+    /// An upper bound on the bytes of its stored form, found without encoding it.
+    #[doc(hidden)]
+    pub fn weight(&self) -> usize {
+        /// All fields of fixed size, and all lengths.
+        const FIXED_BYTES: usize = 320;
+        const CHANGE_BYTES: usize = 28;
+        let header = &self.header;
+        let texts = [&header.port, &header.user, &header.agency, &header.purpose].into_iter();
+        let texts = texts.chain(&header.code).chain(&header.source);
+        let texts = texts.chain(header.circumstances.iter().flat_map(|it| it.category.iter().chain(&it.function)));
+        let lists = header.changes.len() * CHANGE_BYTES + size_of_val(self.tokens.as_slice());
+        FIXED_BYTES + texts.map(String::len).sum::<usize>() + lists + self.payload.ciphertext.len()
+    }
+
     /// The same event for a subset of its changes, so that each leaf stays small.
     pub fn split(&self, changes: &[ChangedRecord]) -> Vec<EventDraft> {
         let share = |changes: &[ChangedRecord]| {
@@ -451,9 +465,14 @@ impl ChangedRecord {
     }
 }
 
-fn to_cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
+/// Most headers, payloads and leaves fit, so their buffer never grows.
+const CBOR_CAPACITY: usize = 512;
+
+pub(super) fn to_cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(CBOR_CAPACITY);
     // Writing to memory cannot fail.
-    minicbor::to_vec(value).unwrap_or_else(|error| unreachable!("encoding to memory failed: {error}"))
+    minicbor::encode(value, &mut bytes).unwrap_or_else(|error| unreachable!("encoding to memory failed: {error}"));
+    bytes
 }
 
 #[cfg(test)]
@@ -519,6 +538,35 @@ mod tests {
         assert_eq!(minicbor::decode::<ResultRef>(&to_cbor(&new)).expect("decodes"), new);
         let before: ResultBefore = minicbor::decode(&to_cbor(&new)).expect("an old program reads it");
         assert_eq!((before.id, before.version, before.score), ([1; 16], 2, 3));
+    }
+
+    #[test]
+    fn an_events_weight_is_at_least_its_stored_size() {
+        let (most, text) = (u64::MAX, || Some("x".repeat(300)));
+        let circumstances = Circumstances {
+            session: Some([1; 16]),
+            category: text(),
+            function: text(),
+            directory_index: most,
+            profile_version: most,
+            agreement_version: most,
+            policies: Some([2; 32]),
+            micros: most,
+            bytes: most,
+        };
+        let header = EventHeader {
+            node: most,
+            code: text(),
+            source: text(),
+            answer: Some([3; 32]),
+            changes: vec![ChangedRecord { id: [4; 16], version: most, change: u16::MAX }; AUDIT_CHANGES_MAX],
+            circumstances: Some(circumstances),
+            ..EventHeader::new(EventKind::Query, RequestId([1; 16]), &caller(), UnixMillis(most))
+        };
+        let payload = Sealed { algorithm: 1, key: u32::MAX, nonce: [5; 12], ciphertext: vec![6; 70_000] };
+        let event = EventDraft { header, payload, tokens: vec![Token([7; 16]); 300] };
+        let stored = crate::base::codec::encode(&event).expect("encodes").len();
+        assert!((stored..stored + 200).contains(&event.weight()), "{stored} {}", event.weight());
     }
 
     proptest! {

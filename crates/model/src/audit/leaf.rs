@@ -5,15 +5,15 @@
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
-use crate::audit::event::{EventDraft, EventHeader};
+use crate::audit::event::{EventDraft, EventHeader, to_cbor};
 use crate::audit::offline::Spooled;
 use crate::audit::shard::YearEnd;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::{self, Hash};
 use crate::crypto::sealed::Sealed;
+use crate::crypto::sha::sha256;
 
 /// What a leaf's bytes say: a canonical CBOR array.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -47,6 +47,31 @@ pub struct Leaf {
     pub spooled: Option<Spooled>,
 }
 
+/// A [`Leaf`] for encoding, without a copy of its header.
+#[derive(Encode)]
+#[cbor(array)]
+struct NewLeaf<'a> {
+    #[n(0)]
+    version: u16,
+    #[n(1)]
+    index: u64,
+    #[n(2)]
+    recorded_ms: u64,
+    #[n(3)]
+    #[cbor(with = "minicbor::bytes")]
+    payload: [u8; 32],
+    #[n(4)]
+    header: &'a EventHeader,
+    #[n(5)]
+    session_sequence: Option<u64>,
+    #[n(6)]
+    port_sequence: Option<u64>,
+    #[n(7)]
+    follows: Option<YearEnd>,
+    #[n(8)]
+    spooled: Option<Spooled>,
+}
+
 impl Leaf {
     /// Reads a leaf's bytes, wherever it stands.
     pub fn read(bytes: &[u8]) -> Result<Self, minicbor::decode::Error> {
@@ -78,7 +103,7 @@ pub fn event_digest(event: &EventDraft) -> Result<Hash, CodecError> {
 }
 
 fn digest_of_event(header: &EventHeader, payload: &[u8; 32]) -> Hash {
-    Sha256::new().chain_update(header.to_cbor()).chain_update(payload).finalize().into()
+    sha256(&[&header.to_cbor(), payload])
 }
 
 /// The receipt that was given for the event of a leaf: the leaf's hash; or, where an island answered before there was a leaf,
@@ -145,7 +170,7 @@ impl StoredLeaf {
         numbers: Option<Numbers>,
         follows: Option<YearEnd>,
     ) -> Result<Self, CodecError> {
-        let leaf = Leaf {
+        let leaf = NewLeaf {
             version: match (follows, numbers) {
                 _ if spooled.is_some() => OF_A_SPOOL,
                 (Some(_), _) => 3,
@@ -155,14 +180,13 @@ impl StoredLeaf {
             index,
             recorded_ms: recorded.0,
             payload: digest(&draft.payload)?,
-            header: draft.header.clone(),
+            header: &draft.header,
             session_sequence: numbers.and_then(|numbers| numbers.session),
             port_sequence: numbers.map(|numbers| numbers.port),
             follows,
             spooled,
         };
-        let bytes = minicbor::to_vec(&leaf).map_err(|error| CodecError::Encode(error.to_string()))?;
-        Ok(Self { bytes, payload: Some(draft.payload.clone()) })
+        Ok(Self { bytes: to_cbor(&leaf), payload: Some(draft.payload.clone()) })
     }
 
     /// The leaf's hash in the tree.
@@ -185,7 +209,7 @@ impl StoredLeaf {
 }
 
 fn digest(payload: &Sealed) -> Result<[u8; 32], CodecError> {
-    Ok(Sha256::digest(codec::encode(payload)?).into())
+    Ok(sha256(&[&codec::encode(payload)?]))
 }
 
 #[cfg(test)]
@@ -227,6 +251,7 @@ mod tests {
                 (leaf.version, leaf.follows, leaf.port_sequence),
                 (version, follows, numbers.map(|all| all.port))
             );
+            assert_eq!(minicbor::to_vec(&leaf).expect("encodes"), stored.bytes);
             let before: LeafBefore = minicbor::decode(&stored.bytes).expect("decodes");
             assert_eq!(minicbor::to_vec(&before).expect("encodes") == stored.bytes, follows.is_none());
         }

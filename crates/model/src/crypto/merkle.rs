@@ -4,26 +4,29 @@
 //! computed from those.
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use crate::base::codec::Stored;
+use crate::crypto::sha::sha256;
 
 /// SHA-256.
 pub type Hash = [u8; 32];
 
 /// The hash of a leaf's bytes.
 pub fn leaf_hash(bytes: &[u8]) -> Hash {
-    Sha256::new().chain_update([0]).chain_update(bytes).finalize().into()
+    sha256(&[&[0], bytes])
 }
 
 /// The hash of two neighbours.
 pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
-    Sha256::new().chain_update([1]).chain_update(left).chain_update(right).finalize().into()
+    let mut both = [1; 65];
+    both[1..33].copy_from_slice(left);
+    both[33..].copy_from_slice(right);
+    sha256(&[&both])
 }
 
 /// The root of the empty tree.
 pub fn empty_root() -> Hash {
-    Sha256::digest([]).into()
+    sha256(&[])
 }
 
 /// A complete subtree: level 0 is a leaf, level `n` covers `2^n` leaves.
@@ -68,6 +71,12 @@ impl Frontier {
         self.peaks.push(hash);
         self.size += 1;
         completed
+    }
+
+    /// The complete subtrees that the root is made of, smallest first.
+    pub(crate) fn peaks(&self) -> impl Iterator<Item = (Node, Hash)> {
+        let levels = (0..u64::BITS as u8).filter(move |level| (self.size >> *level) & 1 == 1);
+        levels.map(move |level| Node { level, index: (self.size >> level) - 1 }).zip(self.peaks.iter().rev().copied())
     }
 
     /// The root over all leaves so far.

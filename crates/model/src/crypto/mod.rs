@@ -6,4 +6,6 @@ pub mod note;
 pub mod origin;
 pub mod password;
 pub mod sealed;
+#[doc(hidden)]
+pub mod sha;
 pub mod totp;

@@ -236,7 +236,7 @@ impl RootKeys {
 }
 
 /// HMAC-SHA-256 that has absorbed its key.
-pub(super) fn keyed_mac(key: &[u8; 32]) -> Hmac<Sha256> {
+fn keyed_mac(key: &[u8; 32]) -> Hmac<Sha256> {
     <Hmac<Sha256> as KeyInit>::new_from_slice(key).unwrap_or_else(|_| unreachable!("HMAC takes any key"))
 }
 

@@ -22,7 +22,8 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::crypto::note::{NoteError, SignatureKind, SignerKey};
 use crate::crypto::password::Password;
 pub use crate::crypto::sealed::Sealed;
-use crate::identity::number::{NumberForm, NumberKey};
+use crate::crypto::sha::MacKey;
+use crate::identity::number::{NumberForm, NumberKey, NumberKind};
 use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, KeySet};
 use crate::keys::retired::RetiredKey;
 use crate::keys::root_key::{ROOT_KEY_FIRST, RootKeys, SEALED_EVENT, Secret, mac};
@@ -66,41 +67,68 @@ pub enum Scope {
     Backup,
 }
 
+/// Room for a key's id and the longest binding.
+const BINDING_BYTES: usize = 72;
+
 impl Scope {
-    fn purpose(self) -> String {
+    /// The purpose, without its dataset.
+    fn kind(self) -> (&'static str, Option<Dataset>) {
         match self {
-            Self::Record(dataset, _) => format!("portcullis/seal/record/{}", dataset.number()),
-            Self::Event(_) => SEALED_EVENT.to_string(),
-            Self::Override(dataset, ..) => format!("portcullis/seal/override/{}", dataset.number()),
-            Self::Image(dataset, _) => format!("portcullis/seal/image/{}", dataset.number()),
-            Self::Account(_) => "portcullis/seal/account".to_string(),
-            Self::Password(_) => "portcullis/seal/password".to_string(),
-            Self::Codes(_) => "portcullis/seal/codes".to_string(),
-            Self::ListPosition => "portcullis/seal/list-position".to_string(),
-            Self::DataKey(..) => "portcullis/seal/data-key".to_string(),
-            Self::DisclosureCase(_) => "portcullis/seal/disclosure-case".to_string(),
-            Self::RootKeys => "portcullis/seal/root-keys".to_string(),
-            Self::Backup => "portcullis/seal/backup".to_string(),
+            Self::Record(dataset, _) => ("portcullis/seal/record", Some(dataset)),
+            Self::Event(_) => (SEALED_EVENT, None),
+            Self::Override(dataset, ..) => ("portcullis/seal/override", Some(dataset)),
+            Self::Image(dataset, _) => ("portcullis/seal/image", Some(dataset)),
+            Self::Account(_) => ("portcullis/seal/account", None),
+            Self::Password(_) => ("portcullis/seal/password", None),
+            Self::Codes(_) => ("portcullis/seal/codes", None),
+            Self::ListPosition => ("portcullis/seal/list-position", None),
+            Self::DataKey(..) => ("portcullis/seal/data-key", None),
+            Self::DisclosureCase(_) => ("portcullis/seal/disclosure-case", None),
+            Self::RootKeys => ("portcullis/seal/root-keys", None),
+            Self::Backup => ("portcullis/seal/backup", None),
+        }
+    }
+
+    fn purpose(self) -> String {
+        match self.kind() {
+            (kind, Some(dataset)) => format!("{kind}/{}", dataset.number()),
+            (kind, None) => kind.to_string(),
         }
     }
 
     fn bound_to(self) -> Vec<u8> {
-        let id = match self {
+        self.bound_after(&[])
+    }
+
+    /// A prefix, the purpose, a zero byte and the ids.
+    fn bound_after(self, prefix: &[u8]) -> Vec<u8> {
+        let (mut bytes, (kind, dataset)) = (Vec::with_capacity(BINDING_BYTES), self.kind());
+        bytes.extend_from_slice(prefix);
+        bytes.extend_from_slice(kind.as_bytes());
+        match dataset.map(Dataset::number) {
+            Some(digit @ ..10) => bytes.extend([b'/', b'0' + digit as u8]),
+            Some(number) => bytes.extend(format!("/{number}").bytes()),
+            None => {}
+        }
+        bytes.push(0);
+        match self {
             Self::Record(_, id)
             | Self::Image(_, id)
             | Self::Account(id)
             | Self::Password(id)
             | Self::Codes(id)
-            | Self::DisclosureCase(id) => id.0.to_vec(),
-            Self::Event(_) if planted(KnownBug::PayloadKeyShared) => Vec::new(),
-            Self::Event(id) => id.to_vec(),
-            Self::Override(_, record, id) => [record.0, id.0].concat(),
-            Self::ListPosition | Self::RootKeys | Self::Backup => Vec::new(),
+            | Self::DisclosureCase(id) => bytes.extend(id.0),
+            Self::Event(_) if planted(KnownBug::PayloadKeyShared) => {}
+            Self::Event(id) => bytes.extend(id),
+            Self::Override(_, record, id) => bytes.extend(record.0.into_iter().chain(id.0)),
+            Self::ListPosition | Self::RootKeys | Self::Backup => {}
             Self::DataKey(id, Bucket { set, expires }) => {
-                [&id.to_be_bytes()[..], &set.number().to_be_bytes(), &expires.0.to_be_bytes()].concat()
+                bytes.extend(id.to_be_bytes());
+                bytes.extend(set.number().to_be_bytes());
+                bytes.extend(expires.0.to_be_bytes());
             }
-        };
-        [self.purpose().as_bytes(), &[0], &id].concat()
+        }
+        bytes
     }
 }
 
@@ -127,7 +155,7 @@ pub struct Keyring {
     tokens: Arc<TokenKeys>,
     /// The root key that seals.
     in_force: u32,
-    data: BTreeMap<u32, (Bucket, Secret)>,
+    data: BTreeMap<u32, (Bucket, Arc<MacKey>)>,
     newest: BTreeMap<Bucket, u32>,
     /// Keys whose destruction is approved.
     retired: BTreeSet<u32>,
@@ -250,7 +278,7 @@ impl Keyring {
     pub fn take_in(&mut self, key: &DataKey) -> Result<(), SealError> {
         let plain = Zeroizing::new(self.open(Scope::DataKey(key.id, key.bucket), &key.wrapped)?);
         let secret = Secret::new(plain.as_slice().try_into().map_err(|_| SealError::Broken)?);
-        self.data.insert(key.id, (key.bucket, secret));
+        self.data.insert(key.id, (key.bucket, Arc::new(MacKey::new(&secret))));
         let newest = self.newest.entry(key.bucket).or_insert(key.id);
         *newest = key.id.max(*newest);
         Ok(())
@@ -304,7 +332,7 @@ impl Keyring {
         let bound_to = [&sealed.key.to_be_bytes()[..], &scope].concat();
         let mut keys = self.data.values().rev().filter(|(bucket, _)| bucket.set == KeySet::Audit);
         keys.find_map(|(_, key)| {
-            let derived = Secret::new(mac(key, &scope));
+            let derived = Secret::new(key.mac(&scope));
             let payload = Payload { msg: &sealed.ciphertext, aad: &bound_to };
             Aes256Gcm::new(&Key::<Aes256Gcm>::from(*derived)).decrypt(&Nonce::from(sealed.nonce), payload).ok()
         })
@@ -313,12 +341,15 @@ impl Keyring {
     /// The token of a number's key: equal keys have equal tokens, keys of two kinds or forms never, and no number is found
     /// from its token.
     pub fn token(&self, key: &NumberKey) -> Token {
-        let kind = key.kind.number();
-        let purpose = match key.form {
-            NumberForm::Exact => format!("portcullis/token/{kind}"),
-            NumberForm::Alike => format!("portcullis/token/{kind}/alike"),
+        let purpose = match (key.kind, key.form) {
+            (NumberKind::Document, NumberForm::Exact) => "portcullis/token/1",
+            (NumberKind::Document, NumberForm::Alike) => "portcullis/token/1/alike",
+            (NumberKind::Plate, NumberForm::Exact) => "portcullis/token/2",
+            (NumberKind::Plate, NumberForm::Alike) => "portcullis/token/2/alike",
+            (NumberKind::Registration, NumberForm::Exact) => "portcullis/token/3",
+            (NumberKind::Registration, NumberForm::Alike) => "portcullis/token/3/alike",
         };
-        self.keyed(&purpose, key.text.as_bytes())
+        self.keyed(purpose, key.text.as_bytes())
     }
 
     /// The token by which the audit is asked about a record, a name or a number: unlike those of records, so that nothing is learnt from
@@ -417,12 +448,12 @@ impl Keyring {
 
     /// The cipher of a body under a key, and what its ciphertext is bound to.
     fn cipher(&self, id: u32, scope: Scope) -> Result<(Aes256Gcm, Vec<u8>), SealError> {
-        let bound_to = scope.bound_to();
         let (derived, bound_to) = if id < DATA_KEY_FIRST {
-            (self.roots.sealing(id, &scope.purpose()).ok_or(SealError::UnknownKey(id))?, bound_to)
+            (self.roots.sealing(id, &scope.purpose()).ok_or(SealError::UnknownKey(id))?, scope.bound_to())
         } else {
             let (_, key) = self.data.get(&id).ok_or(SealError::UnknownKey(id))?;
-            (Secret::new(mac(key, &bound_to)), [&id.to_be_bytes()[..], &bound_to].concat())
+            let bound_to = scope.bound_after(&id.to_be_bytes());
+            (Secret::new(key.mac(&bound_to[size_of::<u32>()..])), bound_to)
         };
         Ok((Aes256Gcm::new(&Key::<Aes256Gcm>::from(*derived)), bound_to))
     }
@@ -436,6 +467,21 @@ mod tests {
 
     fn ring() -> Keyring {
         Keyring::single(1, [3; 32])
+    }
+
+    #[test]
+    fn bindings_keep_the_bytes_of_stored_bodies() {
+        let (id, own) = (RecordId([7; 16]), OverrideId([8; 16]));
+        let cases: [(Scope, &[u8], Vec<u8>); 4] = [
+            (Scope::Record(Dataset::Bci, id), b"portcullis/seal/record/4", vec![7; 16]),
+            (Scope::Override(Dataset::Tecs, id, own), b"portcullis/seal/override/1", [id.0, own.0].concat()),
+            (Scope::Event([9; 16]), b"portcullis/seal/event", vec![9; 16]),
+            (Scope::Backup, b"portcullis/seal/backup", Vec::new()),
+        ];
+        for (scope, purpose, ids) in cases {
+            assert_eq!(scope.purpose().as_bytes(), purpose);
+            assert_eq!(scope.bound_to(), [purpose, &[0], &ids].concat());
+        }
     }
 
     proptest! {

@@ -4,46 +4,33 @@
 use std::collections::BTreeMap;
 use std::sync::{PoisonError, RwLock};
 
-use hmac::{Hmac, Mac};
-use sha2::Sha256;
-
 use crate::base::ids::Token;
-use crate::keys::root_key::{RootKeys, keyed_mac};
+use crate::crypto::sha::MacKey;
+use crate::keys::root_key::RootKeys;
 
 /// Purposes are constants of the program, and fewer than this. Any further one would be derived on each use.
 const PURPOSES_MAX: usize = 256;
 
 /// A cache for one set of root keys.
 #[derive(Default)]
-pub(super) struct TokenKeys(RwLock<BTreeMap<String, Box<Prepared>>>);
-
-/// As secret as its key, so it is boxed against moves and overwritten when dropped.
-struct Prepared(Hmac<Sha256>);
-
-impl Drop for Prepared {
-    fn drop(&mut self) {
-        self.0 = keyed_mac(&[0; 32]);
-        std::hint::black_box(&self.0);
-    }
-}
+pub(super) struct TokenKeys(RwLock<BTreeMap<String, MacKey>>);
 
 impl TokenKeys {
     /// The first half of the value's HMAC under the lasting key of a purpose.
     pub fn token(&self, roots: &RootKeys, purpose: &str, value: &[u8]) -> Token {
-        let cached = self.0.read().unwrap_or_else(PoisonError::into_inner).get(purpose).map(|key| key.0.clone());
-        let mut mac = cached.unwrap_or_else(|| self.prepare(roots, purpose));
-        mac.update(value);
-        let digest: [u8; 32] = mac.finalize().into_bytes().into();
+        let cached = self.0.read().unwrap_or_else(PoisonError::into_inner).get(purpose).map(|key| key.mac(value));
+        let digest = cached.unwrap_or_else(|| self.first_use(roots, purpose, value));
         Token(std::array::from_fn(|at| digest[at]))
     }
 
-    fn prepare(&self, roots: &RootKeys, purpose: &str) -> Hmac<Sha256> {
-        let mac = keyed_mac(&roots.lasting(purpose));
+    fn first_use(&self, roots: &RootKeys, purpose: &str, value: &[u8]) -> [u8; 32] {
+        let key = MacKey::new(&roots.lasting(purpose));
+        let digest = key.mac(value);
         let mut keys = self.0.write().unwrap_or_else(PoisonError::into_inner);
         if keys.len() < PURPOSES_MAX {
-            keys.insert(purpose.to_owned(), Box::new(Prepared(mac.clone())));
+            keys.insert(purpose.to_owned(), key);
         }
-        mac
+        digest
     }
 }
 

@@ -92,7 +92,9 @@ impl FromStr for CertificateName {
             _ => return Err(bad()),
         };
         let name = Self { cluster: cluster.parse()?, bearer };
-        if name.to_string() == text { Ok(name) } else { Err(bad()) }
+        // Only the two numbers can be written in several ways.
+        let is_padded = kind == "node" && rest != "0" && rest.starts_with(['0', '+']);
+        if is_padded || cluster.bytes().any(|byte| byte.is_ascii_uppercase()) { Err(bad()) } else { Ok(name) }
     }
 }
 

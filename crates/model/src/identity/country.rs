@@ -20,12 +20,14 @@ const BRITISH: [&str; 5] = ["GBD", "GBN", "GBO", "GBP", "GBS"];
 struct Table {
     /// From folded code, name or variant to alpha-3.
     codes: BTreeMap<String, &'static str>,
+    /// The same for the short texts, by [`packed`].
+    short: BTreeMap<u32, &'static str>,
     /// From alpha-3 to the English name.
     names: BTreeMap<&'static str, &'static str>,
 }
 
 static COUNTRIES: LazyLock<Table> = LazyLock::new(|| {
-    let mut table = Table { codes: BTreeMap::new(), names: BTreeMap::new() };
+    let mut table = Table { codes: BTreeMap::new(), short: BTreeMap::new(), names: BTreeMap::new() };
     for (alpha3, alpha2, name, variants) in rows() {
         table.names.insert(alpha3, name);
         for text in [alpha3, alpha2, name].into_iter().chain(variants.split('|')).filter(|text| !text.is_empty()) {
@@ -34,8 +36,15 @@ static COUNTRIES: LazyLock<Table> = LazyLock::new(|| {
         }
     }
     table.codes.extend(BRITISH.map(|code| (fold(code), "GBR")));
+    table.short = table.codes.iter().filter_map(|(text, code)| Some((packed(text)?, *code))).collect();
     table
 });
+
+/// A text of up to four ASCII letters as a number, whatever their case. Nearly every text is such a code.
+fn packed(text: &str) -> Option<u32> {
+    let is_short = text.len() <= 4 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_short.then(|| text.bytes().fold(0, |all, byte| (all << 8) | u32::from(byte.to_ascii_lowercase())))
+}
 
 pub(crate) fn rows() -> impl Iterator<Item = (&'static str, &'static str, &'static str, &'static str)> {
     TABLE.lines().filter_map(|line| {
@@ -46,11 +55,11 @@ pub(crate) fn rows() -> impl Iterator<Item = (&'static str, &'static str, &'stat
 
 /// The alpha-3 code of a country given by alpha-3, alpha-2, name or a variant of the name.
 pub fn code_of(text: &str) -> Option<&'static str> {
-    // No country has a longer name, so a hostile text costs nothing.
-    if text.len() > 200 {
+    // No country has a longer name or a digit, so a hostile text or a document number costs nothing.
+    if text.len() > 200 || text.bytes().any(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    COUNTRIES.codes.get(&fold(text)).copied()
+    packed(text).map_or_else(|| COUNTRIES.codes.get(&fold(text)), |code| COUNTRIES.short.get(&code)).copied()
 }
 
 /// Whether documents of two countries may share an issuer. A territory's documents often carry its state's code, and an
@@ -82,7 +91,6 @@ pub fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// The words of a text without accents, case and filling words, sorted: `Congo, Democratic Republic of the` and
 /// `Democratic Republic of the Congo` fold alike.
 fn fold(text: &str) -> String {
-    // Nearly every text is a code.
     if text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         return text.to_ascii_lowercase();
     }
@@ -114,6 +122,7 @@ mod tests {
             assert!(alpha2.is_empty() || alpha2.len() == 2, "{alpha3}");
             iso += usize::from(!alpha2.is_empty());
             for text in [alpha3, alpha2, name].into_iter().chain(variants.split('|')).filter(|text| !text.is_empty()) {
+                assert_eq!(code_of(text), Some(alpha3), "{text}");
                 if let Some(other) = seen.insert(fold(text), alpha3) {
                     assert_eq!(other, alpha3, "`{text}` names both");
                 }

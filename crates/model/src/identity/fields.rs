@@ -1,7 +1,6 @@
 //! Names, countries, documents, plates and registrations, as every kind of record holds them.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -226,7 +225,7 @@ pub fn name_letters(field: &str, value: &str) -> Result<(), Invalid> {
             && !is_combining_mark(c)
             && !matches!(c, '\u{2b0}'..='\u{2ff}' | '\u{640}' | '\u{6e5}' | '\u{6e6}')
     };
-    if value.nfkc().any(letter) {
+    if (value.is_ascii() && value.chars().any(letter)) || value.nfkc().any(letter) {
         return Ok(());
     }
     Err(Invalid::new(field, "holds no letter or digit".into()))
@@ -235,7 +234,8 @@ pub fn name_letters(field: &str, value: &str) -> Result<(), Invalid> {
 /// Whether a name is of single letters alone. One sign of a script that writes syllables or words is a word.
 pub fn is_initials(name: &str) -> bool {
     use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
-    let name: String = name.nfkc().filter(|c| !is_combining_mark(*c)).collect();
+    let name: Cow<'_, str> =
+        if name.is_ascii() { name.into() } else { name.nfkc().filter(|c| !is_combining_mark(*c)).collect() };
     // Latin, Greek, Cyrillic, Armenian, Hebrew, Arabic and Syriac, Georgian, and what else there is of Latin and Greek.
     let is_letter = |c: char| matches!(c, '\0'..='\u{74f}' | '\u{10a0}'..='\u{10ff}' | '\u{1c80}'..='\u{1fff}');
     let mut words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
@@ -247,8 +247,11 @@ const WORDS_MAX: usize = 16;
 
 /// The words of a name, folded and sorted; `None` if it has no letter or digit. Stored tokens depend on this form.
 pub fn sorted_words(name: &str) -> Option<String> {
-    let folded: String = name.nfkc().flat_map(char::to_lowercase).collect();
-    let words: BTreeSet<&str> =
+    let folded: String =
+        if name.is_ascii() { name.to_ascii_lowercase() } else { name.nfkc().flat_map(char::to_lowercase).collect() };
+    let mut words: Vec<&str> =
         folded.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).take(WORDS_MAX).collect();
-    (!words.is_empty()).then(|| Vec::from_iter(words).join(" "))
+    words.sort_unstable();
+    words.dedup();
+    (!words.is_empty()).then(|| words.join(" "))
 }

@@ -130,11 +130,15 @@ const MRV_B: Layout = two_lines(36, None, None);
 
 /// Reads a zone, written as lines or as one text, on the day of the question.
 pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
-    scan(text, at).map(|scan| scan.zone)
+    scan_with(text, at, |_| Vec::new()).map(|scan| scan.zone)
 }
 
 /// Reads a zone for screening.
 pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
+    scan_with(text, at, numbers::national)
+}
+
+fn scan_with(text: &str, at: UnixMillis, national: fn(&MrzData) -> Vec<String>) -> Result<Scan, Invalid> {
     let invalid = |reason: String| Invalid::new("mrz", reason);
     let count = text.chars().count();
     if count > MRZ_CHARS_MAX {
@@ -145,7 +149,7 @@ pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
     if let Some(card) = french::scan(&lines, today) {
         return Ok(card);
     }
-    let (layout, scanned) = (layout_of(&lines), lines.clone());
+    let (layout, russian) = (layout_of(&lines), lines[0].starts_with(russian::CODE).then(|| lines.clone()));
     let mut repaired = repair(&layout, &mut lines);
     let mut data = parse(&layout, &lines).map_err(|error| invalid(reason(&error)))?;
     let number = numbers::verify(&layout, &mut lines, &data);
@@ -153,9 +157,11 @@ pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
         data = parse(&layout, &lines).map_err(|error| invalid(reason(&error)))?;
         repaired.push(layout.number);
     }
-    let national_numbers = numbers::national(&data);
+    let national_numbers = national(&data);
     let mut zone = Reading { layout, lines, data, today, repaired, short }.judge();
-    russian::correct(&mut zone, &scanned);
+    if let Some(scanned) = russian {
+        russian::correct(&mut zone, &scanned);
+    }
     Ok(Scan { zone, likely_numbers: number.likely, unlikely_numbers: number.unlikely, national_numbers })
 }
 
@@ -165,7 +171,7 @@ pub fn further_names(text: &str) -> Vec<String> {
         return Vec::new();
     };
     // These two lay out their names differently.
-    if lines[0].starts_with("PNRUS") || (lines.len() == 2 && lines[0].starts_with("IDFRA")) {
+    if lines[0].starts_with(russian::CODE) || (lines.len() == 2 && lines[0].starts_with("IDFRA")) {
         return Vec::new();
     }
     let layout = layout_of(&lines);
@@ -205,6 +211,21 @@ fn parse(layout: &Layout, lines: &[String]) -> Result<MrzData, MrzError> {
 
 /// The lines, each of its full width, and whether the line of names was filled up.
 fn lines(text: &str) -> Result<(Vec<String>, bool), String> {
+    whole_lines(text).map_or_else(|| cleaned_lines(text), |lines| Ok((lines, false)))
+}
+
+/// The lines of a text that is exactly a zone, as most readers send it.
+fn whole_lines(text: &str) -> Option<Vec<String>> {
+    let width = text.lines().next()?.len();
+    let is_sign = |byte: u8| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'<');
+    let fits = |layout: &Layout| layout.width == width && layout.lines == text.lines().count();
+    let is_zone =
+        [TD1, TD2, TD3].iter().any(fits) && text.lines().all(|it| it.len() == width && it.bytes().all(is_sign));
+    is_zone.then(|| text.lines().map(String::from).collect())
+}
+
+/// [`lines`] for any text.
+fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
     let text: String = text.nfkc().collect();
     let unframed = reader::lines(&text);
     let given: Vec<&str> = unframed.iter().map(String::as_str).collect();
@@ -291,18 +312,19 @@ fn repair(layout: &Layout, lines: &mut [String]) -> Vec<(usize, usize)> {
     let (names_line, names_at) = layout.names;
     let with_check = |(line, at): (usize, usize)| (line, at, at + DATE_CHARS + 1);
     let (number_line, number_at) = layout.number;
-    let mut digits = vec![with_check(layout.birth), with_check(layout.expiry)];
-    digits.push((number_line, number_at + NUMBER_CHARS, number_at + NUMBER_CHARS + 1));
-    digits.extend([layout.personal, layout.composite].into_iter().flatten().map(|(line, at)| (line, at, at + 1)));
-    let mut letters = vec![(names_line, names_at, layout.width)];
-    letters.extend(layout.states.map(|(line, at)| (line, at, at + STATE_CHARS)));
+    let number_check = (number_line, number_at + NUMBER_CHARS);
+    let checks = [Some(number_check), layout.personal, layout.composite].into_iter().flatten();
+    let digits = [layout.birth, layout.expiry].map(with_check).into_iter();
+    let digits = digits.chain(checks.map(|(line, at)| (line, at, at + 1)));
+    let states = layout.states.map(|(line, at)| (line, at, at + STATE_CHARS));
+    let letters = [(names_line, names_at, layout.width)].into_iter().chain(states);
     let mut changed = Vec::new();
-    let fields = digits.into_iter().map(|field| (field, digit as fn(char) -> char));
-    for ((line, from, to), read) in fields.chain(letters.into_iter().map(|field| (field, letter as fn(char) -> char))) {
-        let repaired: String =
-            lines[line].chars().enumerate().map(|(at, c)| if (from..to).contains(&at) { read(c) } else { c }).collect();
-        if repaired != lines[line] {
-            lines[line] = repaired;
+    let fields = digits.map(|field| (field, digit as fn(char) -> char));
+    for ((line, from, to), read) in fields.chain(letters.map(|field| (field, letter as fn(char) -> char))) {
+        if lines[line].chars().skip(from).take(to - from).any(|c| read(c) != c) {
+            let repaired =
+                lines[line].chars().enumerate().map(|(at, c)| if (from..to).contains(&at) { read(c) } else { c });
+            lines[line] = repaired.collect();
             changed.push((line, from));
         }
     }

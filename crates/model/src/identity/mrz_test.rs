@@ -215,3 +215,12 @@ fn a_russian_internal_passport_has_a_cyrillic_name_and_ten_digits() {
     assert_eq!((zone.name.as_deref(), zone.number.as_deref()), (Some("ЮРИЙ ЯКОВЛЕВИЧ ЧАШЕЧКИН"), Some("4514203877")));
     assert_eq!(zone.unverified().collect::<Vec<_>>(), [""; 0]);
 }
+
+proptest::proptest! {
+    #[test]
+    fn a_whole_zone_has_the_same_lines_as_after_cleaning(
+        text in "([A-Z0-9<]{30}\r?\n){2,3}|([A-Z0-9<]{36}\n){2}|[A-Z0-9<]{44}\n[A-Z0-9<]{43}[A<a ]"
+    ) {
+        proptest::prop_assert_eq!(super::lines(&text), super::cleaned_lines(&text));
+    }
+}

@@ -198,6 +198,11 @@ impl Number {
 
 /// A number without what writers add or leave out: upper case, letters and digits only.
 pub fn normalise_number(number: &str) -> String {
+    if number.is_ascii() {
+        let mut plain = number.to_ascii_uppercase();
+        plain.retain(|c| c.is_ascii_alphanumeric());
+        return plain;
+    }
     number.nfkc().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
 }
 
@@ -214,7 +219,8 @@ pub fn plate_with_state(text: &str) -> String {
 
 /// A state at the beginning or end of a plate, set apart from it by a blank or sign, and the rest.
 fn set_apart(text: &str) -> Option<(PlateState, String)> {
-    let text: String = text.nfkc().flat_map(char::to_uppercase).collect();
+    let text: String =
+        if text.is_ascii() { text.to_ascii_uppercase() } else { text.nfkc().flat_map(char::to_uppercase).collect() };
     let parts: Vec<&str> = text.split(|c: char| !c.is_alphanumeric()).filter(|part| !part.is_empty()).collect();
     let (first, last) = (parts.first()?, parts.last()?);
     let of = |code: &str, rest: &[&str]| {

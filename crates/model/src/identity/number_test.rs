@@ -200,3 +200,16 @@ fn a_document_number_is_found_when_either_side_lost_its_leading_zeros() {
         assert_eq!(number(asked).likeness(&number(held)), None, "{asked}");
     }
 }
+
+proptest::proptest! {
+    /// A no-break space makes a text take the general path, and changes nothing else.
+    #[test]
+    fn ascii_is_read_like_any_other_text(text in "[ -~]{0,24}") {
+        use crate::identity::fields::{is_initials, name_letters, sorted_words};
+        let read = |text: &str| {
+            let plate = Number::new(NumberKind::Plate, text);
+            (normalise_number(text), plate, sorted_words(text), is_initials(text), name_letters("name", text).is_ok())
+        };
+        proptest::prop_assert_eq!(read(&text), read(&format!("{text}\u{a0}")));
+    }
+}

@@ -70,6 +70,9 @@ pub fn shown(number: &str) -> String {
 /// A number of any document as it is shown where nothing says of what kind it is: one that is written as only numbers of social
 /// security are, by its last four digits.
 pub fn guarded(number: &str) -> String {
+    if lacks_digits(number) {
+        return number.to_string();
+    }
     let (bare, kind) = crate::identity::written::document(number).map_or((number, None), |it| (it.number, it.kind));
     let is_labelled = kind == Some(crate::identity::fields::DocumentKind::SocialSecurity);
     let ssn = if is_labelled { Ssn::read(bare) } else { Ssn::read_grouped(bare) };
@@ -78,12 +81,20 @@ pub fn guarded(number: &str) -> String {
 
 /// A text with every number in it that is written as only numbers of social security are shown by its last four digits.
 pub fn guarded_text(text: &str) -> String {
+    if lacks_digits(text) {
+        return text.to_string();
+    }
     let words = text.split_inclusive(|c: char| !c.is_ascii_digit() && c != '-');
     let guarded = |word: &str| {
         let number = word.trim_end_matches(|c: char| !c.is_ascii_digit());
         format!("{}{}", guarded(number), &word[number.len()..])
     };
     words.map(guarded).collect()
+}
+
+/// Whether a text has too few digits to hold one.
+fn lacks_digits(text: &str) -> bool {
+    text.bytes().filter(u8::is_ascii_digit).count() < DIGITS
 }
 
 /// Whether this is what is shown of a number, and not the number.

@@ -6,7 +6,6 @@ use model::cluster::level::Level;
 use model::command::Command;
 use model::storage::view::Write;
 use model::storage::{MemoryRows, Overlay};
-use raft::storage::Engine;
 
 use super::*;
 

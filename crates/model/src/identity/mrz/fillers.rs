@@ -16,6 +16,9 @@ pub(super) fn names(field: &str) -> Vec<String> {
     let has_stray_letter = tail[joined..].trim_start_matches('<').contains(|c| c != '<');
     let is_initial = matches!(tail[joined..].trim_end_matches('<').as_bytes(), [b'<', _] | [b'<', b'<', _]);
     let is_misread = joined > OWN_LETTERS_MAX || (has_stray_letter && !is_initial);
+    if !is_misread && field.trim_end_matches('<').contains("<<") {
+        return Vec::new();
+    }
     let mut fields = match is_misread {
         true => Vec::from_iter((0..=joined.min(OWN_LETTERS_MAX)).map(|own| field[..body.len() + own].to_string())),
         false => vec![field.trim_end_matches('<').to_string()],

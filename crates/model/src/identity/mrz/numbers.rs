@@ -28,14 +28,28 @@ fn substitutions(field: &str, is_allowed: impl Fn(usize, char, char) -> bool) ->
     all
 }
 
+/// Every text that differs from `field` in one place by the character that `meant` gives for it.
+fn replacements(field: &str, meant: impl Fn(char) -> Option<char>) -> Vec<String> {
+    let replaced = |(at, read): (usize, char)| {
+        let meant = meant(read)?;
+        Some(field.char_indices().map(|(place, c)| if place == at { meant } else { c }).collect::<String>())
+    };
+    field.char_indices().filter_map(replaced).collect()
+}
+
+/// The sign that has the check digit of a letter.
+fn sign_for(read: char) -> Option<char> {
+    SAME_CHECK_DIGIT.iter().find(|(letter, _)| *letter == read).map(|(_, sign)| *sign)
+}
+
 fn without_fillers(numbers: Vec<String>) -> Vec<String> {
     numbers.iter().map(|number| number.replace('<', "")).filter(|number| !number.is_empty()).collect()
 }
 
 /// The numbers that a reader may have turned into this one without breaking its check digit.
 pub(super) fn undetectable(number: &str) -> Vec<String> {
-    let pairs = |_, read, meant| SAME_CHECK_DIGIT.contains(&(read, meant)) || SAME_CHECK_DIGIT.contains(&(meant, read));
-    without_fillers(substitutions(number, pairs))
+    let letter_for = |read: char| SAME_CHECK_DIGIT.iter().find(|(_, sign)| *sign == read).map(|(letter, _)| *letter);
+    without_fillers(replacements(number, |read| sign_for(read).or_else(|| letter_for(read))))
 }
 
 /// Repairs the number in `lines` if exactly one letter that stands where a digit is expected explains its check digit.
@@ -82,7 +96,7 @@ pub(super) fn national(data: &MrzData) -> Vec<String> {
     numbers.retain(|number| number.bytes().filter(u8::is_ascii_digit).count() >= NATIONAL_DIGITS_MIN);
     numbers.dedup();
     // A letter in a run of digits may be a misreading that no check digit shows.
-    let as_digit = |_, read, meant| SAME_CHECK_DIGIT.contains(&(read, meant));
-    let corrected: Vec<String> = numbers.iter().flat_map(|number| substitutions(number, as_digit)).collect();
-    [numbers, without_fillers(corrected)].concat()
+    let corrected: Vec<String> = numbers.iter().flat_map(|number| replacements(number, sign_for)).collect();
+    numbers.extend(without_fillers(corrected));
+    numbers
 }

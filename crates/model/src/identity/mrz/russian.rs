@@ -5,7 +5,7 @@
 
 use super::{Mrz, TD3};
 
-const CODE: &str = "PNRUS";
+pub(super) const CODE: &str = "PNRUS";
 const WRITTEN: &str = "ABVGDE2JZIQKLMNOPRSTUFHC34WXY9678";
 const CYRILLIC: &str = "АБВГДЕЁЖЗИЙКЛМНОПРСТУФХЦЧШЩЪЫЬЭЮЯ";
 const SERIES_DIGITS: usize = 3;

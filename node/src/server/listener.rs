@@ -1,5 +1,7 @@
 //! Serves peers, clients and health checks on one listener.
 
+use futures_util::StreamExt;
+use futures_util::stream::{poll_fn, select};
 use model::base::limits::CONNECTION_REQUESTS_MAX;
 use model::base::time::Clock;
 use node_admin::http;
@@ -10,11 +12,14 @@ use node_core::services::Parts;
 use node_core::services::shards::health::Health;
 use proto::peer::peer_server::PeerServer;
 use proto::peer::pipe_server::PipeServer;
-use proto::transport::Accepted;
+use proto::transport::{Accepted, Remote, Stream};
+use raft::groups::Groups;
 use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, PipeService};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 use tonic::codegen::http::{Response, header};
 use tonic::service::Routes;
 use tonic_health::ServingStatus;
@@ -37,6 +42,7 @@ async fn keep_health(
     reporter: HealthReporter,
     health: Arc<Health>,
     island: Option<Island>,
+    groups: Groups,
     stopping: CancellationToken,
 ) {
     let mut ready = false;
@@ -53,8 +59,18 @@ async fn keep_health(
         }
         tokio::select! {
             () = stopping.cancelled() => {}
-            () = tokio::time::sleep(HEALTH_PAUSE) => {}
+            () = groups.pause(HEALTH_PAUSE) => {}
         }
+    }
+}
+
+type Connection = (Box<dyn Stream>, Remote);
+
+/// Serves a connection if it is a peer's direct pipe, and passes any other on.
+async fn sort(pipes: Arc<PipeService>, stream: Box<dyn Stream>, remote: Remote, for_http: mpsc::Sender<Connection>) {
+    if let Some(stream) = pipes.serve_direct(stream, remote.clone()).await {
+        // The server may have stopped.
+        drop(for_http.send((stream, remote)).await);
     }
 }
 
@@ -69,7 +85,7 @@ pub(super) async fn serve(
 ) {
     let (groups, stopping) = (parts.groups.clone(), parts.stopping.clone());
     let (health_reporter, health) = tonic_health::server::health_reporter();
-    tokio::spawn(keep_health(health_reporter, node_health, parts.island.clone(), stopping.clone()));
+    tokio::spawn(keep_health(health_reporter, node_health, parts.island.clone(), groups.clone(), stopping.clone()));
     let described =
         || tonic_reflection::server::Builder::configure().register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS);
     // Python's reflection client knows only v1alpha.
@@ -81,11 +97,17 @@ pub(super) async fn serve(
         }
     };
     let (brakes, vitals) = (parts.admission.brakes(), parts.metrics.vitals.clone());
-    let incoming = async_stream::stream! {
+    let (pipes, direct) = (Arc::new(PipeService::new(groups.clone(), stopping.clone())), TaskTracker::new());
+    let (sorter, tasks) = (pipes.clone(), direct.clone());
+    let (for_http, mut sorted) = mpsc::channel(1);
+    let unsorted = async_stream::stream! {
         loop {
             match listener.accept().await {
                 Ok(_) if !vitals.takes_connection() => {}
-                Ok((stream, remote)) => yield Ok::<_, std::io::Error>(Accepted::new(brakes.on(stream, &remote), remote)),
+                Ok((stream, remote)) if sorter.may_be_direct(&remote) => {
+                    tasks.spawn(sort(sorter.clone(), stream, remote, for_http.clone()));
+                }
+                Ok(connection) => yield connection,
                 Err(error) => {
                     tracing::warn!(%error, "a connection was not accepted");
                     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -93,7 +115,11 @@ pub(super) async fn serve(
             }
         }
     };
-    let pipes = PipeServer::new(PipeService::new(groups.clone(), stopping.clone()))
+    let incoming =
+        select(unsorted, poll_fn(move |cx| sorted.poll_recv(cx))).map(move |(stream, remote): Connection| {
+            Ok::<_, std::io::Error>(Accepted::new(brakes.on(stream, &remote), remote))
+        });
+    let pipes = PipeServer::from_arc(pipes)
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
     let peers = PeerServer::new(PeerService::new(groups))
@@ -124,4 +150,6 @@ pub(super) async fn serve(
     if !stopping.is_cancelled() {
         unserved.get_or_init(|| served.err().map_or("the server ended".into(), |error| error.to_string()));
     }
+    direct.close();
+    direct.wait().await;
 }

@@ -4,19 +4,30 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::{sleep_until, timeout_at};
+use model::cluster::level::Level;
+use tokio::time::{Sleep, sleep_until, timeout_at};
 
 use super::Groups;
 
 impl Groups {
+    /// Sleeps for at most `period`, until the next multiple of it. Loops that poll with it wake the node together, which
+    /// costs an idle node far less than waking it for each.
+    #[doc(hidden)]
+    pub fn pause(&self, period: Duration) -> Sleep {
+        sleep_until(self.0.shared.next_beat(period))
+    }
+
     pub(super) async fn keep_beating(self) {
         let period = Duration::from_millis(self.0.timings.heartbeat_ms);
         loop {
             let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());
             for group in self.iter() {
-                let raft = group.raft();
+                if group.machine().level() >= Level::NATIONAL {
+                    self.router().use_direct_pipes();
+                }
                 group.gate_elections();
                 if group.leads() {
+                    let raft = group.raft();
                     // A group that has stopped reports that itself.
                     beats.push(async move { drop(raft.trigger().heartbeat().await) });
                 }

@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use model::base::ids::NodeId;
 use proto::peer;
+use proto::transport::BoxFuture;
 use tokio::sync::OwnedMutexGuard;
 use tonic::Status;
 
+use super::chunks::Chunks;
+use super::late;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::storage::Manifest;
@@ -32,7 +36,7 @@ pub(crate) async fn fetch(
     group: &Group,
     from: NodeId,
     address: &str,
-    snapshot: &bytes::Bytes,
+    snapshot: &Bytes,
     manifest: &Manifest,
 ) -> Result<(), Status> {
     let (router, store) = (groups.router(), group.machine().store());
@@ -45,24 +49,25 @@ pub(crate) async fn fetch(
         tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
         return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));
     }
-    for (number, (file, mut offset)) in manifest.files.iter().zip(have).enumerate() {
-        while offset < file.length {
-            let request = peer::FetchRequest {
-                route: Some(router.route(group.id(), from)),
-                snapshot: snapshot.clone(),
-                file: file.name.clone(),
-                offset,
-            };
-            let reply = router
-                .call("fetch", (address, Some(from)), CHUNK_DEADLINE, async |mut peer| peer.fetch(request).await)
-                .await?;
-            if reply.data.is_empty() {
-                return Err(Status::data_loss(format!("{} ends before its length", file.name)));
-            }
-            store.receive(manifest, number, offset, &reply.data).map_err(failed)?;
-            offset += reply.data.len() as u64;
-            groups.throttle(reply.data.len()).await;
+    let client = router.transfer_client(address, from)?;
+    let ask = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+        let (route, file) = (Some(router.route(group.id(), from)), manifest.files[file].name.clone());
+        let request = peer::FetchRequest { route, snapshot: snapshot.clone(), file, offset };
+        let (router, mut client, address) = (router.clone(), client.clone(), address.to_string());
+        Box::pin(async move {
+            router.refuse_cut_off()?;
+            let reply = tokio::time::timeout(CHUNK_DEADLINE, client.fetch(request)).await;
+            let reply = reply.unwrap_or_else(|_| Err(late(&address, CHUNK_DEADLINE)));
+            router.report("fetch", reply.map(|reply| reply.into_inner().data))
+        })
+    };
+    let mut chunks = Chunks::new(have.into_iter().zip(manifest.files.iter().map(|file| file.length)).collect(), &ask);
+    while let Some((file, offset, data)) = chunks.next_chunk().await? {
+        if data.is_empty() {
+            return Err(Status::data_loss(format!("{} ends before its length", manifest.files[file].name)));
         }
+        store.receive(manifest, file, offset, &data).map_err(failed)?;
+        groups.throttle(data.len()).await;
     }
     Ok(())
 }

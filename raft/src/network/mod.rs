@@ -1,8 +1,11 @@
-//! Messages between nodes: one connection per peer for all groups. Every call has a deadline, and a connection that stays
+//! Messages between nodes: all groups share the connections to a peer. Every call has a deadline, and a connection that stays
 //! silent for longer than its distance explains is replaced.
 
+mod chunks;
 mod client;
+mod dial;
 mod fetch;
+mod frames;
 mod link;
 mod pipe;
 mod pipe_server;
@@ -13,6 +16,7 @@ mod stamps;
 mod window;
 
 pub use client::{GroupNetwork, GroupNetworks};
+use dial::Dial;
 pub(crate) use fetch::fetch;
 use link::Link;
 pub(crate) use pipe::PIPED_BYTES_MAX;
@@ -40,7 +44,7 @@ use model::cluster::level::Level;
 use model::cluster::placement::Site;
 use model::crypto::certificate::CertificateName;
 use proto::peer::{self, call, peer_client::PeerClient, reply};
-use proto::transport::{Network, channel};
+use proto::transport::Network;
 use tokio::time::Instant;
 use tonic::transport::Channel;
 
@@ -78,12 +82,33 @@ pub struct Presence {
 #[derive(Default)]
 struct Channels {
     made: u64,
-    open: BTreeMap<(String, Option<NodeId>), Open>,
+    /// By address and node.
+    open: BTreeMap<String, BTreeMap<Option<NodeId>, Open>>,
     connect_timeout: Option<Duration>,
+}
+
+impl Channels {
+    fn get(&mut self, address: &str, node: Option<NodeId>) -> Option<&mut Open> {
+        self.open.get_mut(address)?.get_mut(&node)
+    }
+
+    fn close(&mut self, address: &str, node: Option<NodeId>) {
+        if let Some(at_address) = self.open.get_mut(address) {
+            at_address.remove(&node);
+            if at_address.is_empty() {
+                self.open.remove(address);
+            }
+        }
+    }
+
+    fn connect_timeout(&self) -> Duration {
+        self.connect_timeout.unwrap_or(CONNECT_TIMEOUT)
+    }
 }
 
 struct Open {
     number: u64,
+    dial: Dial,
     channel: Channel,
     /// One for small calls, and one for those with large replies.
     pipes: [Option<Arc<Pipe>>; 2],
@@ -92,16 +117,21 @@ struct Open {
 
 impl Open {
     fn client(&mut self) -> PeerClient<Channel> {
-        PeerClient::new(self.channel.clone())
-            .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX)
+        peer_client(self.channel.clone())
     }
 
-    fn pipe(&mut self, is_bulk: bool) -> Arc<Pipe> {
+    fn pipe(&mut self, is_bulk: bool, is_direct: bool) -> Arc<Pipe> {
         let pipe = &mut self.pipes[usize::from(is_bulk)];
-        pipe.take_if(|pipe| !pipe.is_open());
-        pipe.get_or_insert_with(|| Arc::new(Pipe::open(self.channel.clone()))).clone()
+        pipe.take_if(|pipe| !pipe.is_open() || (is_direct && !pipe.is_direct));
+        let open = || if is_direct { Pipe::open_direct(self.dial.connect()) } else { Pipe::open(self.channel.clone()) };
+        pipe.get_or_insert_with(|| Arc::new(open())).clone()
     }
+}
+
+fn peer_client(channel: Channel) -> PeerClient<Channel> {
+    PeerClient::new(channel)
+        .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX)
 }
 
 /// The connections of one node to its peers.
@@ -113,6 +143,12 @@ struct Inner {
     epoch: Epoch,
     me: NodeId,
     key_check: Token,
+    /// What all routes from this node have in common.
+    route: peer::Route,
+    /// The certificate name of a node of this cluster, without its number.
+    node_names: String,
+    /// Whether the cluster's feature level allows direct pipes.
+    is_direct: AtomicBool,
     address: String,
     network: Arc<dyn Network>,
     clock: Arc<dyn Clock>,
@@ -154,11 +190,22 @@ impl Router {
         let (channels, skew, stamps) =
             (Mutex::default(), Mutex::default(), Stamps::new(start, tokio::time::Instant::now()));
         let (presence, ailments, cut_off, removed) = Default::default();
+        let route = peer::Route {
+            cluster: cluster.0.to_vec().into(),
+            from: me.0,
+            key_check: key_check.0.to_vec().into(),
+            epoch: epoch.told().to_vec().into(),
+            ..Default::default()
+        };
+        let node_names = CertificateName::node(cluster, NodeId(0)).to_string().trim_end_matches('0').to_string();
         Self(Arc::new(Inner {
             cluster,
             epoch,
             me,
             key_check,
+            route,
+            node_names,
+            is_direct: AtomicBool::new(false),
             address,
             network,
             clock,
@@ -275,15 +322,19 @@ impl Router {
 
     /// What stands in every message.
     pub fn route(&self, group: GroupId, to: NodeId) -> peer::Route {
-        peer::Route {
-            cluster: self.0.cluster.0.to_vec().into(),
-            from: self.0.me.0,
-            to: to.0,
-            group: group.number(),
-            clock_ms: self.0.clock.now().0,
-            key_check: self.0.key_check.0.to_vec().into(),
-            epoch: self.0.epoch.told().to_vec().into(),
-        }
+        peer::Route { to: to.0, group: group.number(), clock_ms: self.0.clock.now().0, ..self.0.route.clone() }
+    }
+
+    /// The node of this cluster that a certificate's name stands for. Like [`CertificateName`], it takes one text for each.
+    fn node_named(&self, name: &str) -> Option<NodeId> {
+        let number = name.strip_prefix(self.0.node_names.as_str())?;
+        let is_as_printed = number == "0" || !number.starts_with(['0', '+']);
+        number.parse().ok().filter(|_| is_as_printed).map(NodeId)
+    }
+
+    /// From now on small calls travel on direct pipes, which need feature level 14.
+    pub(crate) fn use_direct_pipes(&self) {
+        self.0.is_direct.store(true, Ordering::Relaxed);
     }
 
     /// Takes note of a peer's clock.
@@ -388,9 +439,20 @@ impl Router {
 
     /// The timing of the connection to a peer, or of one that would be opened now.
     fn link(&self, address: &str, node: Option<NodeId>) -> Link {
-        let channels = self.channels();
-        let new = || Link::new(Instant::now(), channels.connect_timeout.unwrap_or(CONNECT_TIMEOUT));
-        channels.open.get(&(address.to_string(), node)).map_or_else(new, |open| open.link)
+        let mut channels = self.channels();
+        let known = channels.get(address, node).map(|open| open.link);
+        known.unwrap_or_else(|| Link::new(Instant::now(), channels.connect_timeout()))
+    }
+
+    fn dial(&self, address: &str, node: Option<NodeId>, timeout: Duration) -> Dial {
+        let name = node.map(|node| CertificateName::node(self.0.cluster, node).to_string());
+        Dial { network: self.0.network.clone(), address: address.to_string(), name, timeout }
+    }
+
+    /// A client on a connection of its own, for a transfer that other calls must not queue behind.
+    fn transfer_client(&self, address: &str, node: NodeId) -> Result<PeerClient<Channel>, tonic::Status> {
+        let timeout = self.channels().connect_timeout();
+        self.dial(address, Some(node), timeout).channel().map(peer_client)
     }
 
     /// A client for one call to the peer at an address, and the number of its connection.
@@ -401,30 +463,29 @@ impl Router {
         client: impl FnOnce(&mut Open) -> T,
     ) -> Result<(u64, T), tonic::Status> {
         let mut channels = self.channels();
-        let key = (address.to_string(), node);
-        if let Some(open) = channels.open.get_mut(&key) {
+        if let Some(open) = channels.get(address, node) {
             open.link.sent(Instant::now());
             return Ok((open.number, client(open)));
         }
-        let connect_timeout = channels.connect_timeout.unwrap_or(CONNECT_TIMEOUT);
-        let name = node.map(|node| CertificateName::node(self.0.cluster, node).to_string());
-        let channel = channel(self.0.network.clone(), address, name, connect_timeout)
-            .map_err(|error| tonic::Status::invalid_argument(format!("address `{address}`: {error}")))?;
+        let connect_timeout = channels.connect_timeout();
+        let dial = self.dial(address, node, connect_timeout);
+        let channel = dial.channel()?;
         channels.made += 1;
         let (number, mut link) = (channels.made, Link::new(Instant::now(), connect_timeout));
         link.sent(Instant::now());
-        Ok((number, client(channels.open.entry(key).or_insert(Open { number, channel, pipes: [None, None], link }))))
+        let open = Open { number, dial, channel, pipes: [None, None], link };
+        Ok((number, client(channels.open.entry(address.to_string()).or_default().entry(node).or_insert(open))))
     }
 
     /// Notes how a call ended, and drops a connection that is broken or may be half-open.
     fn settle(&self, (address, node): (&str, Option<NodeId>), number: u64, sent: Instant, ending: Ending) {
-        let (mut channels, key) = (self.channels(), (address.to_string(), node));
+        let mut channels = self.channels();
         // Another call may have opened a new one meanwhile.
-        let Some(open) = channels.open.get_mut(&key).filter(|open| open.number == number) else { return };
+        let Some(open) = channels.get(address, node).filter(|open| open.number == number) else { return };
         match ending {
             Ending::Answered => open.link.answered(sent, Instant::now()),
             Ending::TimedOut if !open.link.is_dead(Instant::now()) => {}
-            Ending::TimedOut | Ending::Broken => drop(channels.open.remove(&key)),
+            Ending::TimedOut | Ending::Broken => channels.close(address, node),
         }
     }
 
@@ -445,7 +506,8 @@ impl Router {
         }
         let (number, client) = self.peer(address, node, Open::client)?;
         let sent = Instant::now();
-        let answered = tokio::time::timeout(deadline, call(client)).await;
+        // Boxed, so that the futures of callers that seldom come here stay small.
+        let answered = tokio::time::timeout(deadline, Box::pin(call(client))).await;
         let ending = match &answered {
             Err(_) => Ending::TimedOut,
             // A status that the peer sent has no source.
@@ -467,7 +529,8 @@ impl Router {
     ) -> Result<T, tonic::Status> {
         self.refuse_cut_off()?;
         let is_bulk = matches!(&body, call::Body::Shard(request) if request.is_bulk);
-        let (number, pipe) = self.peer(address, node, |open| open.pipe(is_bulk))?;
+        let is_direct = !is_bulk && self.0.is_direct.load(Ordering::Relaxed);
+        let (number, pipe) = self.peer(address, node, |open| open.pipe(is_bulk, is_direct))?;
         let sent = Instant::now();
         let (ending, answer) = match tokio::time::timeout(deadline, pipe.call(body)).await {
             Err(_) => (Ending::TimedOut, Err(late(address, deadline))),

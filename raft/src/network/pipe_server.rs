@@ -1,18 +1,27 @@
 //! The answering end of a pipe. Every call passes the same checks as a unary one, so a node that is removed or cut off
 //! is refused from its next call on. Revoking a certificate closes the connection beneath the stream.
 
+use std::future::ready;
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, FuturesUnordered, unfold};
+use futures_util::{FutureExt, StreamExt};
 use proto::peer::{self, call, pipe_server::Pipe, reply};
-use proto::transport::{BoxFuture, Remote};
+use proto::transport::{BoxFuture, Remote, Stream};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::frames;
 use super::server::{PeerService, opened};
 use crate::groups::Groups;
 
+/// A connection that says nothing for this long is closed. An idle direct pipe sends pings far more often.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Unanswered calls of one stream; more are refused.
 const CALLS_MAX: usize = 4_096;
 /// Callers cannot cancel, so a call is abandoned once none would still wait for it.
@@ -29,6 +38,71 @@ impl PipeService {
     pub fn new(groups: Groups, stopping: CancellationToken) -> Self {
         Self { peers: PeerService::new(groups), stopping }
     }
+
+    /// Whether a connection may be a direct pipe: it has the certificate of a node of this cluster, or the network asks
+    /// for none.
+    #[doc(hidden)]
+    pub fn may_be_direct(&self, remote: &Remote) -> bool {
+        self.peers.is_node(Some(remote))
+    }
+
+    /// Serves a connection to its end if it is a direct pipe. Returns any other with all its bytes unread, unless it
+    /// ends or stays silent.
+    #[doc(hidden)]
+    pub fn serve_direct(&self, stream: Box<dyn Stream>, remote: Remote) -> BoxFuture<'_, Option<Box<dyn Stream>>> {
+        Box::pin(async move {
+            // All later reads bypass a buffer this small.
+            let mut stream = BufReader::with_capacity(1, stream);
+            let peeked = self.stopping.run_until_cancelled(timeout(SILENCE_MAX, stream.fill_buf())).await;
+            let first = *peeked?.ok()?.ok()?.first()?;
+            if first != frames::OPENING[0] || !self.may_be_direct(&remote) {
+                return Some(Box::new(stream) as Box<dyn Stream>);
+            }
+            let has_heard = Arc::new(AtomicBool::new(true));
+            let silent = async {
+                while has_heard.swap(false, Ordering::Relaxed) {
+                    sleep(SILENCE_MAX).await;
+                }
+            };
+            tokio::select! {
+                biased;
+                ended = self.exchange_directly(stream, remote, has_heard.clone()) => {
+                    if let Err(error) = ended {
+                        tracing::debug!(%error, "a direct pipe broke");
+                    }
+                }
+                () = silent => {}
+            }
+            None
+        })
+    }
+
+    async fn exchange_directly(
+        &self,
+        mut stream: BufReader<Box<dyn Stream>>,
+        remote: Remote,
+        has_heard: Arc<AtomicBool>,
+    ) -> io::Result<()> {
+        let mut opening = [0; frames::OPENING.len()];
+        stream.read_exact(&mut opening).await?;
+        if opening != frames::OPENING {
+            return Err(io::Error::other("its framing is unknown"));
+        }
+        let (from, to) = tokio::io::split(stream.into_inner());
+        let calls = frames::received::<peer::Call, _>(from).map(move |call| {
+            has_heard.store(true, Ordering::Relaxed);
+            call.map_err(|error| Status::unavailable(error.to_string()))
+        });
+        let replies = self.replies(Some(remote), calls.boxed());
+        frames::send(to, replies.scan((), |_, reply| ready(reply.ok())).boxed()).await
+    }
+
+    fn replies(&self, remote: Option<Remote>, calls: Calls) -> BoxStream<'static, Result<peer::Reply, Status>> {
+        let calls = calls.take_until(self.stopping.clone().cancelled_owned()).fuse().boxed();
+        let caller = Arc::new(Caller { peers: self.peers.clone(), remote });
+        let session = Box::new(Session { caller, calls, begun: FuturesUnordered::new() });
+        unfold(session, |mut session| async move { Some((session.next_reply().await?, session)) }).fuse().boxed()
+    }
 }
 
 #[tonic::async_trait]
@@ -41,17 +115,21 @@ impl Pipe for PipeService {
     ) -> Result<Response<Self::ExchangeStream>, Status> {
         let (remote, calls) = opened(request);
         self.peers.require_node(remote.as_ref())?;
-        let calls = calls.take_until(self.stopping.clone().cancelled_owned()).fuse().boxed();
-        let session = Session { peers: self.peers.clone(), remote, calls, begun: FuturesUnordered::new() };
-        let replies = unfold(session, |mut session| async move { Some((session.next_reply().await?, session)) });
-        Ok(Response::new(replies.fuse().boxed()))
+        Ok(Response::new(self.replies(remote, calls.boxed())))
     }
 }
 
-struct Session {
+type Calls = BoxStream<'static, Result<peer::Call, Status>>;
+
+/// Who is on the other side of a stream, and what serves it.
+struct Caller {
     peers: PeerService,
     remote: Option<Remote>,
-    calls: BoxStream<'static, Result<peer::Call, Status>>,
+}
+
+struct Session {
+    caller: Arc<Caller>,
+    calls: Calls,
     begun: FuturesUnordered<BoxFuture<'static, peer::Reply>>,
 }
 
@@ -64,29 +142,40 @@ impl Session {
                 Some(call) = self.calls.next() => call,
                 else => return None,
             };
-            let peer::Call { id, body } = match call {
-                Ok(call) => call,
+            let (id, body) = match call {
+                Ok(peer::Call { id, body: Some(body) }) => (id, body),
+                Ok(peer::Call { id, body: None }) => {
+                    return Some(Ok(reply_to(id, Err(Status::unimplemented("the call is unknown")))));
+                }
                 Err(broken) => return Some(Err(broken)),
             };
             if self.begun.len() >= CALLS_MAX {
                 return Some(Ok(reply_to(id, Err(Status::resource_exhausted("too many unanswered calls")))));
             }
-            let (peers, remote) = (self.peers.clone(), self.remote.clone());
             // Unconstrained, so that appends reach their group on the first poll, and therefore in order.
-            self.begun.push(Box::pin(tokio::task::coop::unconstrained(async move {
-                let answered = tokio::time::timeout(CALL_DEADLINE, answer(&peers, remote.as_ref(), body)).await;
+            let answered = tokio::task::coop::unconstrained(timeout(CALL_DEADLINE, answer(self.caller.clone(), body)));
+            self.begun.push(Box::pin(answered.map(move |answered| {
                 reply_to(id, answered.unwrap_or_else(|_| Err(Status::deadline_exceeded("the call took too long"))))
             })));
         }
     }
 }
 
-async fn answer(peers: &PeerService, remote: Option<&Remote>, body: Option<call::Body>) -> Result<reply::Body, Status> {
-    match body.ok_or_else(|| Status::unimplemented("the call is unknown"))? {
-        call::Body::Append(request) => peers.on_append(remote, request).await.map(reply::Body::Append),
-        call::Body::Propose(request) => peers.on_propose(remote, request).await.map(reply::Body::Propose),
-        call::Body::Shard(request) => peers.on_shard(remote, request).await.map(reply::Body::Shard),
-        call::Body::ReadIndex(request) => peers.on_read_index(remote, request).await.map(reply::Body::ReadIndex),
+/// Each kind is boxed by itself, so that a heartbeat does not allocate and move the future of a query.
+fn answer(by: Arc<Caller>, body: call::Body) -> BoxFuture<'static, Result<reply::Body, Status>> {
+    match body {
+        call::Body::Append(it) => {
+            Box::pin(async move { by.peers.on_append(by.remote.as_ref(), it).await.map(reply::Body::Append) })
+        }
+        call::Body::Propose(it) => {
+            Box::pin(async move { by.peers.on_propose(by.remote.as_ref(), it).await.map(reply::Body::Propose) })
+        }
+        call::Body::Shard(it) => {
+            Box::pin(async move { by.peers.on_shard(by.remote.as_ref(), it).await.map(reply::Body::Shard) })
+        }
+        call::Body::ReadIndex(it) => {
+            Box::pin(async move { by.peers.on_read_index(by.remote.as_ref(), it).await.map(reply::Body::ReadIndex) })
+        }
     }
 }
 

@@ -31,6 +31,13 @@ const OTHER_EPOCH: &str =
 /// A snapshot has all records of a group, which a port or a former holder must not store.
 const MEMBERS_ONLY: &str = "only members of the group get its snapshots";
 
+/// The cluster that a certificate must name.
+#[derive(Clone, Copy)]
+enum Of {
+    ThisCluster,
+    AnyCluster,
+}
+
 /// Serves the peers of a node.
 #[derive(Clone)]
 pub struct PeerService {
@@ -69,7 +76,7 @@ impl PeerService {
             let text = format!("this is node {}, the message is for node {}", router.me(), route.to);
             return Err(Status::failed_precondition(text));
         }
-        self.proven(remote, NodeId(route.from), Some(router.cluster()))?;
+        self.proven(remote, NodeId(route.from), Of::ThisCluster)?;
         let group = GroupId::from_number(route.group)
             .ok_or_else(|| Status::invalid_argument(format!("group number {} is unknown", route.group)))?;
         let from = NodeId(route.from);
@@ -126,13 +133,14 @@ impl PeerService {
 impl PeerService {
     /// Whoever speaks for a node must have its certificate, of this cluster or of any (T15); where the network asks for none,
     /// nobody has one.
-    fn proven(&self, remote: Option<&Remote>, from: NodeId, cluster: Option<ClusterId>) -> Result<(), Status> {
+    fn proven(&self, remote: Option<&Remote>, from: NodeId, of: Of) -> Result<(), Status> {
         let Some(certificate) = remote.and_then(|remote| remote.certificate.as_ref()) else { return Ok(()) };
-        let mut names = certificate.names.iter().filter_map(|name| name.parse::<CertificateName>().ok());
-        let named = |name: CertificateName| {
-            name.bearer == Bearer::Node(from) && cluster.is_none_or(|cluster| cluster == name.cluster)
+        let is_of_any = |name: &str| name.parse::<CertificateName>().is_ok_and(|it| it.bearer == Bearer::Node(from));
+        let is_named = |name: &String| match of {
+            Of::ThisCluster => self.groups.router().node_named(name) == Some(from),
+            Of::AnyCluster => is_of_any(name),
         };
-        if names.any(named) {
+        if certificate.names.iter().any(is_named) {
             return Ok(());
         }
         tracing::warn!(names = ?certificate.names, claimed = %from, "refused a peer without a certificate of that node");
@@ -155,14 +163,19 @@ impl PeerService {
         Ok(())
     }
 
-    /// Refuses a certificate that names no node of this cluster.
+    /// False for a certificate that names no node of this cluster.
+    pub(super) fn is_node(&self, remote: Option<&Remote>) -> bool {
+        let certificate = remote.and_then(|remote| remote.certificate.as_ref());
+        certificate.is_none_or(|it| it.names.iter().any(|name| self.groups.router().node_named(name).is_some()))
+    }
+
+    /// Refuses such a certificate.
     pub(super) fn require_node(&self, remote: Option<&Remote>) -> Result<(), Status> {
-        let Some(certificate) = remote.and_then(|remote| remote.certificate.as_ref()) else { return Ok(()) };
-        let mut names = certificate.names.iter().filter_map(|name| name.parse::<CertificateName>().ok());
-        if names.any(|name| matches!(name.bearer, Bearer::Node(_)) && name.cluster == self.groups.router().cluster()) {
+        if self.is_node(remote) {
             return Ok(());
         }
-        tracing::warn!(names = ?certificate.names, "refused a peer without a node's certificate");
+        let names = remote.and_then(|remote| remote.certificate.as_ref()).map(|certificate| &certificate.names);
+        tracing::warn!(?names, "refused a peer without a node's certificate");
         Err(Status::permission_denied("the certificate does not belong to a node of this cluster"))
     }
 
@@ -510,8 +523,8 @@ impl Peer for PeerService {
         // A user's certificate opens no door between nodes, and no node learns what another one acknowledged. A node of another
         // cluster is told which cluster this is, so that a wrong address is known as one.
         let from = NodeId(request.from);
-        self.proven(remote.as_ref(), from, None)?;
-        let ours = self.proven(remote.as_ref(), from, Some(router.cluster())).is_ok();
+        self.proven(remote.as_ref(), from, Of::AnyCluster)?;
+        let ours = self.proven(remote.as_ref(), from, Of::ThisCluster).is_ok();
         if request.key_check.as_ref() != router.key_check().0.as_slice() {
             return Err(Status::failed_precondition(OTHER_KEY));
         }

@@ -1,0 +1,142 @@
+//! Keeps several chunks of a snapshot in flight, and hands them over in order. The window grows while chunks arrive
+//! quickly, so a distant sender is not asked once per round trip, and chunks on a slow line do not make each other late.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use bytes::Bytes;
+use proto::transport::BoxFuture;
+use tokio::time::Instant;
+use tokio_util::task::AbortOnDropHandle;
+use tonic::Status;
+
+use crate::storage::CHUNK_BYTES_MAX;
+
+const CHUNK: u64 = CHUNK_BYTES_MAX as u64;
+/// Chunks that are asked for and not handed over.
+const IN_FLIGHT_MAX: usize = 8;
+/// A chunk that takes longer halves the window.
+const QUICK: Duration = Duration::from_secs(2);
+
+/// Requests the bytes of a file, by its number, from an offset on.
+pub(super) type Ask<'a> = &'a (dyn Fn(usize, u64) -> BoxFuture<'static, Result<Bytes, Status>> + Sync);
+
+struct Asked {
+    file: usize,
+    offset: u64,
+    bytes: u64,
+    /// With the time that it took. In a task, so that it goes on while the receiver writes or pauses.
+    reply: AbortOnDropHandle<(Result<Bytes, Status>, Duration)>,
+}
+
+pub(super) struct Chunks<'a> {
+    ask: Ask<'a>,
+    /// Of each file, the first byte that was not asked for, and its length.
+    files: Vec<(u64, u64)>,
+    /// All files before this one were asked for.
+    file: usize,
+    asked: VecDeque<Asked>,
+    /// Bytes that may be in flight; never less than a chunk.
+    window: u64,
+}
+
+impl<'a> Chunks<'a> {
+    /// `files` has, for each file, how many bytes are here already and its length.
+    pub fn new(files: Vec<(u64, u64)>, ask: Ask<'a>) -> Self {
+        Self { ask, files, file: 0, asked: VecDeque::new(), window: CHUNK }
+    }
+
+    /// The next file, offset and bytes. The bytes are empty if the sender's file is too short.
+    pub async fn next_chunk(&mut self) -> Result<Option<(usize, u64, Bytes)>, Status> {
+        self.fill();
+        let Some(Asked { file, offset, bytes, reply }) = self.asked.pop_front() else { return Ok(None) };
+        let (data, took) = reply.await.map_err(|error| Status::internal(error.to_string()))?;
+        let mut data = data?;
+        let window = if took <= QUICK { self.window + data.len() as u64 } else { self.window / 2 };
+        self.window = window.clamp(CHUNK, CHUNK * IN_FLIGHT_MAX as u64);
+        // The sender chooses the size of a reply. Too much at the end of a file is left for the store to refuse.
+        if offset + bytes < self.files[file].1 {
+            data.truncate(bytes as usize);
+        }
+        let arrived = data.len() as u64;
+        if (1..bytes).contains(&arrived) {
+            let rest = self.request(file, offset + arrived, bytes - arrived);
+            self.asked.push_front(rest);
+        }
+        Ok(Some((file, offset, data)))
+    }
+
+    fn fill(&mut self) {
+        while let Some((offset, length)) = self.files.get(self.file).copied() {
+            let bytes = length.saturating_sub(offset).min(CHUNK);
+            if bytes == 0 {
+                self.file += 1;
+                continue;
+            }
+            let in_flight: u64 = self.asked.iter().map(|asked| asked.bytes).sum();
+            if self.asked.len() >= IN_FLIGHT_MAX || in_flight + bytes > self.window {
+                return;
+            }
+            self.files[self.file].0 += bytes;
+            let asked = self.request(self.file, offset, bytes);
+            self.asked.push_back(asked);
+        }
+    }
+
+    fn request(&self, file: usize, offset: u64, bytes: u64) -> Asked {
+        let (reply, begun) = ((self.ask)(file, offset), Instant::now());
+        let reply = tokio::spawn(async move { (reply.await, begun.elapsed()) });
+        Asked { file, offset, bytes, reply: AbortOnDropHandle::new(reply) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Fetches files from a sender that replies after a delay with at most so many bytes. Returns the round trips taken.
+    async fn round_trips(files: &[(u64, u64)], reply_max: u64, delay: Duration) -> u128 {
+        let zeros = Bytes::from(vec![0; reply_max as usize]);
+        let ask = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+            let data = zeros.slice(..(files[file].1 - offset).min(reply_max) as usize);
+            Box::pin(async move {
+                tokio::time::sleep(delay).await;
+                Ok(data)
+            })
+        };
+        let (mut chunks, mut have, begun) = (Chunks::new(files.to_vec(), &ask), files.to_vec(), Instant::now());
+        while let Some((file, offset, data)) = chunks.next_chunk().await.expect("arrives") {
+            assert!(offset == have[file].0 && have[..file].iter().all(|(have, length)| have == length), "in order");
+            have[file].0 += data.len() as u64;
+        }
+        assert!(have.iter().all(|(have, length)| have == length), "{have:?}");
+        begun.elapsed().as_millis() / delay.as_millis()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn chunks_overlap_on_a_long_line_and_go_alone_on_a_slow_one() {
+        let near = Duration::from_millis(600);
+        assert_eq!(round_trips(&[(0, 23 * CHUNK)], CHUNK, near).await, 5, "1, 2, 4, 8 and 8");
+        assert_eq!(round_trips(&[(0, 100); 16], CHUNK, near).await, 2);
+        assert_eq!(round_trips(&[(0, 5 * CHUNK)], CHUNK, QUICK * 2).await, 5);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_transfer_goes_on_where_it_stopped_whatever_the_size_of_the_replies() {
+        let files = [(7, 7), (5, 3 * CHUNK), (0, 0), (0, CHUNK + 1)];
+        for reply_max in [CHUNK / 3, CHUNK, 2 * CHUNK] {
+            assert!(round_trips(&files, reply_max, Duration::from_millis(60)).await > 0);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_failed_chunk_ends_the_transfer() {
+        let ask = |_: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+            let reply = if offset == 0 { Ok(vec![0; CHUNK as usize].into()) } else { Err(Status::not_found("gone")) };
+            Box::pin(std::future::ready(reply))
+        };
+        let mut chunks = Chunks::new(vec![(0, 4 * CHUNK)], &ask);
+        assert!(matches!(chunks.next_chunk().await, Ok(Some((0, 0, _)))));
+        assert!(matches!(chunks.next_chunk().await, Err(status) if status.message() == "gone"));
+    }
+}

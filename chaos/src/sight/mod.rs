@@ -16,7 +16,6 @@ use model::base::ids::{GroupId, RecordId};
 use model::base::time::UnixMillis;
 use model::keys::data_key::DataKey;
 use model::keys::root_register::RootRegister;
-use model::records::feed::Change;
 use raft::storage::memory::Which;
 use raft::storage::{Batch, Op, Reader, keys};
 use raft::{Position, StoredEntry, StoredPayload, StoredVote};
@@ -260,9 +259,9 @@ impl Sight {
         for op in batch {
             let Op::Put(key, value) = op else { continue };
             if key.starts_with(keys::FEED)
-                && let (Some(index), Ok(change)) = (feed_index(key), codec::decode::<Change>(value))
+                && let (Some(index), Ok(changes)) = (feed_index(key), model::storage::feed::changes_in(key, value))
             {
-                indexes.insert((change.id, change.version), index);
+                indexes.extend(changes.iter().map(|change| ((change.id, change.version), index)));
             }
         }
         seen.adopted(group, batch);

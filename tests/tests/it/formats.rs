@@ -57,7 +57,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::audit::disclosure::rule => Accounting;
         model::audit::archive => Archive, Segment, SegmentRows;
         model::command::envelope => Envelope;
-        model::records::feed => Change;
+        model::records::feed => Change, ChangeList;
         model::records::change_log => LoggedChange;
         model::records::image => Image, StoredImage;
         model::cluster::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;

@@ -23,3 +23,13 @@ impl Stored for Change {
     const TAG: u16 = 3;
     const VERSION: u8 = 1;
 }
+
+/// The changes of one log entry, in order.
+#[doc(hidden)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeList(pub Vec<Change>);
+
+impl Stored for ChangeList {
+    const TAG: u16 = 620;
+    const VERSION: u8 = 1;
+}

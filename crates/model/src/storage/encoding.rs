@@ -111,8 +111,6 @@ converted_keys! {
     SlotId, NodeId, UnixMillis, RecordId, RequestId, OverrideId, ImportId, Token, CertificateKey =>
         |it| it.0, |inner| Some(Self(inner));
     Dataset, TableName, Way, GroupId, Destination => |it| it.number(), |number| Self::from_number(number);
-    AgencyId, AgreementId, MemorandumId, PortId, RoleId, SourceList, UserId =>
-        |it| it.as_str().to_owned(), |code| Self::new(String::as_str(&code)).ok();
     Slotted => |Self(id)| (id.slot(), *id), |(SlotId(_), id)| Some(Self(id));
     Lane => |it| (it.from, it.to), |(from, to)| Some(Self { from, to });
     Node => |it| (it.level, it.index), |(level, index)| Some(Self { level, index });
@@ -126,6 +124,25 @@ converted_keys! {
     Party => |it| (it.number(), it.code().to_owned()), |parts| party(parts);
     Holder => |it| (it.number(), it.codes().0.to_owned(), it.codes().1.to_owned()), |parts| holder(parts);
 }
+
+/// Keys that are stored as their text.
+macro_rules! code_keys {
+    ($($type:ty),+) => { $(
+        impl Key for $type {
+            fn write(&self, out: &mut Vec<u8>) {
+                out.extend_from_slice(self.as_str().as_bytes());
+                out.push(0);
+            }
+
+            fn read(input: &mut &[u8]) -> Option<Self> {
+                let length = input.iter().position(|byte| *byte == 0)?;
+                Self::new(str::from_utf8(&input.split_off(..=length)?[..length]).ok()?).ok()
+            }
+        }
+    )+ };
+}
+
+code_keys! { AgencyId, AgreementId, MemorandumId, PortId, RoleId, SourceList, UserId }
 
 impl Key for () {
     fn write(&self, _: &mut Vec<u8>) {}
@@ -203,7 +220,9 @@ raw_values! {
 
 /// A tag followed by a key.
 pub(super) fn after_tag(tag: &[u8], key: &impl Key) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(tag.len() + size_of_val(key) + 2);
+    // Stored parts can be longer than in memory: an id gains its slot. An empty value allocates nothing.
+    let spare = size_of_val(key).min(8);
+    let mut bytes = Vec::with_capacity(tag.len() + size_of_val(key) + spare);
     bytes.extend_from_slice(tag);
     key.write(&mut bytes);
     bytes

@@ -5,6 +5,8 @@ pub mod archive;
 mod encoding;
 #[doc(hidden)]
 pub mod expiry;
+#[doc(hidden)]
+pub mod feed;
 mod history;
 pub mod keys;
 pub mod ledger;

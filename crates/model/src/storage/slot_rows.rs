@@ -1,7 +1,8 @@
 //! The rows of a slot: reading them for a move, storing those that arrive, and hiding those of other slots.
 
+use super::feed::EntryChanges;
 use super::rows::damaged;
-use super::tables::{ALL, FEED, OUTBOX, verify_row};
+use super::tables::{ALL, OUTBOX, verify_row};
 use super::{Overlay, Page, Reader, Result, Slot, State, Value, Visit, after_prefix, keys};
 use crate::base::ids::SlotId;
 use crate::base::known_bugs::{KnownBug, planted};
@@ -100,29 +101,24 @@ impl State<'_> {
 }
 
 impl Overlay<'_> {
-    /// Stores a row that came, by the entry at an index, which has told search of so many changes.
-    pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: (u64, &mut u32)) -> Read<()> {
+    /// Stores a row that arrives with its slot.
+    pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: &mut EntryChanges) -> Read<()> {
         let Elsewhere { tokens, change, header, .. } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         header.iter().for_each(|header| self.touched.note(header));
         let tokens = tokens.into_iter().filter(|_| !planted(KnownBug::TokensStayBehind)).map(|key| (key, Vec::new()));
         self.changes.extend(tokens.chain(beside).chain([(key, value)]).map(|(key, value)| (key, Some(value))));
-        self.tell_search(change, fed)
+        fed.note_move(change);
+        Ok(())
     }
 
     /// The other way round.
-    pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: (u64, &mut u32)) -> Read<()> {
+    pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: &mut EntryChanges) -> Read<()> {
         let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
         let Elsewhere { tokens, beside, change, header } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         header.iter().for_each(|header| self.touched.note_gone(header));
         self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
-        self.tell_search(change.map(|change| Change { version: Change::GONE, ..change }), fed)
-    }
-
-    /// Search alone: to an island it is no news that a lookout has moved.
-    pub(super) fn tell_search(&mut self, change: Option<Change>, (index, fed): (u64, &mut u32)) -> Read<()> {
-        let Some(change) = change else { return Ok(()) };
-        *fed += 1;
-        self.put(FEED, &(index, *fed - 1), &change)
+        fed.note_move(change.map(|change| Change { version: Change::GONE, ..change }));
+        Ok(())
     }
 }
 

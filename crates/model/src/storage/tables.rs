@@ -56,7 +56,7 @@ use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
 use crate::records::change_log::LoggedChange;
 use crate::records::entry::{EntryId, StoredEntry, Usage};
-use crate::records::feed::Change;
+use crate::records::feed::{Change, ChangeList};
 use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
 use crate::records::life::{Mailbox, PendingEdit};
@@ -121,7 +121,10 @@ declare! {
     [0x7f] IMPORT_RUNS: SourceList => RunNumber, Group, Plain, Always;
     /// By log index, the version of a lookout that the entry made. From feature level 2.
     [0x1f] LOOKOUT_CHANGES: (u64, RecordId) => u64, Group, Plain, Always;
-    /// Changes for the search index, by log index and position in the entry.
+    /// The same for an entry that made several. From feature level 14.
+    [0x34] LOOKOUT_CHANGE_LISTS: u64 => ChangeList, Group, Plain, Always;
+    /// Changes for the search index, by log index and position in the entry. From feature level 14 a row may hold a
+    /// `ChangeList` instead, so read it with `State::feed`.
     [0x30] FEED: (u64, u32) => Change, Group, Plain, Pruned;
     /// The log index up to which this replica has trimmed the feed. Not replicated.
     [0x31] FEED_TRIMMED: () => u64, Group, Plain, Always;

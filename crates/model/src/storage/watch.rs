@@ -32,6 +32,7 @@ const OF_RECORDS: &[&[u8]] = &[
     SOURCE_MARKS.tag,
     JOURNAL.tag,
     LOOKOUT_CHANGES.tag,
+    LOOKOUT_CHANGE_LISTS.tag,
     FEED.tag,
 ];
 /// Those of them that grow with every imported document, and are mirrored only below feature level 13.

@@ -1,6 +1,7 @@
 //! The rows that each [`Write`] puts or deletes.
 
 use super::expiry::Filed;
+use super::feed::EntryChanges;
 use super::tables::*;
 use super::{Overlay, Reader, RowChange, Slotted, Unterminated, Value};
 use crate::audit::found_by::FoundBy;
@@ -14,8 +15,9 @@ use crate::storage::view::{Read, Write, unreadable};
 impl Overlay<'_> {
     /// Applies the writes of the entry at a log index, in a group at a feature level.
     pub fn write(&mut self, entry: (u64, Level), writes: Vec<Write>) -> Read<()> {
-        let mut fed = 0;
+        let mut fed = EntryChanges::default();
         writes.into_iter().try_for_each(|write| self.write_one(entry, &mut fed, write))?;
+        self.put_changes(entry, fed)?;
         self.refresh_history(entry.1)
     }
 
@@ -57,8 +59,8 @@ impl Overlay<'_> {
         if newest { self.put_newest(record, level) } else { Ok(()) }
     }
 
-    /// `fed` counts the entry's changes for the search index.
-    fn write_one(&mut self, (index, level): (u64, Level), fed: &mut u32, write: Write) -> Read<()> {
+    /// `fed` collects the entry's changes to lookouts.
+    fn write_one(&mut self, (index, level): (u64, Level), fed: &mut EntryChanges, write: Write) -> Read<()> {
         match write {
             Write::Table(RowChange { key, value }) => {
                 self.changes.insert(key, value);
@@ -81,10 +83,8 @@ impl Overlay<'_> {
             Write::PutLinked(id, other) => self.put(LINKED, &(Slotted(id), other), &()),
             Write::DeleteLinked(id, other) => self.delete(LINKED, &(Slotted(id), other)),
             Write::Feed(change) => {
-                if level >= Level::ISLANDS {
-                    self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version)?;
-                }
-                self.tell_search(Some(change), (index, fed))
+                fed.note_version(change);
+                Ok(())
             }
             Write::PutRequest(slot, id, it) => {
                 self.put(REQUESTS_BY_TIME, &(slot, it.at, id), &())?;
@@ -158,10 +158,10 @@ impl Overlay<'_> {
                 self.held_anew.insert(slot, it);
                 self.put(HELD, &slot, &it)
             }
-            Write::PutRow(row) => self.put_row(row, (index, fed)),
+            Write::PutRow(row) => self.put_row(row, fed),
             Write::DeleteRow(key) => {
                 self.mark_deletion(&key, (index, level))?;
-                self.delete_row(key, (index, fed))
+                self.delete_row(key, fed)
             }
             Write::PutAgency(it) => self.put(AGENCIES, &it.id, &it),
             Write::PutAgreement(it) => self.put(AGREEMENTS, &(it.agency.clone(), it.id.clone()), &it),

@@ -4,7 +4,6 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
 
-use model::storage::tables::FEED;
 use model::storage::watch::Guarded;
 
 use super::carry_feed;
@@ -39,7 +38,7 @@ impl NextCopy {
 
 /// Whether a copy has too many changes after a log index.
 pub(crate) fn has_backlog(store: &dyn Store, indexed: u64) -> Result<bool> {
-    Ok(FEED.scan(State(store).0).from(&(indexed.saturating_add(1), 0)).count(BACKLOG_MAX + 1)? > BACKLOG_MAX)
+    Ok(State(store).feed(indexed, BACKLOG_MAX + 1)?.len() > BACKLOG_MAX)
 }
 
 impl Machine {

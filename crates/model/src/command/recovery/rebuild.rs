@@ -20,8 +20,8 @@ use crate::records::record::{RecordState, StoredRecord};
 use crate::screening::overrides::StoredOverride;
 use crate::storage::ledger::{Fact, LedgerEntry};
 use crate::storage::tables::{
-    CHANGE_HEADS, ENTRY_VERSIONS, FENCE, IMPORTS, LEDGER, LOOKOUT_CHANGES, OUTBOX, OVERRIDES, PENDING_EDITS, POSTED,
-    RECORDS, SENDER_FLOORS, SOURCE_MARKS, VERSIONS,
+    CHANGE_HEADS, ENTRY_VERSIONS, FENCE, IMPORTS, LEDGER, LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES, OUTBOX, OVERRIDES,
+    PENDING_EDITS, POSTED, RECORDS, SENDER_FLOORS, SOURCE_MARKS, VERSIONS,
 };
 use crate::storage::view::{Read, View, Write, unreadable};
 use crate::storage::watch::Changes;
@@ -44,8 +44,8 @@ pub fn carry(view: &dyn View, slots: &SlotSet, between: (&[u8], Option<&[u8]>), 
         let Some(value) = value.filter(|_| keys::slot_of(&key).is_none_or(|slot| slots.contains(slot))) else {
             continue;
         };
-        let is_copied =
-            [VERSIONS.tag, OVERRIDES.tag, LOOKOUT_CHANGES.tag, FENCE.tag].iter().any(|it| key.starts_with(it));
+        let copied = [VERSIONS.tag, OVERRIDES.tag, LOOKOUT_CHANGES.tag, LOOKOUT_CHANGE_LISTS.tag, FENCE.tag];
+        let is_copied = copied.iter().any(|it| key.starts_with(it));
         if key.starts_with(RECORDS.tag) {
             records.extend(carry_record(view, StoredRecord::from_row(&key, &value).map_err(unreadable)?)?);
         } else if is_copied {

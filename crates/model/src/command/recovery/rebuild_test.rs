@@ -49,6 +49,7 @@ fn a_source_gets_the_lookouts_of_a_mirror_with_their_tokens_overrides_and_marks(
         assert_eq!(source.all(TOKENS), ahead.all(TOKENS));
         assert_eq!(source.all(DEADLINES), ahead.all(DEADLINES));
         assert_eq!(source.all(LOOKOUT_CHANGES), ahead.all(LOOKOUT_CHANGES));
+        assert_eq!(source.all(LOOKOUT_CHANGE_LISTS), ahead.all(LOOKOUT_CHANGE_LISTS));
         assert_eq!(source.history(changed), ahead.history(changed));
         assert_eq!(source.all(OVERRIDES), ahead.all(OVERRIDES));
         assert_eq!(source.overrides(Dataset::Tecs, kept).expect("reads").len(), 1);

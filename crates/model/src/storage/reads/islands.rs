@@ -61,13 +61,20 @@ impl State<'_> {
     /// By lookout, the entries above one and up to another that changed it, oldest first, each with the version that it made.
     pub fn lookout_changes(&self, above: u64, upto: u64) -> Result<BTreeMap<RecordId, Vec<(u64, u64)>>> {
         let first_after = |index: u64| (index.saturating_add(1), RecordId([0; 16]));
-        let mut changes = BTreeMap::<RecordId, Vec<_>>::new();
+        let mut changes = BTreeMap::<RecordId, BTreeMap<u64, u64>>::new();
         LOOKOUT_CHANGES.scan(self).from(&first_after(above)).before(&first_after(upto)).each(
             |(index, id), version| {
-                changes.entry(id).or_default().push((index, version));
+                changes.entry(id).or_default().insert(index, version);
                 true
             },
         )?;
-        Ok(changes)
+        let lists = LOOKOUT_CHANGE_LISTS.scan(self).after(Some(above)).before(&upto.saturating_add(1));
+        lists.each(|index, list| {
+            for change in list.0 {
+                changes.entry(change.id).or_default().insert(index, change.version);
+            }
+            true
+        })?;
+        Ok(changes.into_iter().map(|(id, versions)| (id, Vec::from_iter(versions))).collect())
     }
 }

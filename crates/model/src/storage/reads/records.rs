@@ -9,7 +9,10 @@ use crate::records::life::Due;
 use crate::records::life::Mailbox;
 use crate::records::record::{Dataset, StoredRecord};
 use crate::screening::overrides::StoredOverride;
+use crate::storage::feed::changes_in;
 use crate::storage::outcome::Remembered;
+use crate::storage::rows::{after_prefix, damaged};
+use crate::storage::table::Range;
 use crate::storage::tables::*;
 use crate::storage::view::Timed;
 use crate::storage::{Overlay, Page, Result, Slotted, State, Value};
@@ -95,7 +98,14 @@ impl State<'_> {
 
     /// Changes for search above a log index, oldest first; never half an entry's unless `limit` alone cuts it.
     pub fn feed(&self, above: u64, limit: usize) -> Result<Vec<Fed>> {
-        FEED.scan(self).from(&(above.saturating_add(1), 0)).rows(limit, |(index, _), change| Fed { index, change })
+        let (from, mut fed) = (FEED.key(&(above.saturating_add(1), 0)), Vec::new());
+        Range { state: self, from, to: after_prefix(FEED.tag), reversed: false }.visit(&mut |key, row| {
+            let (index, _) = FEED.parse(key).ok_or_else(|| damaged(key, "the key does not match its table"))?;
+            let room = limit - fed.len();
+            fed.extend(changes_in(key, row)?.into_iter().take(room).map(|change| Fed { index, change }));
+            Ok(fed.len() < limit)
+        })?;
+        Ok(fed)
     }
 
     /// The log index up to which this replica's feed was trimmed.

@@ -14,7 +14,7 @@ use crate::base::ids::{ImportId, RecordId, SlotId, SourceList};
 use crate::base::limits::IMPORT_SWEEP_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::remember::{is_on_its_way, misplaced_among, post, put, stamp, told};
+use crate::command::remember::{is_on_its_way, misplaced_among, post, put, put_into, stamp, told};
 use crate::command::undo_import::journal;
 use crate::command::{Imported, Outcome};
 use crate::records::change::ChangeKind;
@@ -22,7 +22,12 @@ use crate::records::record::{Dataset, Draft, RecordState, StoredRecord};
 pub use crate::records::source::ImportState;
 use crate::storage::Slotted;
 use crate::storage::tables::TOMBSTONES;
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
+
+/// The writes of a new entry besides its tokens: record, feed, mark, journal and change log.
+const WRITES_PER_ENTRY: usize = 5;
+/// Room for a batch's own state and events.
+const WRITES_PER_BATCH: usize = 8;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportBegin {
@@ -90,6 +95,8 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     let ids = command.drafts.iter().map(|draft| draft.id).chain(command.seen.iter().map(|seen| seen.id));
     let slots: BTreeSet<SlotId> =
         ids.clone().chain(command.kept.iter().map(|(_, id)| *id)).map(RecordId::slot).collect();
+    let of_drafts: usize = command.drafts.iter().map(|draft| draft.tokens.len() + WRITES_PER_ENTRY).sum();
+    let room = of_drafts + command.seen.len() + command.kept.len() + slots.len() + WRITES_PER_BATCH;
     if let Some(refusal) = misplaced_among(view, context, slots)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
@@ -97,8 +104,9 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Imported::default());
-    let mut purged = BTreeSet::new();
+    let (mut writes, mut changes) = (Vec::with_capacity(room), Vec::with_capacity(command.drafts.len()));
+    let (mut outcome, mut purged) = (Imported::default(), BTreeSet::new());
+    let has_tombstones = !command.drafts.is_empty() && TOMBSTONES.scan(view.state()).count(1).map_err(unreadable)? > 0;
     for draft in &command.drafts {
         let before = view.record(draft.dataset, draft.id)?;
         if foreign(envelope, before.as_ref()) {
@@ -106,7 +114,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         }
         let after = match &before {
             None => {
-                let tombstone = TOMBSTONES.read(view, &Slotted(draft.id))?;
+                let tombstone = if has_tombstones { TOMBSTONES.read(view, &Slotted(draft.id))? } else { None };
                 if tombstone.is_some_and(|tombstone| tombstone.listed == Some(draft.content)) {
                     purged.insert(draft.id);
                     outcome.unchanged += 1;
@@ -133,7 +141,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
             }
         };
         if let Some(after) = after {
-            writes.extend(put(before.as_ref(), after));
+            put_into(&mut writes, before.as_ref(), after);
         }
     }
     for seen in &command.seen {
@@ -159,7 +167,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     writes.push(Write::PutImport(command.source.clone(), ImportState { named, ..state }));
     let ids = ids.filter(|id| !purged.contains(id));
     writes.extend(ids.map(|id| Write::PutSourceMark(command.source.clone(), id, command.import)));
-    writes.extend(journal(view, &command.source, &changes)?);
+    journal(view, &command.source, &changes, &mut writes)?;
     writes.extend(tell(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
@@ -202,7 +210,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         let state = ImportState { ended: Some(context.time), ..state };
         writes.push(Write::PutImport(command.source.clone(), state));
     }
-    writes.extend(journal(view, &command.source, &changes)?);
+    journal(view, &command.source, &changes, &mut writes)?;
     writes.extend(tell(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }

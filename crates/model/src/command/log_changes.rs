@@ -32,7 +32,7 @@ pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut e
         *head += 1;
         let version = version + u64::from(purged.is_some());
         let change = LoggedChange { sequence: *head, at: context.time, dataset, id, kind, version, purged };
-        rows.push(CHANGES.put(&ring_key(id.slot(), *head), &change)?);
+        rows.push((ring_key(id.slot(), *head), change));
         Ok(())
     };
     for write in &effects.writes {
@@ -53,9 +53,12 @@ pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut e
             _ => {}
         }
     }
-    for (slot, head) in heads {
-        rows.push(CHANGE_HEADS.put(&slot, &head)?);
+    effects.writes.reserve_exact(rows.len() + heads.len());
+    for (key, change) in &rows {
+        effects.writes.push(CHANGES.put(key, change)?);
     }
-    effects.writes.extend(rows);
+    for (slot, head) in heads {
+        effects.writes.push(CHANGE_HEADS.put(&slot, &head)?);
+    }
     Ok(effects)
 }

@@ -23,6 +23,8 @@ use crate::storage::view::{Effects, Read, Timed, View, Write};
 
 /// Remembered requests that one write forgets at most, so that the memory shrinks as fast as it grows.
 const FORGET_MAX: usize = 4;
+/// What the change of one record usually writes besides its tokens. A write is large, so its list should not grow.
+const FURTHER_WRITES: usize = 8;
 
 /// What a request comes to when it is decided: what is written, what is answered, what other groups are told.
 pub struct Decided {
@@ -249,6 +251,13 @@ fn in_lanes(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Desti
 /// The writes of a record's new version: the record, its tokens, its deadlines, and of a lookout search's feed. Crossings
 /// are found newest first, since a commuter has a thousand.
 pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
+    let mut writes = Vec::with_capacity(after.header.tokens.len() + FURTHER_WRITES);
+    put_into(&mut writes, before, after);
+    writes
+}
+
+/// The same, appended to a command's other writes.
+pub(super) fn put_into(writes: &mut Vec<Write>, before: Option<&StoredRecord>, after: StoredRecord) {
     let header = &after.header;
     let (dataset, id) = (header.dataset, header.id);
     let (old, new) = (before.map_or(&[][..], |before| before.header.indexed_tokens()), header.indexed_tokens());
@@ -261,7 +270,6 @@ pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
         Some(timed) => Write::DeleteTimed(*token, timed),
         None => Write::DeleteToken(*token, dataset, id),
     };
-    let mut writes = Vec::new();
     writes.extend(old.iter().filter(|token| !new.contains(token)).map(delete));
     writes.extend(new.iter().filter(|token| !old.contains(token)).map(put));
     // A warning that was given is not given again: what both versions have stays as it stands.
@@ -273,7 +281,6 @@ pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
         writes.push(Write::Feed(Change { dataset, id, version: header.version }));
     }
     writes.push(Write::PutRecord(after));
-    writes
 }
 
 /// What a change of a record by somebody writes and comes to, with the notice to who created it.

@@ -43,16 +43,23 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     Ok(effects)
 }
 
-/// The journal entries for the changes of an import's batch or sweep.
-pub(super) fn journal(view: &dyn View, source: &SourceList, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
-    let Some(RunNumber(run)) = IMPORT_RUNS.read(view, source)? else { return Ok(Vec::new()) };
-    let entry = |change: &ChangedRecord| {
-        let (id, previous) = (RecordId(change.id), change.version - 1);
-        let earlier = if previous == 0 { None } else { JOURNAL.read(view, &(source.clone(), id))? };
+/// Adds the journal entries for the changes of an import's batch or sweep.
+pub(super) fn journal(
+    view: &dyn View,
+    source: &SourceList,
+    changes: &[ChangedRecord],
+    writes: &mut Vec<Write>,
+) -> Read<()> {
+    let Some(RunNumber(run)) = IMPORT_RUNS.read(view, source)? else { return Ok(()) };
+    let mut key = (source.clone(), RecordId([0; 16]));
+    for change in changes {
+        key.1 = RecordId(change.id);
+        let previous = change.version - 1;
+        let earlier = if previous == 0 { None } else { JOURNAL.read(view, &key)? };
         let before = earlier.filter(|it| it.run == run && it.after == previous).map_or(previous, |it| it.before);
-        JOURNAL.put(&(source.clone(), id), &JournalEntry { run, before, after: change.version })
-    };
-    changes.iter().map(entry).collect()
+        writes.push(JOURNAL.put(&key, &JournalEntry { run, before, after: change.version })?);
+    }
+    Ok(())
 }
 
 /// What an undo does to a record.

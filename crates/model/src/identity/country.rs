@@ -55,8 +55,9 @@ pub(crate) fn rows() -> impl Iterator<Item = (&'static str, &'static str, &'stat
 
 /// The alpha-3 code of a country given by alpha-3, alpha-2, name or a variant of the name.
 pub fn code_of(text: &str) -> Option<&'static str> {
-    // No country has a longer name or a digit, so a hostile text or a document number costs nothing.
-    if text.len() > 200 || text.bytes().any(|byte| byte.is_ascii_digit()) {
+    // No country has a longer name, or one like a number, so a hostile text or a document number costs nothing.
+    let is_number = text.bytes().all(|it| it.is_ascii_alphanumeric()) && text.bytes().any(|it| it.is_ascii_digit());
+    if text.len() > 200 || is_number {
         return None;
     }
     packed(text).map_or_else(|| COUNTRIES.codes.get(&fold(text)), |code| COUNTRIES.short.get(&code)).copied()

@@ -48,7 +48,7 @@ Phases run in this order, whatever the order of the flag:
   purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
-  targets       each performance target with its result, as bench/targets prints them; only where it is asked for
+  targets       the required figures and targets, against --baseline, as bench/targets prints them; only where it is asked for
   users         --accounts users sign in and some of them work, at the usual rate limits; only where it is asked for
   scale         each scaling target and the unit costs for sizing, as bench/scale prints them; only where it is asked for
 
@@ -165,6 +165,13 @@ pub struct Args {
     /// Where the clusters live; a temporary directory beside this program, removed at the end, if left out.
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
+    /// Of targets and national: keep prepared clusters here, and start them again in later runs. Delete it after a change
+    /// to the stored formats.
+    #[arg(long, value_name = "DIR", conflicts_with = "data_dir")]
+    pub keep: Option<PathBuf>,
+    /// Of targets and national: stop with an error when less than this is free on the clusters' disk.
+    #[arg(long, default_value_t = 2, value_name = "GB")]
+    pub reserve_gb: u32,
     /// The command line to measure with; the one beside this program if left out.
     #[arg(long, value_name = "FILE")]
     pub portcullis: Option<PathBuf>,

@@ -91,17 +91,17 @@ pub fn connect_anew(
     user: &str,
     files: channel::Files,
 ) -> Result<Client, BenchError> {
-    client_showing(endpoints, number, (user, "primary"), files)
+    client_showing(endpoints, number, (user, "2404", "primary"), files)
 }
 
-/// The same for any purpose.
+/// The same for any station and purpose.
 pub fn client_showing(
     endpoints: &[String],
     number: usize,
-    (user, purpose): (&str, &str),
+    (user, station, purpose): (&str, &str, &str),
     files: channel::Files,
 ) -> Result<Client, BenchError> {
-    let config = Config::new(endpoints.to_vec(), user, "CBP", "2404", purpose);
+    let config = Config::new(endpoints.to_vec(), user, "CBP", station, purpose);
     let entropy = Arc::new(Placed { first: (number % endpoints.len()) as u8, placed: AtomicBool::new(false) });
     Ok(Client::connect(config, network(files)?, Arc::new(WallClock), entropy)?)
 }

@@ -17,8 +17,10 @@ use crate::sys::{Signal, bind_to_us, send};
 
 /// Nodes of a measured cluster.
 pub const NODES: usize = 3;
-/// Longest start.
-const READY_MAX: Duration = Duration::from_secs(120);
+/// Longest start. A node with a million lookouts loads its index first.
+const READY_MAX: Duration = Duration::from_secs(1_200);
+/// Longest restart of one node.
+const RESTART_MAX: Duration = Duration::from_secs(120);
 /// Longest graceful stop; after it, processes are killed.
 const STOP_MAX: Duration = Duration::from_secs(30);
 /// Between two looks at a file or a process.
@@ -35,10 +37,18 @@ pub struct Node {
     pub http: String,
 }
 
+/// The portal's yente-compatible API.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Yente {
+    pub url: String,
+    pub api_key: String,
+}
+
 #[derive(Debug, Deserialize)]
 struct Ready {
     context: PathBuf,
     nodes: Vec<Node>,
+    yente: Option<Yente>,
 }
 
 /// What a playground keeps of its cluster, as far as it matters here.
@@ -54,6 +64,8 @@ pub enum Manner {
     Playground,
     /// The same, and each node keeps backups.
     BackedUp,
+    /// As `Playground`, and its process serves the portal.
+    Portal,
     /// By certificate, at the usual rates.
     UsualRates,
     /// Anybody: there are no certificates, and so there is no gate.
@@ -63,10 +75,11 @@ pub enum Manner {
 impl Manner {
     fn flags(self) -> &'static [&'static str] {
         match self {
-            Self::Playground => &[],
-            Self::BackedUp => &["--backups"],
-            Self::UsualRates => &["--rate-factor", "1"],
-            Self::PlainText => &["--plain-text"],
+            Self::Playground => &["--no-portal"],
+            Self::BackedUp => &["--no-portal", "--backups"],
+            Self::Portal => &[],
+            Self::UsualRates => &["--no-portal", "--rate-factor", "1"],
+            Self::PlainText => &["--no-portal", "--plain-text"],
         }
     }
 }
@@ -78,7 +91,7 @@ pub struct Cluster {
     child: Child,
     context: PathBuf,
     nodes: Vec<Node>,
-    records_groups: u16,
+    yente: Option<Yente>,
     manner: Manner,
 }
 
@@ -98,14 +111,31 @@ impl Cluster {
     ) -> Result<Self, BenchError> {
         // A cluster that was there before would bring its own records, and the figures would be of something else.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
-        let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
-        Self::launch(program, dir, nodes, records_groups, manner).await
+        let size = [format!("--nodes={nodes}"), format!("--records-groups={records_groups}")];
+        Self::launch(program, dir, &size, manner).await
+    }
+
+    /// Starts a cluster again on its directory, and waits until all its nodes serve, added ones included.
+    pub async fn resume(program: &Path, dir: &Path, manner: Manner) -> Result<Self, BenchError> {
+        // Only a playground that had to be killed leaves it behind.
+        let _ = std::fs::remove_file(ready_file(dir));
+        let cluster = Self::launch(program, dir, &[], manner).await?;
+        cluster.until_all_serve(READY_MAX).await?;
+        Ok(cluster)
+    }
+
+    /// Waits until every node reports that it is ready.
+    pub async fn until_all_serve(&self, within: Duration) -> Result<(), BenchError> {
+        let until = Instant::now() + within;
+        for node in &self.nodes {
+            until_serving(node, until).await?;
+        }
+        Ok(())
     }
 
     /// Stops the cluster and starts it on the same data with the usual rate limits and quotas.
     pub async fn with_usual_rates(self) -> Result<Self, BenchError> {
-        let (program, dir, records_groups) = (self.program.clone(), self.dir.clone(), self.records_groups);
-        let nodes = self.nodes.len();
+        let (program, dir) = (self.program.clone(), self.dir.clone());
         drop(self);
         // A playground keeps its rate factor in this file; its flag applies only to a new cluster.
         let path = dir.join("playground.json");
@@ -113,29 +143,24 @@ impl Cluster {
         let mut layout: serde_json::Value = parse("playground.json", &text)?;
         layout["rate_factor"] = 1.into();
         std::fs::write(&path, layout.to_string()).map_err(|error| BenchError::path(&path, error))?;
-        // Only a playground that had to be killed leaves it behind.
-        let _ = std::fs::remove_file(ready_file(&dir));
-        Self::launch(&program, dir, nodes, records_groups, Manner::UsualRates).await
+        Self::resume(&program, &dir, Manner::UsualRates).await
     }
 
-    async fn launch(
-        program: &Path,
-        dir: PathBuf,
-        nodes: usize,
-        records_groups: u16,
-        manner: Manner,
-    ) -> Result<Self, BenchError> {
+    async fn launch(program: &Path, dir: &Path, size: &[String], manner: Manner) -> Result<Self, BenchError> {
+        let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
         let remarks = remarks(&dir);
         let log = File::create(&remarks).map_err(|error| BenchError::path(&remarks, error))?;
         let mut command = Command::new(program);
-        command.args(["playground", "--nodes", &nodes.to_string(), "--records-groups", &records_groups.to_string()]);
-        command.arg("--no-portal").args(manner.flags());
+        command
+            .args(["playground", "--ready-within", &READY_MAX.as_secs().to_string()])
+            .args(size)
+            .args(manner.flags());
         command.arg("--data-dir").arg(&dir).arg("--ready-file").arg(ready_file(&dir));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         bind_to_us(&mut command);
         let child = command.spawn().map_err(|error| BenchError::path(program, error))?;
         let (program, context) = (program.to_path_buf(), PathBuf::new());
-        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), records_groups, manner };
+        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), yente: None, manner };
         cluster.wait_until_ready().await?;
         Ok(cluster)
     }
@@ -157,7 +182,7 @@ impl Cluster {
         let path = ready_file(&self.dir);
         let text = std::fs::read_to_string(&path).map_err(|error| BenchError::path(&path, error))?;
         let ready: Ready = parse(&path.display().to_string(), &text)?;
-        (self.context, self.nodes) = (ready.context, ready.nodes);
+        (self.context, self.nodes, self.yente) = (ready.context, ready.nodes, ready.yente);
         Ok(())
     }
 
@@ -171,6 +196,22 @@ impl Cluster {
     /// The nodes.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    /// Where its portal serves `/match`.
+    pub fn yente(&self) -> Result<&Yente, BenchError> {
+        let missing = || BenchError::Cluster(format!("the playground has no API key; it said:\n{}", self.said()));
+        self.yente.as_ref().ok_or_else(missing)
+    }
+
+    /// The playground's own process, which runs the witnesses and any portal.
+    pub fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
+    /// The playground's directory.
+    pub fn dir(&self) -> &Path {
+        &self.dir
     }
 
     /// Starts one more node, with flags of `playground add-node`. It is not a member yet.
@@ -190,7 +231,7 @@ impl Cluster {
 
     /// CPU seconds that all nodes have used so far.
     pub fn cpu_seconds(&self) -> Result<f64, BenchError> {
-        self.nodes.iter().map(|node| cpu_seconds(node.pid)).sum()
+        cpu_of(&self.nodes)
     }
 
     /// The program of a further node.
@@ -263,7 +304,7 @@ impl Cluster {
 
     /// Starts a node again that was killed, and waits until it serves.
     pub async fn restart(&mut self, id: u64) -> Result<(), BenchError> {
-        let until = Instant::now() + READY_MAX;
+        let until = Instant::now() + RESTART_MAX;
         // The playground may not have noticed yet that the node is gone.
         let id_text = id.to_string();
         while let Err(error) = self.run::<serde_json::Value>(&["playground", "restart-node", &id_text]).await {
@@ -273,14 +314,8 @@ impl Cluster {
             tokio::time::sleep(LOOK * 4).await;
         }
         self.read_ready_file()?;
-        let http = self.nodes.iter().find(|node| node.id == id).map(|node| node.http.clone()).unwrap_or_default();
-        while !matches!(metrics::get(&http, "/readyz").await, Ok((200, _))) {
-            if Instant::now() > until {
-                return Err(BenchError::Cluster(format!("node {id} does not serve again after its restart")));
-            }
-            tokio::time::sleep(LOOK).await;
-        }
-        Ok(())
+        let node = self.nodes.iter().find(|node| node.id == id);
+        until_serving(node.ok_or_else(|| BenchError::Cluster(format!("there is no node {id}")))?, until).await
     }
 
     /// Ends all processes, first by asking.
@@ -312,6 +347,21 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         self.end();
     }
+}
+
+/// CPU seconds that these nodes have used so far.
+pub fn cpu_of(nodes: &[Node]) -> Result<f64, BenchError> {
+    nodes.iter().map(|node| cpu_seconds(node.pid)).sum()
+}
+
+async fn until_serving(node: &Node, until: Instant) -> Result<(), BenchError> {
+    while !matches!(metrics::get(&node.http, "/readyz").await, Ok((200, _))) {
+        if Instant::now() > until {
+            return Err(BenchError::Cluster(format!("node {} is not ready", node.id)));
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(())
 }
 
 fn ready_file(dir: &Path) -> PathBuf {

@@ -153,12 +153,13 @@ pub async fn measure_as(
     }
     tokio::time::sleep(warm_up).await;
     let before = Sample::of(cluster).await?;
-    measuring(name);
+    let window = measuring(name);
     let begun = Instant::now();
     stage.store(MEASURING, Ordering::Relaxed);
     let resident = watch_memory(cluster, begun + time).await?;
     stage.store(OVER, Ordering::Relaxed);
     let seconds = begun.elapsed().as_secs_f64();
+    drop(window);
     let after = Sample::of(cluster).await?;
     let mut count = Count::new()?;
     while let Some(ended) = loops.join_next().await {

@@ -43,9 +43,22 @@ pub fn note(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
-/// Announces a timed window by a name of one word, so that a profiler can attach.
-pub fn measuring(name: &str) {
+/// A timed window, which ends when this is dropped.
+#[must_use = "the window ends when this is dropped"]
+pub struct Window(String);
+
+/// Announces the start and the end of a timed window under a name of one word, so that `bench/profile` can attach.
+pub fn measuring(name: &str) -> Window {
+    let words = name.split(|letter: char| !letter.is_alphanumeric()).filter(|word| !word.is_empty());
+    let name = Vec::from_iter(words).join("-").to_lowercase();
     note(format!("measuring {name}"));
+    Window(name)
+}
+
+impl Drop for Window {
+    fn drop(&mut self) {
+        note(format!("measured {}", self.0));
+    }
 }
 
 /// Columns of equal width under a title: names to the left, figures to the right.

@@ -18,6 +18,7 @@ use crate::phases::{
     sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
+use crate::room::guarded;
 use crate::sample::Sample;
 use crate::settle::settle;
 use crate::work::{Kind, Supply};
@@ -128,6 +129,11 @@ impl Run<'_> {
     async fn cluster(&self, name: &str, records_groups: u16) -> Result<Cluster, BenchError> {
         note(format!("starting a cluster of {NODES} nodes with {records_groups} records groups"));
         Cluster::start(&self.program, &self.dir.join(name), records_groups, Manner::Playground).await
+    }
+
+    /// Where prepared clusters live.
+    fn clusters_dir(&self) -> &Path {
+        self.args.keep.as_deref().unwrap_or(&self.dir)
     }
 
     /// The generated list, made when it is first asked for.
@@ -264,8 +270,9 @@ impl Run<'_> {
     }
 
     async fn targets(&mut self) -> Result<(), BenchError> {
-        let measured =
-            targets::measure((&self.program, &self.dir), (&self.population, &self.supply), self.args).await?;
+        let (args, kept) = (self.args, self.clusters_dir());
+        let work = targets::measure(&self.program, (&self.dir, kept), (&self.population, &self.supply), args);
+        let measured = guarded(kept, args.reserve_gb, work).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
         Ok(())
@@ -395,7 +402,8 @@ fn directory(args: &Args) -> Result<(PathBuf, Option<TempDir>), BenchError> {
         return Ok((dir.clone(), None));
     }
     // Not below TMPDIR, which may be memory: beside the program there is the disk that it was built on.
-    let place = beside()?;
+    let place = args.keep.clone().map_or_else(beside, Ok)?;
+    std::fs::create_dir_all(&place).map_err(|error| BenchError::path(&place, error))?;
     let made = tempfile::Builder::new().prefix("bench-").tempdir_in(&place);
     let made = made.map_err(|error| BenchError::path(&place, error))?;
     Ok((made.path().to_path_buf(), Some(made)))

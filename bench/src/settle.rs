@@ -2,13 +2,22 @@
 
 use std::time::{Duration, Instant};
 
+use futures_util::future::try_join_all;
+
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::metrics::Scrape;
 use crate::output::note;
 use crate::sample::Sample;
 
 const APPLIED: &str = "portcullis_group_applied_entries_total";
 const INDEXED: &str = "portcullis_index_records_total";
+const IN_INDEX: &str = "portcullis_index_records";
+const WITHOUT_POINTERS: &str = "portcullis_pointers_missing_groups";
+/// Between two looks at the indexes.
+const INTERVAL: Duration = Duration::from_millis(200);
+/// The longest wait for an index that does not grow.
+const STALL_MAX: Duration = Duration::from_secs(120);
 /// Nothing may have moved for so long.
 const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes together use less than this at rest.
@@ -54,4 +63,37 @@ pub async fn rest(cluster: &Cluster) -> Result<(), BenchError> {
 pub async fn rest_after_writes(cluster: &Cluster) -> Result<(), BenchError> {
     tokio::time::sleep(INDEX_COMMIT_DELAY).await;
     rest(cluster).await
+}
+
+/// Waits until every node's indexes hold so many records, and returns the seconds that it took.
+pub async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> {
+    let (begun, mut grown, mut seen) = (Instant::now(), Instant::now(), 0);
+    while grown.elapsed() < STALL_MAX {
+        let scrapes =
+            try_join_all(cluster.nodes().iter().map(|node| Scrape::with_prefix(&node.http, IN_INDEX))).await?;
+        let least = scrapes.iter().map(|scrape| scrape.sum(IN_INDEX) as u32).min().unwrap_or(0);
+        if least >= size {
+            return Ok(begun.elapsed().as_secs_f64());
+        }
+        if least > seen {
+            (grown, seen) = (Instant::now(), least);
+        }
+        tokio::time::sleep(INTERVAL).await;
+    }
+    Err(BenchError::Cluster(format!("an index stays at {seen} of {size} records")))
+}
+
+/// Waits until lanes can use the pointers of every records group, which leaders build in the background. A build
+/// without pointers does not wait.
+pub async fn until_pointed(cluster: &Cluster) -> Result<(), BenchError> {
+    let until = Instant::now() + STALL_MAX;
+    for node in cluster.nodes() {
+        while Scrape::with_prefix(&node.http, WITHOUT_POINTERS).await?.sum(WITHOUT_POINTERS) > 0.0 {
+            if Instant::now() > until {
+                return Err(BenchError::Cluster(format!("{WITHOUT_POINTERS} stays above 0 on node {}", node.id)));
+            }
+            tokio::time::sleep(QUIET).await;
+        }
+    }
+    Ok(())
 }

@@ -19,7 +19,7 @@ use crate::error::BenchError;
 use crate::load::{self, Latency, latencies};
 use crate::member::{AUDIT_LOG, Member};
 use crate::metrics::Scrape;
-use crate::output::{figure, figure_or_none, note, table};
+use crate::output::{figure, figure_or_none, measuring, note, table};
 use crate::sample::{NodeSample, Sample};
 use crate::settle::settle;
 use crate::work::{Kind, Supply};
@@ -120,7 +120,9 @@ async fn alone(cluster: &Cluster, supply: &Supply, (warm_up, time): (Duration, D
     let askers = (client(cluster, asked)?, member);
     in_turn(&nodes[asked], &askers, supply, warm_up).await?;
     let before = Sample::of(cluster).await?;
+    let window = measuring("audit-alone");
     let took = in_turn(&nodes[asked], &askers, supply, time).await?;
+    drop(window);
     let after = Sample::of(cluster).await?;
     let [audited, bare, event, round] = &took;
     let screens = audited.len();
@@ -203,6 +205,7 @@ where
     let between = Duration::from_secs_f64(f64::from(CLIENTS) / per_second.max(1.0));
     let mut clients = JoinSet::new();
     let (before, begun) = (Sample::of(cluster).await?, Instant::now());
+    let _window = measuring("audit-paced");
     for number in 0..CLIENTS {
         // Whoever reads the audit may make both kinds of calls.
         let client = client_within(cluster, usize::from(number), ("auditor", "audit"), DEADLINE)?;

@@ -368,9 +368,7 @@ impl<'a> Comparison<'a> {
             if matches!(work, Work::Write | Work::List) {
                 settle(self.cluster).await?;
             }
-            if let Some(suffix) = window {
-                measuring(&format!("{name}{suffix}"));
-            }
+            let _window = window.map(|suffix| measuring(&format!("{name}{suffix}")));
             who.turn(self.supply, (work, clients), if window.is_some() { time / 2 } else { warm_up }).await
         };
         let Self { cluster, ours, etcd, .. } = self;

@@ -13,7 +13,7 @@ use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, table};
+use crate::output::{figure, measuring, table};
 use crate::phases::import;
 use crate::settle::settle;
 use crate::work::{Kind, Supply};
@@ -44,6 +44,7 @@ pub async fn measure(
     let mut measured = Vec::new();
     for kind in [Kind::Local, Kind::Linearizable] {
         in_turn(&clients, supply, kind, warm_up).await?;
+        let _window = measuring(&format!("gate {kind:?}"));
         measured.push(in_turn(&clients, supply, kind, time).await?);
     }
     Ok(measured)

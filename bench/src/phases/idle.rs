@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::output::{figure, table};
+use crate::output::{figure, measuring, table};
 use crate::sample::Sample;
 
 /// How long is watched.
@@ -26,7 +26,7 @@ pub struct Idle {
 /// Watches a cluster of which nobody wants anything.
 pub async fn measure(cluster: &Cluster, groups: usize) -> Result<Vec<Idle>, BenchError> {
     let before = Sample::of(cluster).await?;
-    let begun = Instant::now();
+    let (begun, _window) = (Instant::now(), measuring("idle"));
     tokio::time::sleep(TIME).await;
     let seconds = begun.elapsed().as_secs_f64();
     let after = Sample::of(cluster).await?;

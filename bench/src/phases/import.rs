@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::output::{figure, table};
+use crate::output::{figure, measuring, table};
 
 /// What the command line says of an import.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -18,6 +18,14 @@ pub struct Summary {
     pub removed: u64,
     pub rejected: u64,
     pub seconds: f64,
+}
+
+impl Summary {
+    /// Fails unless the import created exactly so many records.
+    pub fn require_created(&self, count: u32) -> Result<(), BenchError> {
+        let wrong = || BenchError::read("import", format!("{count} new entries gave {self:?}"));
+        (self.created == u64::from(count)).then_some(()).ok_or_else(wrong)
+    }
 }
 
 /// One import.
@@ -34,6 +42,11 @@ pub async fn import(cluster: &Cluster, format: &str, path: &Path) -> Result<Summ
     cluster.run(&["import", "--format", format, path]).await
 }
 
+/// Imports a generated file as a source of its own, so that it adds to the cluster's other lists.
+pub async fn as_source(cluster: &Cluster, source: &str, file: &Path) -> Result<Summary, BenchError> {
+    cluster.run(&["import", "--format", "csv", "--source", source, &file.display().to_string()]).await
+}
+
 /// Imports a list a number of times.
 pub async fn times(
     cluster: &Cluster,
@@ -44,6 +57,7 @@ pub async fn times(
 ) -> Result<Vec<Import>, BenchError> {
     let mut imports = Vec::new();
     for time in times {
+        let _window = measuring(&format!("import {time}"));
         let summary = import(cluster, format, path).await?;
         imports.push(Import { list: list.to_string(), time, summary });
     }

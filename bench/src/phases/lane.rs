@@ -20,7 +20,7 @@ use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, note, table};
 use crate::phases::memory::{self, Memory};
 use crate::settle::settle;
 
@@ -95,6 +95,7 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane,
         settle(cluster).await?;
         note(format!("{rate} inspections a second"));
         at_rate(&lanes, &mut calls, *rate, args.warm_up).await?;
+        let _window = measuring(&format!("lane-{rate}"));
         rates.push(at_rate(&lanes, &mut calls, *rate, args.seconds).await?);
     }
     Ok(Lane { loads, disk_mb: disk_mb(cluster)?, rates, memory: memory::of(cluster, "border")? })
@@ -143,7 +144,7 @@ pub async fn load(
         lines.flush()
     };
     write().map_err(|error: io::Error| BenchError::path(file, error))?;
-    let path = file.display().to_string();
+    let (path, _window) = (file.display().to_string(), measuring(&format!("load-{source}")));
     let loaded: Loaded =
         cluster.run(&command.split(' ').chain(["--source", source, &path]).collect::<Vec<_>>()).await?;
     note(format!("{source}: {} loaded in {:.0} s", loaded.created, loaded.seconds));

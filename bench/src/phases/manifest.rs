@@ -11,7 +11,7 @@ use crate::clients::client_at;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, table};
 
 /// Name, messages, travellers in each, messages for one flight, and the pause between two in milliseconds.
 const LOADS: [(&str, usize, usize, usize, u64); 2] =
@@ -62,7 +62,7 @@ pub async fn measure(cluster: &Cluster, travellers: &[Traveller]) -> Result<Vec<
         .map(|(number, (listed, other))| segments(number, if number % LISTED_EVERY == 0 { listed } else { other }));
     let (mut measured, mut flight) = (Vec::new(), 0);
     for (name, messages, travellers_each, per_flight, pause) in LOADS {
-        note(name);
+        let _window = measuring(&format!("manifest {name}"));
         let (mut took, mut stopped, mut errors) = (latencies()?, 0, 0);
         for message in 0..messages {
             flight += usize::from(message % per_flight == 0);

@@ -17,7 +17,7 @@ use crate::clients::client_within;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{self, Latency, latencies};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, note, table};
 use crate::phases::import;
 use crate::sample::Sample;
 use crate::settle::settle;
@@ -193,6 +193,7 @@ pub async fn open_loop(
     let sample = Sample::of(cluster).await?;
     let (before, waits_before) = (sample.by_label(REFUSED, "priority"), audit_waits(&sample));
     let count = (time.as_secs_f64() * per_second) as usize;
+    let _window = measuring(&format!("rate-{per_second:.0}"));
     let began = tokio::time::Instant::now();
     let mut asked = JoinSet::new();
     for number in 0..count {

@@ -16,7 +16,7 @@ use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, table};
 use crate::settle::settle;
 
 const LANES: usize = 6;
@@ -81,7 +81,7 @@ async fn span(
     per_second: u32,
     lasts: impl Future<Output = Result<u64, BenchError>>,
 ) -> Result<Span, BenchError> {
-    note(name);
+    let _window = measuring(name);
     let (begun, mut pace, mut asked) = (Instant::now(), interval(Duration::from_secs(1) / per_second), JoinSet::new());
     let mut lasts = std::pin::pin!(lasts);
     let purged = loop {

@@ -20,7 +20,7 @@ use crate::clients::log_on_client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, table};
+use crate::output::{figure, measuring, table};
 
 /// Those of a playground's people who log on.
 const PEOPLE: [&str; 6] = ["officer", "supervisor", "registrar", "privacy-officer", "custodian", "policy-officer"];
@@ -102,9 +102,10 @@ pub async fn measure(
         loops.spawn(one_client(first, again, way, stage.clone()));
     }
     tokio::time::sleep(warm_up).await;
-    let begun = Instant::now();
+    let (begun, window) = (Instant::now(), measuring(&format!("sign-on {way:?} {clients}")));
     stage.store(MEASURING, Ordering::Relaxed);
     tokio::time::sleep(time).await;
+    drop(window);
     stage.store(OVER, Ordering::Relaxed);
     let seconds = begun.elapsed().as_secs_f64();
     let mut all = Count { histogram: latencies()?, errors: BTreeMap::new() };

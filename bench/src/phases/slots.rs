@@ -12,7 +12,7 @@ use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, note, table};
 use crate::work::{Answer, Kind, Supply};
 
 /// Who work, each with the milliseconds between the beginnings of two calls at one screen a second. They differ, so that calls meet now and then.
@@ -81,7 +81,7 @@ async fn span(
     found: &mut Found,
     lasts: impl Future<Output = Result<(), BenchError>>,
 ) -> Result<Span, BenchError> {
-    note(name);
+    let _window = measuring(name);
     let (begun, over) = (Instant::now(), CancellationToken::new());
     let works = CLIENTS.iter().enumerate().map(async |(number, (kind, pause_ms))| {
         let (client, mut done) = (client(cluster, number)?, Vec::new());

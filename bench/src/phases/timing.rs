@@ -12,7 +12,7 @@ use serde::Serialize;
 use crate::clients::client_within;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, note, table};
 use crate::phases::import;
 use crate::settle::settle;
 use crate::work::Supply;
@@ -79,7 +79,7 @@ async fn asked(
     rng: &mut Rng,
     time: Duration,
 ) -> Result<Vec<Vec<(f64, f64)>>, BenchError> {
-    let begun = Instant::now();
+    let (begun, _window) = (Instant::now(), measuring("timing"));
     let mut asked = vec![Vec::new(); NAMES];
     while begun.elapsed() < time {
         let pair = rng.below(NAMES);

@@ -21,7 +21,7 @@ use crate::args::Args;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::output::{figure, note};
+use crate::output::{figure, measuring, note};
 use crate::phases::lane::{load_all, question, time_of};
 use crate::phases::overload::{audit_from_now, without_event};
 use crate::settle::settle;
@@ -77,12 +77,13 @@ pub async fn measure(cluster: &mut Cluster, dir: &Path, supply: &Supply, args: &
     note(format!("{} calls in {} minutes", due.len(), args.minutes));
     let (auditor, first_event) = audit_from_now(cluster, AUDIT_DEADLINE).await?;
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    let (agency, begun) = (client(cluster, 0)?, Instant::now());
+    let (agency, begun, window) = (client(cluster, 0)?, Instant::now(), measuring("day"));
     let (mut done, entered, faults) = tokio::try_join!(
         async { Ok(travellers((&lanes, &port.lane), &calls, due, begun).await) },
         async { Ok(lookouts(&agency, supply, length, begun).await) },
         faults::happen(cluster, &port, length, begun),
     )?;
+    drop(window);
     done.extend(entered);
 
     port.handed_over().await?;

@@ -62,8 +62,8 @@ pub struct ScaleFlags {
     #[arg(long, default_value_t = 20_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     history: u32,
     /// Port nodes in the row idle.
-    #[arg(long, default_value_t = 3, value_name = "N", value_parser = clap::value_parser!(u64).range(2..=32))]
-    ports: u64,
+    #[arg(long, default_value_t = 3, value_name = "N", value_parser = clap::value_parser!(u32).range(2..=32))]
+    ports: u32,
     /// Time after which a row fails and the next one starts.
     #[arg(overrides_with = "row_timeout")]
     #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]

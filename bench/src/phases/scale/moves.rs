@@ -4,11 +4,12 @@ use serde::de::IgnoredAny;
 
 use super::GROUPS;
 use super::results::{Limit, Scale};
-use super::setup::{self, Setup, start_node};
+use super::setup::Setup;
 use super::traffic::Traffic;
 use crate::clients::administrator;
 use crate::cluster::{Cluster, NODES};
 use crate::error::BenchError;
+use crate::growth::{self, start_node};
 
 const MILLION: f64 = 1e6;
 /// For a million records.
@@ -23,7 +24,7 @@ pub(super) async fn rebalance(setup: &Setup<'_>, results: &mut Scale) -> Result<
     for _ in 0..NODES {
         flags.push(start_node(&mut cluster, &[]).await?);
     }
-    let seconds = under_load(setup, work, &cluster, setup::rebalance(&cluster, &flags), results).await?;
+    let seconds = under_load(setup, work, &cluster, growth::rebalance(&cluster, &flags), results).await?;
     let mut added = operator.shares().await?.nodes;
     added.retain(|it| it.node > NODES as u64);
     // Each record was written once, so a group's writes count its records.

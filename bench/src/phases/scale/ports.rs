@@ -1,31 +1,19 @@
 //! What a port node costs, on its own machine and on three core nodes.
 
-use std::ops::Range;
-
 use client::v1;
 
 use super::GROUPS;
 use super::results::{Limit, Scale};
-use super::setup::{Setup, rebalance, retry, start_node};
+use super::setup::Setup;
 use super::traffic::Traffic;
 use super::usage::{bytes, cost, idle_cpu};
 use crate::clients::administrator;
 use crate::cluster::{Cluster, NODES};
 use crate::error::BenchError;
+use crate::growth::{add_ports, retry};
 
-/// The code of the first port, where the playground's users work.
-const FIRST_PORT: u64 = 2404;
 /// The growth that still counts as none, since logs grow with time alone.
 const UNCHANGED: Limit = Limit::AtMost(1.1);
-
-async fn add_ports(cluster: &mut Cluster, numbers: Range<u64>) -> Result<(), BenchError> {
-    for number in numbers {
-        let code = (FIRST_PORT + number).to_string();
-        let flag = start_node(cluster, &["--port", code.as_str()]).await?;
-        rebalance(cluster, &[flag]).await?;
-    }
-    Ok(())
-}
 
 /// Grows the history tenfold, then sends inspections through the port.
 pub(super) async fn disk_and_cpu(setup: &Setup<'_>, results: &mut Scale) -> Result<(), BenchError> {
@@ -63,7 +51,7 @@ pub(super) async fn idle(setup: &Setup<'_>, results: &mut Scale) -> Result<(), B
     results.unit_cost("no port", "idle CPU ms per second, all core nodes", before.iter().sum());
     results.unit_cost("no port", "idle CPU ms per second, leader of all groups", before[0]);
     for (work, numbers) in [("first port", 0..1), ("each further port", 1..setup.args.scale.ports)] {
-        let count = (numbers.end - numbers.start) as f64;
+        let count = f64::from(numbers.end - numbers.start);
         add_ports(&mut cluster, numbers).await?;
         let after = idle_with_one_leader(setup, &cluster).await?;
         let added = Vec::from_iter(after.iter().zip(&before).take(NODES).map(|(now, then)| (now - then) / count));

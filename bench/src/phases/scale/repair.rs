@@ -6,11 +6,12 @@ use client::{Client, v1};
 
 use super::moves::judge;
 use super::results::{Limit, Scale};
-use super::setup::{Setup, rebalance, start_node};
+use super::setup::Setup;
 use super::traffic::Traffic;
 use crate::clients::administrator;
 use crate::cluster::NODES;
 use crate::error::BenchError;
+use crate::growth::{rebalance, start_node};
 
 const WORK: &str = "repair";
 /// Six replicas on five nodes, so one node holds every record.

@@ -1,20 +1,15 @@
-//! Starts, fills and grows the clusters of the phase.
+//! Starts and fills the clusters of the phase.
 
 use std::ops::Range;
 use std::path::Path;
-use std::time::{Duration, Instant};
-
-use serde::de::IgnoredAny;
 
 use crate::args::Args;
 use crate::cluster::{Cluster, Manner, NODES};
 use crate::error::BenchError;
+use crate::growth::{rebalance, retry};
 use crate::output::note;
 use crate::phases::lane::{crossing, load};
 use crate::settle::{INDEX_COMMIT_DELAY, settle};
-
-/// How long a preparing step is retried.
-const RETRY_MAX: Duration = Duration::from_secs(30);
 
 /// What all rows need.
 pub(super) struct Setup<'a> {
@@ -59,32 +54,5 @@ impl Setup<'_> {
         });
         load(cluster, &self.dir.join("scale.ndjson"), ("crossing load", source.as_str()), rows).await?.require_all()?;
         settle(cluster).await
-    }
-}
-
-/// Starts one more node and waits until it can be added. Returns the flag of `cluster rebalance` that adds it.
-pub(super) async fn start_node(cluster: &mut Cluster, site: &[&str]) -> Result<String, BenchError> {
-    let node = cluster.add_node(site).await?;
-    let flag = format!("--add={}={}", node.id, node.grpc);
-    let (cluster, dry_run) = (&*cluster, [flag.clone(), "--dry-run".to_string()]);
-    retry(|| rebalance(cluster, &dry_run)).await?;
-    Ok(flag)
-}
-
-/// Runs `cluster rebalance` to its end.
-pub(super) async fn rebalance(cluster: &Cluster, flags: &[String]) -> Result<(), BenchError> {
-    let mut arguments = vec!["cluster", "rebalance"];
-    arguments.extend(flags.iter().map(String::as_str));
-    cluster.run::<IgnoredAny>(&arguments).await.map(|_| ())
-}
-
-/// Repeats a preparing step until it succeeds. Measured requests are never repeated this way.
-pub(super) async fn retry<T, E, F: Future<Output = Result<T, E>>>(attempt: impl Fn() -> F) -> Result<T, E> {
-    let end = Instant::now() + RETRY_MAX;
-    loop {
-        match attempt().await {
-            Err(_) if Instant::now() < end => tokio::time::sleep(Duration::from_millis(300)).await,
-            last => return last,
-        }
     }
 }

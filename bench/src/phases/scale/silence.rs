@@ -8,9 +8,10 @@ use model::cluster::slots::SlotMap;
 
 use super::GROUPS;
 use super::results::{Limit, Scale};
-use super::setup::{Setup, retry};
+use super::setup::Setup;
 use super::traffic::lane_at;
 use crate::error::BenchError;
+use crate::growth::retry;
 use crate::phases::failover::{GROUP, leader, median_and_max, to_group};
 use crate::settle::settle;
 use crate::sys::{Signal, send};

@@ -8,13 +8,13 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, interval};
 
-use super::setup::retry;
 use crate::args::Args;
 use crate::clients::client_at;
 use crate::cluster::{Cluster, Node};
 use crate::error::BenchError;
+use crate::growth::retry;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, note};
+use crate::output::{figure, measuring, note};
 use crate::phases::lane::shuffled_calls;
 use crate::phases::overload::by_code;
 
@@ -139,6 +139,7 @@ impl Traffic {
         work: impl Future<Output = Result<(), BenchError>>,
     ) -> Result<Tally, BenchError> {
         note(format!("{name}: {} inspections a second", self.per_second));
+        let _window = measuring(name);
         let (begun, mut pace) = (Instant::now(), interval(Duration::from_secs(1) / self.per_second));
         let (mut work, mut passages) = (Box::pin(work), JoinSet::new());
         for _ in 0..most {

@@ -1,6 +1,5 @@
 //! The bytes and CPU time that each node uses. Every list is in the order of the cluster's nodes.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use client::v1;
@@ -12,7 +11,9 @@ use crate::clients::client_at;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::metrics::Scrape;
+use crate::output::measuring;
 use crate::process::cpu_seconds;
+use crate::room::file_bytes;
 use crate::settle::settle;
 
 const STORED: &str = "portcullis_group_stored_bytes";
@@ -52,7 +53,7 @@ pub(super) async fn bytes(cluster: &Cluster, cores: usize) -> Result<Vec<Bytes>,
         if scrape.sum(STORED) <= 0.0 {
             return Err(BenchError::Cluster(format!("node {} does not report {STORED}", node.id)));
         }
-        let mut held = Bytes { files: file_bytes(&cluster.data_dir(node))?, ..Bytes::default() };
+        let mut held = Bytes { files: file_bytes(&cluster.data_dir(node), &["log"])?, ..Bytes::default() };
         for ((group, size), (copy, _)) in scrape.by_group(STORED).zip(scrape.by_label(STORED, "copy")) {
             match (copy, group.split('-').next()) {
                 ("mirror", _) => held.mirrors += size,
@@ -66,15 +67,6 @@ pub(super) async fn bytes(cluster: &Cluster, cores: usize) -> Result<Vec<Bytes>,
     Ok(all)
 }
 
-/// File lengths, without the node's text log. Hard links count once, and preallocated space does not count.
-fn file_bytes(dir: &Path) -> Result<f64, BenchError> {
-    // The exit code is ignored: du fails when a file vanishes under it, and still prints the total.
-    let output = std::process::Command::new("du").args(["-sb", "--exclude=./log", "."]).current_dir(dir).output();
-    let output = output.map_err(|error| BenchError::path(dir, error))?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    text.split_whitespace().next().unwrap_or_default().parse::<f64>().map_err(|error| BenchError::read("du", error))
-}
-
 fn cpu_ms(cluster: &Cluster) -> Result<Vec<f64>, BenchError> {
     cluster.nodes().iter().map(|node| cpu_seconds(node.pid).map(|seconds| seconds * 1e3)).collect()
 }
@@ -82,6 +74,7 @@ fn cpu_ms(cluster: &Cluster) -> Result<Vec<f64>, BenchError> {
 /// CPU milliseconds per second, without requests.
 pub(super) async fn idle_cpu(cluster: &Cluster, time: Duration) -> Result<Vec<f64>, BenchError> {
     settle(cluster).await?;
+    let _window = measuring(&format!("idle-{}-nodes", cluster.nodes().len()));
     let (begun, before) = (Instant::now(), cpu_ms(cluster)?);
     tokio::time::sleep(time).await;
     let seconds = begun.elapsed().as_secs_f64();

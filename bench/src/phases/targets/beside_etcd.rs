@@ -5,12 +5,15 @@ use std::sync::Arc;
 use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs, P99Ms, PerSecond, Refused};
 use super::{Build, CLIENTS, Row};
 use crate::error::BenchError;
+use crate::kept::Recipe;
 use crate::phases::etcd::{Beside, Comparison, Work};
 use crate::settle::rest_after_writes;
 use crate::work::Supply;
 
 pub(super) async fn measure(build: &mut Build<'_>, supply: &Arc<Supply>) -> Result<(), BenchError> {
-    let (cluster, dir) = (build.cluster("targets-records").await?, build.dir.join(build.named("targets-etcd")));
+    // Writes make it grow, so it is never kept.
+    let cluster = build.store.start(&Recipe::new("etcd", "")).await?;
+    let dir = cluster.dir().join("etcd");
     let comparison = Comparison::start(&cluster, (&build.args.etcd, &dir), supply, CLIENTS).await?;
     rest_after_writes(&cluster).await?;
     for (row, work, name) in [(Row::Reads, Work::Read, "read"), (Row::Writes, Work::Write, "write")] {

@@ -6,33 +6,57 @@ use std::time::{Duration, Instant};
 use client::{Client, v1};
 use futures_util::future::join_all;
 
+use super::capacity::Search;
 use super::figures::Quantity::{Failed, NodeCpuMs, P50FromSendMs, P50Ms, P99Ms, PerSecond};
-use super::{Build, CLIENTS, Row};
+use super::{Build, CLIENTS, LONG, Row};
+use crate::args::Args;
 use crate::clients::client;
+use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::kept::Recipe;
 use crate::output::{figure, measuring, note};
 use crate::phases::lane::{LANES, at_rate, load_all, shuffled_calls};
 use crate::settle::{rest, rest_after_writes};
 
-/// Inspections a second.
-pub const CAPACITY_TARGET: u32 = 600;
 const LOW_RATE: u32 = 50;
 const P99_MAX_MS: f64 = 150.0;
 /// Length of the closed loop that finds the saturation rate.
 const SATURATE: Duration = Duration::from_secs(2);
+/// The search for the capacity starts at this share of that rate.
+const FIRST_GUESS: f64 = 0.85;
+
+/// The settings that a loaded border depends on.
+pub(super) fn border_of(args: &Args) -> String {
+    format!("border {}, crossings {}", args.border, args.crossings)
+}
+
+/// Loads the border of `--border`, and waits until the nodes are at rest.
+pub(super) async fn load_border(cluster: &Cluster, args: &Args) -> Result<(), BenchError> {
+    for loaded in load_all(cluster, cluster.dir(), args.small_border(), args.crossings).await? {
+        loaded.require_all()?;
+    }
+    rest_after_writes(cluster).await
+}
 
 pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
-    let (args, cluster) = (build.args, build.cluster("targets-border").await?);
-    load_all(&cluster, build.dir, args.small_border(), args.crossings).await?;
+    let (args, recipe) = (build.args, Recipe::new("border", border_of(build.args)));
+    let cluster = match build.store.resume::<()>(&recipe).await? {
+        Some((cluster, ())) => cluster,
+        None => {
+            let cluster = build.store.start(&recipe).await?;
+            load_border(&cluster, args).await?;
+            build.store.keep(&recipe, &cluster, &()).await?;
+            cluster
+        }
+    };
     let calls = shuffled_calls(args.small_border(), 1);
     let mut calls = calls.iter().cycle().cloned();
     let lanes = (0..LANES).map(|number| client(&cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    rest_after_writes(&cluster).await?;
+    rest(&cluster).await?;
     at_rate(&lanes, &mut calls, LOW_RATE, args.warm_up).await?;
     if build.wants(&[Row::Latency]) {
-        measuring(&build.named("latency"));
-        let before = cluster.cpu_seconds()?;
-        let rate = at_rate(&lanes, &mut calls, LOW_RATE, args.seconds).await?;
+        let (_window, before) = (measuring(&build.named("latency")), cluster.cpu_seconds()?);
+        let rate = at_rate(&lanes, &mut calls, LOW_RATE, LONG * args.seconds).await?;
         let values = [
             (P50Ms, rate.latency_ms.p50),
             (P50FromSendMs, rate.from_send_ms.p50),
@@ -45,55 +69,55 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     if !build.wants(&[Row::Capacity]) {
         return Ok(());
     }
-    measuring(&build.named("saturation"));
-    let (begun, before) = (Instant::now(), cluster.cpu_seconds()?);
-    let answered = saturate(&lanes, &mut calls).await;
-    let (saturation, cpu) = (answered / begun.elapsed().as_secs_f64(), cluster.cpu_seconds()? - before);
-    build.record("saturation", [(PerSecond, saturation), (NodeCpuMs, cpu * 1e3 / answered)])?;
-    for per_second in steps(saturation) {
+    let (window, before) = (measuring(&build.named("saturation")), cluster.cpu_seconds()?);
+    let Loops { answered, per_second, .. } = closed_loops(&lanes, &mut calls, CLIENTS, SATURATE).await;
+    drop(window);
+    let each = (cluster.cpu_seconds()? - before) * 1e3 / answered;
+    build.record("saturation", [(PerSecond, per_second), (NodeCpuMs, each)])?;
+
+    let (mut search, mut best_p99) = (Search::new(per_second * FIRST_GUESS), f64::NAN);
+    while let Some(per_second) = search.rate() {
         rest(&cluster).await?;
-        measuring(&build.named(&format!("capacity-{per_second}")));
+        let _window = measuring(&build.named(&format!("capacity-{per_second}")));
         let rate = at_rate(&lanes, &mut calls, per_second, args.seconds).await?;
-        if rate.errors == 0 && rate.latency_ms.p99 < P99_MAX_MS {
-            return build.record("capacity", [(PerSecond, f64::from(per_second)), (P99Ms, rate.latency_ms.p99)]);
-        }
         note(format!("{per_second} a second: p99 {} ms, {} failed", figure(rate.latency_ms.p99), rate.errors));
+        let has_passed = rate.errors == 0 && rate.latency_ms.p99 < P99_MAX_MS;
+        search.tried(per_second, has_passed);
+        if has_passed {
+            best_p99 = rate.latency_ms.p99;
+        }
     }
-    note("no rate that was tried meets the objective");
-    build.record("capacity", [(PerSecond, 0.0)])
+    build.record("capacity", [(PerSecond, f64::from(search.best())), (P99Ms, best_p99)])
 }
 
-/// Runs closed loops and counts their complete answers.
-async fn saturate(lanes: &[Client], calls: impl Iterator<Item = v1::InspectRequest>) -> f64 {
+/// What closed loops did.
+pub(super) struct Loops {
+    /// Complete answers.
+    pub answered: f64,
+    pub per_second: f64,
+    /// Errors, and answers that left something unchecked.
+    pub failed: f64,
+}
+
+/// Runs so many closed loops over some lanes.
+pub(super) async fn closed_loops(
+    lanes: &[Client],
+    calls: impl Iterator<Item = v1::InspectRequest>,
+    loops: u16,
+    time: Duration,
+) -> Loops {
     let (begun, calls) = (Instant::now(), RefCell::new(calls));
-    let next = || calls.borrow_mut().next().filter(|_| begun.elapsed() < SATURATE);
-    let loops = lanes.iter().cycle().take(CLIENTS.into()).map(async |lane| {
-        let mut answered = 0_u32;
+    let next = || calls.borrow_mut().next().filter(|_| begun.elapsed() < time);
+    let loops = lanes.iter().cycle().take(loops.into()).map(async |lane| {
+        let (mut sent, mut answered) = (0_u32, 0_u32);
         while let Some(call) = next() {
+            sent += 1;
             answered += u32::from(lane.inspect(call).await.is_ok_and(|answer| answer.unchecked.is_empty()));
         }
-        answered
+        (sent, answered)
     });
-    f64::from(join_all(loops).await.iter().sum::<u32>())
-}
-
-/// The rates to try, highest first. The target is one of them if it is in reach, so that coarse steps cannot miss it.
-fn steps(saturation: f64) -> Vec<u32> {
-    let mut rates = [0.9, 0.75, 0.55, 0.3].map(|share| ((saturation * share).round() as u32).max(1)).to_vec();
-    rates.extend((saturation >= f64::from(CAPACITY_TARGET)).then_some(CAPACITY_TARGET));
-    rates.sort_by_key(|rate| std::cmp::Reverse(*rate));
-    rates.dedup();
-    rates
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn steps_descend_and_include_a_reachable_target() {
-        assert_eq!(steps(1_000.0), [900, 750, 600, 550, 300]);
-        assert_eq!(steps(200.0), [180, 150, 110, 60]);
-        assert_eq!(steps(0.0), [1]);
-    }
+    let counts = join_all(loops).await;
+    let sent = f64::from(counts.iter().map(|count| count.0).sum::<u32>());
+    let answered = f64::from(counts.iter().map(|count| count.1).sum::<u32>());
+    Loops { answered, per_second: answered / begun.elapsed().as_secs_f64(), failed: sent - answered }
 }

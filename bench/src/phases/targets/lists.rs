@@ -1,156 +1,145 @@
-//! One cluster whose list grows by a file at a time: imports, screens and memory at each size.
-//!
-//! The import time of a size is the sum over its files.
+//! Imports, screens and memory, with a cluster for each length of the list.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures_util::future::{join_all, try_join_all};
+use futures_util::future::join_all;
 use generator::{Config, Population};
 use tokio::time::sleep;
 
 use super::figures::Quantity::*;
 use super::{Build, CLIENTS, Row};
+use crate::args::Args;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::kept::Recipe;
 use crate::load;
-use crate::metrics::Scrape;
 use crate::output::{measuring, note};
-use crate::phases::import::Summary;
+use crate::phases::import::{self, Summary};
 use crate::phases::memory;
-use crate::settle::{rest, rest_after_writes};
+use crate::settle::{rest, rest_after_writes, until_indexed};
 use crate::work::{Kind, Supply};
 
-/// Larger lists are not imported a second time.
-const REIMPORT_MAX: u32 = 100_000;
 /// Queries right after an import.
 const PROBES: u32 = 12;
 const PROBE_DEADLINE: Duration = Duration::from_secs(2);
-/// Between two probes, and between two looks at the indexes.
+/// Between two probes.
 const INTERVAL: Duration = Duration::from_millis(200);
-const INDEXED: &str = "portcullis_index_records";
-/// The longest wait for an index that does not grow.
-const STALL_MAX: Duration = Duration::from_secs(120);
 
-/// A file of further entries, and the travellers of the list that ends with it.
-struct Part {
-    entries: Range<u32>,
-    file: String,
-    supply: Arc<Supply>,
+/// A generated list, and its travellers.
+pub(super) struct List {
+    size: u32,
+    file: PathBuf,
+    pub supply: Arc<Supply>,
 }
 
-/// Generates each part once for both builds.
+impl List {
+    pub async fn import(&self, cluster: &Cluster) -> Result<Summary, BenchError> {
+        import::as_source(cluster, &format!("list-{}", self.size), &self.file).await
+    }
+}
+
+/// Generates each list once for both builds.
 pub(super) struct Lists<'a> {
     population: &'a Population,
-    parts: BTreeMap<u32, Arc<Part>>,
+    dir: &'a Path,
+    args: &'a Args,
+    made: BTreeMap<u32, Arc<List>>,
 }
 
 impl<'a> Lists<'a> {
-    pub(super) fn new(population: &'a Population) -> Self {
-        Self { population, parts: BTreeMap::new() }
+    pub fn new(population: &'a Population, dir: &'a Path, args: &'a Args) -> Self {
+        Self { population, dir, args, made: BTreeMap::new() }
     }
 
-    fn part(&mut self, build: &Build<'_>, entries: Range<u32>) -> Result<Arc<Part>, BenchError> {
-        let size = entries.end;
-        if let Some(part) = self.parts.get(&size) {
-            return Ok(part.clone());
+    pub fn of(&mut self, size: u32) -> Result<Arc<List>, BenchError> {
+        if let Some(list) = self.made.get(&size) {
+            return Ok(list.clone());
         }
-        note(format!("generating the list up to {size}"));
-        let config = Config { seed: build.args.seed, people: size as usize };
-        let file = build.dir.join(format!("list-{size}.csv"));
-        self.population.write_list(&file, config.seed, entries.start as usize..config.people)?;
+        note(format!("generating a list of {size}"));
+        let config = Config { seed: self.args.seed, people: size as usize };
+        let file = self.dir.join(format!("list-{size}.csv"));
+        self.population.write_list(&file, config.seed, 0..config.people)?;
         let supply = Supply::new(&config, self.population);
-        let supply = Arc::new(if build.args.targets.spread { supply.spread_over(CLIENTS) } else { supply });
-        let part = Arc::new(Part { entries, file: file.display().to_string(), supply });
-        self.parts.insert(size, part.clone());
-        Ok(part)
+        let supply = Arc::new(if self.args.targets.spread { supply.spread_over(CLIENTS) } else { supply });
+        let list = Arc::new(List { size, file, supply });
+        self.made.insert(size, list.clone());
+        Ok(list)
     }
+}
 
-    /// A failed import ends it, because the later sizes would be wrong.
-    pub(super) async fn measure(&mut self, build: &mut Build<'_>) -> Result<(), BenchError> {
-        let sizes: BTreeSet<u32> =
-            build.args.targets.sizes.iter().copied().filter(|it| *it <= build.size_max).collect();
-        let (cluster, mut held) = (build.cluster("targets-lists").await?, 0);
-        for size in sizes {
-            let part = self.part(build, held..size)?;
-            import(build, &cluster, &part, ("import", |summary| summary.created)).await?;
-            let result = after_import(build, &cluster, &part).await;
-            build.survive(&format!("indexing-{size}"), result)?;
-            if build.wants(&[Row::Screens]) {
-                let result = screens(build, &cluster, &part).await;
-                build.survive(&format!("screens-{size}"), result)?;
-            }
-            if build.wants(&[Row::Reimport]) && size <= REIMPORT_MAX {
-                let result = import(build, &cluster, &part, ("reimport", |summary| summary.unchanged)).await;
-                build.survive(&format!("reimport-{size}"), result)?;
-            }
-            held = size;
-        }
-        Ok(())
+pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, size: u32) -> Result<(), BenchError> {
+    let (list, recipe) = (lists.of(size)?, Recipe::new(format!("list-{size}"), format!("list {size}")));
+    let cluster = match build.wants_at(Row::Import, size) {
+        true => imported(build, &recipe, &list).await?,
+        false => with_list(build, &recipe, &list).await?,
+    };
+    if build.wants_at(Row::Screens, size) {
+        rest_after_writes(&cluster).await?;
+        let result = screens(build, &cluster, &list).await;
+        build.survive(&format!("screens-{size}"), result)?;
     }
+    if build.wants_at(Row::Reimport, size) {
+        timed_import(build, &cluster, &list, ("reimport", |summary| summary.unchanged)).await?;
+    }
+    Ok(())
+}
+
+/// A cluster that has the list in its indexes: a prepared one, or a new one that is then kept.
+pub(super) async fn with_list(build: &mut Build<'_>, recipe: &Recipe, list: &List) -> Result<Cluster, BenchError> {
+    if let Some((cluster, ())) = build.store.resume::<()>(recipe).await? {
+        until_indexed(&cluster, list.size).await?;
+        return Ok(cluster);
+    }
+    let cluster = imported(build, recipe, list).await?;
+    build.store.keep(recipe, &cluster, &()).await?;
+    Ok(cluster)
+}
+
+/// A new cluster, whose import is timed.
+async fn imported(build: &mut Build<'_>, recipe: &Recipe, list: &List) -> Result<Cluster, BenchError> {
+    let cluster = build.store.start(recipe).await?;
+    timed_import(build, &cluster, list, ("import", |summary| summary.created)).await?;
+    after_import(build, &cluster, list).await?;
+    Ok(cluster)
 }
 
 /// Times the whole command. `counted` must account for every entry of the file.
-async fn import(
+async fn timed_import(
     build: &mut Build<'_>,
     cluster: &Cluster,
-    Part { entries, file, .. }: &Part,
+    list: &List,
     (kind, counted): (&str, fn(&Summary) -> u64),
 ) -> Result<(), BenchError> {
-    let (work, source) = (format!("{kind}-{}", entries.end), format!("list-{}", entries.end));
+    let work = format!("{kind}-{}", list.size);
     rest(cluster).await?;
-    measuring(&build.named(&work));
-    let (begun, before) = (Instant::now(), cluster.cpu_seconds()?);
-    let summary: Summary = cluster.run(&["import", "--format", "csv", "--source", &source, file]).await?;
+    let (_window, begun, before) = (measuring(&build.named(&work)), Instant::now(), cluster.cpu_seconds()?);
+    let summary = list.import(cluster).await?;
     let (seconds, cpu) = (begun.elapsed().as_secs_f64(), cluster.cpu_seconds()? - before);
-    if counted(&summary) != entries.len() as u64 {
-        return Err(BenchError::read(work, format!("{} entries gave {summary:?}", entries.len())));
+    if counted(&summary) != u64::from(list.size) {
+        return Err(BenchError::read(work, format!("{} entries gave {summary:?}", list.size)));
     }
-    let earlier = match entries.start {
-        0 => Some(0.0),
-        held => build.figures.get(&format!("{kind}-{held}"), Seconds),
-    };
-    let total = earlier.map(|earlier| (Seconds, earlier + seconds));
-    build.record(&work, total.into_iter().chain([(NodeCpuMs, cpu * 1e3 / entries.len() as f64)]))
+    build.record(&work, [(Seconds, seconds), (NodeCpuMs, cpu * 1e3 / f64::from(list.size))])
 }
 
 /// Each probe asks one node only, so that failover cannot hide a partial answer.
-async fn after_import(build: &mut Build<'_>, cluster: &Cluster, part: &Part) -> Result<(), BenchError> {
-    let (nodes, work) = (client(cluster, 0)?.per_endpoint(PROBE_DEADLINE), format!("import-{}", part.entries.end));
+async fn after_import(build: &mut Build<'_>, cluster: &Cluster, list: &List) -> Result<(), BenchError> {
+    let (nodes, work) = (client(cluster, 0)?.per_endpoint(PROBE_DEADLINE), format!("import-{}", list.size));
     let probes = (0..PROBES).zip(nodes.iter().cycle()).map(async |(turn, node)| {
         sleep(INTERVAL * turn).await;
-        part.supply.operation(Kind::Local, 0, turn as usize).run(node).await
+        list.supply.operation(Kind::Local, 0, turn as usize).run(node).await
     });
-    let (answers, indexed) = tokio::join!(join_all(probes), until_indexed(cluster, part.entries.end));
-    let partial = answers.iter().filter(|answer| answer.is_err()).count();
-    build.record(&work, [(PartialPercent, partial as f64 * 100.0 / f64::from(PROBES))])?;
-    build.record(&work, [(SecondsUntilIndexed, indexed?)])
+    let (answers, indexed) = tokio::join!(join_all(probes), until_indexed(cluster, list.size));
+    let partial = answers.iter().filter(|answer| answer.is_err()).count() as f64 * 100.0 / f64::from(PROBES);
+    build.record(&work, [(PartialPercent, partial), (SecondsUntilIndexed, indexed?)])
 }
 
-/// Seconds until every node's indexes hold so many records.
-async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> {
-    let (begun, mut grown, mut seen) = (Instant::now(), Instant::now(), 0);
-    while grown.elapsed() < STALL_MAX {
-        let scrapes = try_join_all(cluster.nodes().iter().map(|node| Scrape::with_prefix(&node.http, INDEXED))).await?;
-        let least = scrapes.iter().map(|scrape| scrape.sum(INDEXED) as u32).min().unwrap_or(0);
-        if least >= size {
-            return Ok(begun.elapsed().as_secs_f64());
-        }
-        if least > seen {
-            (grown, seen) = (Instant::now(), least);
-        }
-        sleep(INTERVAL).await;
-    }
-    Err(BenchError::Cluster(format!("an index stays at {seen} of {size} records")))
-}
-
-async fn screens(build: &mut Build<'_>, cluster: &Cluster, part: &Part) -> Result<(), BenchError> {
-    let (work, times) = (format!("screens-{}", part.entries.end), build.args.times());
-    rest_after_writes(cluster).await?;
-    let load = load::measure_as(&build.named(&work), cluster, &part.supply, Kind::Local, CLIENTS, times).await?;
+async fn screens(build: &mut Build<'_>, cluster: &Cluster, list: &List) -> Result<(), BenchError> {
+    let (work, times) = (format!("screens-{}", list.size), build.args.times());
+    let load = load::measure_as(&build.named(&work), cluster, &list.supply, Kind::Local, CLIENTS, times).await?;
     for (code, (count, example)) in &load.error_kinds {
         note(format!("{count} errors `{code}`, such as: {example}"));
     }
@@ -169,5 +158,5 @@ async fn screens(build: &mut Build<'_>, cluster: &Cluster, part: &Part) -> Resul
     build.record(&work, values.into_iter().filter_map(|(quantity, value)| Some((quantity, value?))))?;
     let resident = load.bounds.nodes.iter().map(|node| node.resident_mb).fold(0.0, f64::max);
     let peak = memory::of(cluster, &work)?.iter().map(|node| node.peak_mb).fold(0.0, f64::max);
-    build.record(&format!("memory-{}", part.entries.end), [(ResidentMb, resident), (PeakMb, peak)])
+    build.record(&format!("memory-{}", list.size), [(ResidentMb, resident), (PeakMb, peak)])
 }

@@ -1,67 +1,44 @@
-//! `targets`: the performance targets, each with its result, for this build and optionally an earlier one.
+//! `targets`: the ten performance goals, each with this build's result and a baseline build's.
+//!
+//! Only one cluster runs at a time, because an idle one would take CPU from the other. A machine's speed drifts, so each
+//! workload runs on one build right after the other.
 
 mod beside_etcd;
+mod capacity;
 mod figures;
+mod flags;
+mod goals;
+mod groups;
 mod inspections;
 mod lists;
+mod matching;
+mod ports;
+mod saved;
+mod users;
 mod verdicts;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use generator::Population;
 use serde::Serialize;
 
 use crate::args::Args;
-use crate::cluster::{Cluster, Manner};
 use crate::error::BenchError;
+use crate::kept::Store;
 use crate::output::{Output, figure, note};
-use crate::run::RECORDS_GROUPS;
 use crate::work::Supply;
 use figures::{Figures, Quantity};
+use flags::Row;
+pub use flags::TargetFlags;
 use lists::Lists;
+use saved::Saved;
 use verdicts::Verdict;
 
 /// Clients of each closed loop.
 const CLIENTS: u16 = 64;
-
-/// A part of the table.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum Row {
-    Screens,
-    Import,
-    Reimport,
-    Latency,
-    Capacity,
-    Reads,
-    Writes,
-}
-
-/// The flags of this phase.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Phase targets")]
-pub struct TargetFlags {
-    /// What to measure. Latency and capacity are those of inspections; screens include the import and memory.
-    #[arg(long, value_enum, value_delimiter = ',')]
-    #[arg(default_value = "screens,import,reimport,latency,capacity,reads,writes")]
-    rows: Vec<Row>,
-    /// Sizes that one cluster's list grows to, by one more file each.
-    #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "10000,100000,1000000")]
-    #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
-    sizes: Vec<u32>,
-    /// Directory with portcullis and portcullis-node of an earlier build, which is measured too.
-    #[arg(long, value_name = "DIR")]
-    baseline: Option<PathBuf>,
-    /// The largest size for the baseline.
-    #[arg(long, value_name = "N", requires = "baseline")]
-    baseline_max: Option<u32>,
-    /// What to measure of the baseline; as --rows if left out.
-    #[arg(long, value_enum, value_delimiter = ',', value_name = "ROWS", requires = "baseline")]
-    baseline_rows: Option<Vec<Row>>,
-    /// Spread the clients over all travellers. Otherwise they follow each other, as in the phase local, which favours caches.
-    #[arg(long)]
-    spread: bool,
-}
+/// Windows of light or no load are so many times `--seconds`. They cost little, and a short one gives a poor figure.
+const LONG: u64 = 3;
 
 /// What was measured.
 #[derive(Debug, Serialize)]
@@ -69,25 +46,38 @@ pub struct Targets {
     verdicts: Vec<Verdict>,
     current: Figures,
     baseline: Figures,
+    /// Where the baseline's figures come from, if not from this run.
+    baseline_from: Option<String>,
 }
 
 impl Targets {
-    /// Failed requests and measurements of this build. A missed target is not an error.
+    /// Failed requests and measurements of this build. A missed figure is not an error.
     pub fn errors(&self) -> u64 {
         self.current.errors()
     }
 }
 
+/// The rows that are measured together.
+#[derive(Debug, Clone, Copy)]
+enum Workload {
+    List(u32),
+    Match,
+    Inspections,
+    Users,
+    Etcd,
+    Groups,
+    Ports,
+}
+
 /// The programs under measurement, and their figures so far.
 struct Build<'a> {
     args: &'a Args,
-    /// Starts the names of its directories, figures and timed windows.
+    /// Starts the names of its timed windows.
     prefix: &'static str,
-    program: PathBuf,
-    dir: &'a Path,
+    store: Store<'a>,
     rows: &'a [Row],
     size_max: u32,
-    figures: &'a mut Figures,
+    figures: Figures,
 }
 
 impl Build<'_> {
@@ -95,14 +85,25 @@ impl Build<'_> {
         any.iter().any(|row| self.rows.contains(row))
     }
 
-    fn named(&self, name: &str) -> String {
-        format!("{}{name}", self.prefix)
+    /// Whether a row is measured with a list of this size.
+    fn wants_at(&self, row: Row, size: u32) -> bool {
+        self.wants(&[row]) && size <= self.size_max && self.args.targets.sizes_of(row).contains(&size)
     }
 
-    async fn cluster(&self, name: &str) -> Result<Cluster, BenchError> {
-        let dir = self.dir.join(self.named(name));
-        note(format!("starting a cluster in {}", dir.display()));
-        Cluster::start(&self.program, &dir, RECORDS_GROUPS, Manner::Playground).await
+    fn has(&self, workload: Workload) -> bool {
+        match workload {
+            Workload::List(size) => Row::OF_LISTS.iter().any(|row| self.wants_at(*row, size)),
+            Workload::Match => self.wants(&[Row::Match]),
+            Workload::Inspections => self.wants(&[Row::Latency, Row::Capacity]),
+            Workload::Users => self.wants(&[Row::Users]),
+            Workload::Etcd => self.wants(&[Row::Reads, Row::Writes]),
+            Workload::Groups => self.wants(&[Row::Groups]),
+            Workload::Ports => self.wants(&[Row::Ports]),
+        }
+    }
+
+    fn named(&self, name: &str) -> String {
+        format!("{}{name}", self.prefix)
     }
 
     /// Keeps figures and prints them at once.
@@ -127,41 +128,79 @@ impl Build<'_> {
             }
         }
     }
+
+    async fn measure(
+        &mut self,
+        workload: Workload,
+        lists: &mut Lists<'_>,
+        supply: &Arc<Supply>,
+    ) -> Result<(), BenchError> {
+        let result = match workload {
+            Workload::List(size) => Box::pin(lists::measure(self, lists, size)).await,
+            Workload::Match => Box::pin(matching::measure(self, lists)).await,
+            Workload::Inspections => Box::pin(inspections::measure(self)).await,
+            Workload::Users => Box::pin(users::measure(self, lists, supply)).await,
+            Workload::Etcd => Box::pin(beside_etcd::measure(self, supply)).await,
+            Workload::Groups => Box::pin(groups::measure(self)).await,
+            Workload::Ports => Box::pin(ports::measure(self)).await,
+        };
+        self.survive(&format!("{workload:?}").to_lowercase(), result)
+    }
 }
 
-/// Measures each workload on one build right after the other, since a machine's speed drifts.
+/// Generated files go to `files`, and clusters to `clusters`.
 pub async fn measure(
-    (program, dir): (&Path, &Path),
+    program: &Path,
+    (files, clusters): (&Path, &Path),
     (population, supply): (&Population, &Arc<Supply>),
     args: &Args,
 ) -> Result<Targets, BenchError> {
-    let (flags, mut current, mut baseline) = (&args.targets, Figures::default(), Figures::default());
-    let (program, rows) = (program.to_path_buf(), &flags.rows[..]);
-    let mut builds = vec![Build { args, prefix: "", program, dir, rows, size_max: u32::MAX, figures: &mut current }];
-    if let Some(earlier) = &flags.baseline {
-        let program = earlier.join("portcullis");
-        let program = program.canonicalize().map_err(|error| BenchError::path(&program, error))?;
-        let (rows, size_max) = (flags.baseline_rows.as_deref().unwrap_or(rows), flags.baseline_max.unwrap_or(u32::MAX));
-        builds.insert(0, Build { args, prefix: "baseline-", program, dir, rows, size_max, figures: &mut baseline });
+    let flags = &args.targets;
+    let earlier = flags.saved_baseline.as_deref().map(|file| Saved::read(file, args)).transpose()?;
+    let mut saving = flags.save_baseline.as_deref().map(|file| Saved::open(file, args)).transpose()?;
+    let (store, figures) = (Store::new(args, program, clusters.join("targets")), Figures::default());
+    let mut current = Build { args, prefix: "", store, rows: &flags.rows, size_max: u32::MAX, figures };
+    let mut baseline = flags.baseline_program()?.map(|program| Build {
+        args,
+        prefix: "baseline-",
+        store: Store::new(args, &program, clusters.join("targets-baseline")),
+        rows: flags.baseline_rows.as_deref().unwrap_or(&flags.rows),
+        size_max: flags.baseline_max.unwrap_or(u32::MAX),
+        figures: Figures::default(),
+    });
+    let mut lists = Lists::new(population, files, args);
+    let others =
+        [Workload::Match, Workload::Inspections, Workload::Users, Workload::Etcd, Workload::Groups, Workload::Ports];
+    // The longest lists come last, since they are the likeliest not to fit on the disk.
+    for workload in others.into_iter().chain(flags.all_sizes().into_iter().map(Workload::List)) {
+        let mut builds = Vec::from_iter(baseline.iter_mut().chain([&mut current]).filter(|it| it.has(workload)));
+        for round in 1..=flags.rounds {
+            for build in &mut builds {
+                build.measure(workload, &mut lists, supply).await?;
+                if round == flags.rounds {
+                    build.store.clear()?;
+                }
+            }
+            // So that a steady drift favours neither.
+            builds.reverse();
+        }
+        if let (Some(saved), Some(baseline)) = (&mut saving, &baseline) {
+            saved.update(&baseline.figures)?;
+        }
     }
-    for build in builds.iter_mut().filter(|build| build.wants(&[Row::Reads, Row::Writes])) {
-        let result = beside_etcd::measure(build, supply).await;
-        build.survive("etcd", result)?;
-    }
-    for build in builds.iter_mut().filter(|build| build.wants(&[Row::Latency, Row::Capacity])) {
-        let result = inspections::measure(build).await;
-        build.survive("inspections", result)?;
-    }
-    let mut lists = Lists::new(population);
-    for build in builds.iter_mut().filter(|build| build.wants(&[Row::Screens, Row::Import, Row::Reimport])) {
-        let result = lists.measure(build).await;
-        build.survive("lists", result)?;
-    }
-    Ok(Targets { verdicts: verdicts::judge(&current, &baseline), current, baseline })
+    let (baseline, baseline_from) = match earlier {
+        Some(saved) => {
+            let origin = saved.origin();
+            (saved.figures, Some(origin))
+        }
+        None => (baseline.map(|build| build.figures).unwrap_or_default(), None),
+    };
+    let verdicts = verdicts::judge(&current.figures, &baseline);
+    Ok(Targets { verdicts, current: current.figures, baseline, baseline_from })
 }
 
-/// All figures, then the targets, then what could not be measured.
-pub fn to_text(Targets { verdicts, current, baseline }: &Targets) -> String {
-    let tables = [current.to_text(baseline), verdicts::to_text(verdicts)];
+/// All figures, then the table, then what could not be measured.
+pub fn to_text(Targets { verdicts, current, baseline, baseline_from }: &Targets) -> String {
+    let tables = [current.to_text(baseline), verdicts::to_text(verdicts, baseline_from.as_deref())];
     [&tables[..], &baseline.failures[..], &current.failures[..]].concat().join("\n")
 }

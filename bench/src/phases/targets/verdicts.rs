@@ -1,124 +1,154 @@
-//! The nine targets, and whether a build's figures meet them.
+//! Judges a build's figures by the goals, and prints the table.
 
 use serde::Serialize;
 
 use super::figures::Figures;
-use super::figures::Quantity::{self, EtcdPerSecond, Failed, P50Ms, PerSecond, Refused, ResidentMb, Seconds};
-use super::inspections::CAPACITY_TARGET;
-use crate::output::{figure, figure_or_none, table};
+use super::figures::Quantity::{self, Failed, Refused};
+use super::goals::{Goal, Part, ROWS};
+use crate::output::{figure_or_none, table};
 
-/// Screens a second and megabytes on two 2 GHz cores when the targets were set. They stand in for a missing baseline.
-const RECORDED_SCREENS: f64 = 612.0;
-const RECORDED_MB: f64 = 1_500.0;
+const TARGET_MET: &str = "target met";
+const REQUIRED_MET: &str = "required met";
 
-/// A workload and one of its quantities.
-type Key = (&'static str, Quantity);
-
-#[derive(Debug, Clone, Copy, Serialize)]
-#[serde(rename_all = "snake_case")]
-enum Target {
-    AtLeast(f64),
-    AtMost(f64),
-}
-
-/// A row of the table.
+/// A row of the table. Each list has one entry for each of its figures.
 #[derive(Debug, Serialize)]
 pub struct Verdict {
     work: &'static str,
-    baseline: Option<f64>,
-    result: Option<f64>,
-    target: Target,
+    baseline: Vec<Option<f64>>,
+    result: Vec<Option<f64>>,
+    ratio: Vec<Option<f64>>,
+    required: Vec<Option<String>>,
+    target: Vec<String>,
     verdict: &'static str,
+    /// Failed requests make a baseline's figure worse than its work was.
+    baseline_had_failures: bool,
 }
 
-/// A row is met only if none of its requests failed, and beside etcd only if none was refused.
+fn quotient(dividend: Option<f64>, divisor: Option<f64>) -> Option<f64> {
+    Some(dividend? / divisor?).filter(|value| value.is_finite())
+}
+
+fn value(figures: &Figures, part: &Part) -> Option<f64> {
+    let divisor = part.divisor.map_or(Some(1.0), |(work, quantity)| figures.get(work, quantity));
+    quotient(figures.get(part.key.0, part.key.1), divisor)
+}
+
+/// Whether any workload of a row counted such requests.
+fn counted(figures: &Figures, parts: &[Part], quantity: Quantity) -> bool {
+    let mut keys = parts.iter().flat_map(|part| part.divisor.into_iter().chain([part.key]));
+    keys.any(|(work, _)| figures.get(work, quantity).is_some_and(|count| count > 0.0))
+}
+
+/// One miss decides. Otherwise None if a figure is missing.
+fn all(each: Vec<Option<bool>>) -> Option<bool> {
+    if each.contains(&Some(false)) { Some(false) } else { each.iter().all(Option::is_some).then_some(true) }
+}
+
+fn row(work: &'static str, parts: &[Part], current: &Figures, earlier: &Figures) -> Verdict {
+    let baseline = Vec::from_iter(parts.iter().map(|part| value(earlier, part)));
+    let result = Vec::from_iter(parts.iter().map(|part| value(current, part)));
+    let ratio = Vec::from_iter(result.iter().zip(&baseline).map(|(new, old)| quotient(*new, *old)));
+    let holds = |goal: fn(&Part) -> Option<Goal>| {
+        all(parts.iter().enumerate().filter_map(|(at, part)| Some(goal(part)?.holds(result[at], ratio[at]))).collect())
+    };
+    let verdict = match (holds(|part| part.required), holds(|part| Some(part.target))) {
+        _ if result.iter().all(Option::is_none) => "not measured",
+        _ if counted(current, parts, Failed) => "MISSED: failures",
+        _ if counted(current, parts, Refused) => "target missed: refusals",
+        (Some(false), _) => "MISSED",
+        _ if result.contains(&None) => "partly measured",
+        (None, _) => "no baseline",
+        (Some(true), Some(true)) => TARGET_MET,
+        _ if parts.iter().all(|part| part.required.is_none()) => "target missed",
+        _ => REQUIRED_MET,
+    };
+    let required = parts.iter().map(|part| part.required.map(Goal::text)).collect();
+    let target = parts.iter().map(|part| part.target.text()).collect();
+    let baseline_had_failures = counted(earlier, parts, Failed);
+    Verdict { work, baseline, result, ratio, required, target, verdict, baseline_had_failures }
+}
+
+/// A row holds only if none of its requests failed, and beside etcd only if none was refused.
 pub fn judge(current: &Figures, baseline: &Figures) -> Vec<Verdict> {
-    use Target::{AtLeast, AtMost};
-    let row = |work: &'static str, key: Key, divisor: Option<Key>, target: Target| {
-        let value = |figures: &Figures| {
-            let divisor = divisor.map_or(Some(1.0), |(work, quantity)| figures.get(work, quantity))?;
-            Some(figures.get(key.0, key.1)? / divisor).filter(|value| value.is_finite())
-        };
-        let any = |quantity: Quantity| {
-            divisor.into_iter().chain([key]).any(|(work, _)| current.get(work, quantity).is_some_and(|it| it > 0.0))
-        };
-        let verdict = match (value(current), target) {
-            (None, _) => "not measured",
-            _ if any(Failed) => "missed: failures",
-            _ if any(Refused) => "missed: refusals",
-            (Some(result), AtLeast(least)) if result >= least => "met",
-            (Some(result), AtMost(most)) if result <= most => "met",
-            _ => "missed",
-        };
-        Verdict { work, baseline: value(baseline), result: value(current), target, verdict }
-    };
-    let (small, memory) = (("screens-10000", PerSecond), ("memory-1000000", ResidentMb));
-    let screens_before = baseline.get(small.0, small.1).unwrap_or(RECORDED_SCREENS);
-    let memory_before = baseline.get(memory.0, memory.1).unwrap_or(RECORDED_MB);
-    let capacity = AtLeast(CAPACITY_TARGET.into());
-    vec![
-        row("screens a second, 64 clients, 10,000 lookouts", small, None, AtLeast(3.0 * screens_before)),
-        row("at 100,000, as a share of that", ("screens-100000", PerSecond), Some(small), AtLeast(0.7)),
-        row("at 1,000,000, as a share of that", ("screens-1000000", PerSecond), Some(small), AtLeast(0.4)),
-        row("primary inspection at 50 a second, p50 ms", ("latency", P50Ms), None, AtMost(5.0)),
-        row("inspections a second with p99 under 150 ms", ("capacity", PerSecond), None, capacity),
-        row(
-            "durable writes beside etcd, 64 clients",
-            ("write", PerSecond),
-            Some(("write", EtcdPerSecond)),
-            AtLeast(0.5),
-        ),
-        row("audited reads beside etcd, 64 clients", ("read", PerSecond), Some(("read", EtcdPerSecond)), AtLeast(0.5)),
-        row("import of 100,000 lookouts, seconds", ("import-100000", Seconds), None, AtMost(15.0)),
-        row("memory of a node at a million lookouts, MB", memory, None, AtMost(memory_before)),
-    ]
+    ROWS.into_iter().map(|(work, parts)| row(work, parts, current, baseline)).collect()
 }
 
-/// The table.
-pub fn to_text(verdicts: &[Verdict]) -> String {
-    let row = |it: &Verdict| {
-        let target = match it.target {
-            Target::AtLeast(least) => format!("at least {}", figure(least)),
-            Target::AtMost(most) => format!("at most {}", figure(most)),
-        };
-        [it.work.to_string(), figure_or_none(it.baseline), figure_or_none(it.result), target, it.verdict.to_string()]
+/// The table. `baseline_from` names the other run that the baseline's figures are from.
+pub fn to_text(verdicts: &[Verdict], baseline_from: Option<&str>) -> String {
+    let joined = |values: &[Option<f64>]| Vec::from_iter(values.iter().copied().map(figure_or_none)).join("; ");
+    let marked = |values: &[Option<f64>]| {
+        let is_saved = baseline_from.is_some() && values.iter().any(Option::is_some);
+        joined(values) + if is_saved { "*" } else { "" }
     };
-    let rows: Vec<_> = verdicts.iter().map(row).collect();
-    format!(
-        "{}\nThe first target is three times the baseline, and the last is the baseline. Where that was not measured,\n\
-         {RECORDED_SCREENS} a second and {RECORDED_MB} MB stand in, as recorded on two 2 GHz cores.",
-        table("Targets", ["work", "baseline", "result", "target", "verdict"], &rows)
-    )
+    let cells = |it: &Verdict| {
+        let required = Vec::from_iter(it.required.iter().map(|goal| goal.as_deref().unwrap_or("-"))).join("; ");
+        let (baseline, result, ratio) = (marked(&it.baseline), joined(&it.result), marked(&it.ratio));
+        [it.work.to_string(), baseline, result, ratio, required, it.target.join("; "), it.verdict.to_string()]
+    };
+    let head = ["work", "baseline", "result", "ratio", "required", "target", "verdict"];
+    let rows = Vec::from_iter(verdicts.iter().map(cells));
+    let required = Vec::from_iter(verdicts.iter().filter(|it| it.required.iter().any(Option::is_some)));
+    let met = required.iter().filter(|it| [TARGET_MET, REQUIRED_MET].contains(&it.verdict)).count();
+    let mut lines = vec![
+        table("Targets (x: a bound on the ratio)", head, &rows),
+        format!("{met} of {} required figures hold.", required.len()),
+    ];
+    lines.extend(baseline_from.map(|from| {
+        format!("* The baseline is from ANOTHER RUN ({from}). Machines drift, so confirm these ratios with --baseline.")
+    }));
+    let flawed = verdicts.iter().filter(|it| it.baseline_had_failures);
+    lines.extend(flawed.map(|it| format!("Requests of the baseline failed in: {}.", it.work)));
+    lines.join("\n")
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::figures::Quantity::*;
     use super::*;
 
-    #[test]
-    fn a_target_is_met_only_by_a_measured_result_without_failures() {
-        let (mut current, mut baseline) = (Figures::default(), Figures::default());
-        for (work, quantity, value) in [
-            ("screens-10000", PerSecond, 1_000.0),
-            ("screens-100000", PerSecond, 750.0),
-            ("screens-1000000", PerSecond, 390.0),
-            ("latency", P50Ms, 1.0),
-            ("latency", Failed, 2.0),
-            ("write", PerSecond, 900.0),
-            ("write", EtcdPerSecond, 0.0),
-            ("read", PerSecond, 900.0),
-            ("read", EtcdPerSecond, 1_000.0),
-            ("read", Refused, 1.0),
-            ("import-100000", Seconds, 15.0),
-            ("memory-1000000", ResidentMb, 1_501.0),
-        ] {
-            current.add(work, quantity, value);
+    fn figures(all: &[(&str, Quantity, f64)]) -> Figures {
+        let mut figures = Figures::default();
+        for (work, quantity, value) in all {
+            figures.add(work, *quantity, *value);
         }
-        assert_eq!(judge(&current, &baseline)[0].verdict, "missed");
-        baseline.add("screens-10000", PerSecond, 300.0);
-        let verdicts: Vec<_> = judge(&current, &baseline).iter().map(|it| it.verdict).collect();
-        assert_eq!(verdicts[..5], ["met", "met", "missed", "missed: failures", "not measured"]);
-        assert_eq!(verdicts[5..], ["not measured", "missed: refusals", "met", "missed"]);
-        assert_eq!(current.errors(), 2);
+        figures
+    }
+
+    #[test]
+    fn a_row_holds_only_by_measured_results_without_failures() {
+        let current = figures(&[
+            ("screens-10000", PerSecond, 1_700.0),
+            ("screens-1000000", PerSecond, 500.0),
+            ("match", ServerCpuMs, 1.0),
+            ("latency", P50Ms, 3.0),
+            ("latency", P99Ms, 16.0),
+            ("capacity", PerSecond, 2_000.0),
+            ("users-3000", P99Ms, 10.0),
+            ("users-3000", Failed, 1.0),
+            ("write", PerSecond, 700.0),
+            ("write", EtcdPerSecond, 1_000.0),
+            ("read", PerSecond, 600.0),
+            ("read", EtcdPerSecond, 1_000.0),
+            ("groups-3-core", NodeCpuMs, 2.0),
+            ("groups-24-core", NodeCpuMs, 2.0),
+            ("each-port", IdleCpuMs, 0.8),
+        ]);
+        let baseline = figures(&[
+            ("screens-10000", PerSecond, 1_000.0),
+            ("screens-1000000", PerSecond, 300.0),
+            ("match", ServerCpuMs, 15.0),
+            ("latency", P50Ms, 8.0),
+            ("users-3000", P99Ms, 1_000.0),
+            ("import-100000", Seconds, 40.0),
+            ("each-port", IdleCpuMs, 3.5),
+        ]);
+        let judged = judge(&current, &baseline);
+        let verdicts: Vec<_> = judged.iter().map(|it| it.verdict).collect();
+        assert_eq!(verdicts[..5], [REQUIRED_MET, "MISSED", TARGET_MET, REQUIRED_MET, "no baseline"]);
+        assert_eq!(verdicts[5..], ["MISSED: failures", "target missed", "not measured", "partly measured", "MISSED"]);
+
+        let (own, saved) = (to_text(&judged, None), to_text(&judged, Some("old.json")));
+        assert!(own.contains("3 of 9 required") && !own.contains('*'), "{own}");
+        assert!(saved.contains("1.70*") && saved.contains("ANOTHER RUN (old.json)"), "{saved}");
     }
 }

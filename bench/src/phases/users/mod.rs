@@ -3,9 +3,9 @@
 //! Accounts are created at the playground's raised limits, because two administrators create them all. The cluster then
 //! restarts with the usual ones. The active share and the mix of work are assumptions.
 
-mod accounts;
-mod sessions;
-mod shift;
+pub mod accounts;
+pub mod sessions;
+pub mod shift;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -16,6 +16,7 @@ use serde::Serialize;
 use crate::args::Args;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::growth::port_code;
 use crate::output::{figure, measuring, note, table};
 use crate::phases::lane::load_all;
 use crate::phases::memory::{self, Memory};
@@ -27,7 +28,6 @@ use sessions::Cards;
 use shift::{Calls, Shift};
 
 const AGENCY: &str = "CBP";
-const STATION: &str = "2404";
 const REFUSED: &str = "portcullis_admission_refused_total";
 
 /// The flags of this phase.
@@ -36,10 +36,26 @@ const REFUSED: &str = "portcullis_admission_refused_total";
 pub struct UserFlags {
     /// How many of --accounts work. Each has a connection, so `ulimit -n` must be well above this.
     #[arg(long, default_value_t = 3_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    active: u32,
+    pub active: u32,
     /// An active user acts once in each period, at a random moment. --seconds is rounded up to whole periods.
     #[arg(long, default_value_t = 30, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=600))]
-    period: u64,
+    pub period: u64,
+}
+
+/// The users of a cluster, who are numbered from 0.
+#[derive(Debug, Clone, Copy)]
+pub struct Roster {
+    pub accounts: u32,
+    /// The first so many have a role.
+    pub active: u32,
+    /// The users belong to the ports in turn.
+    pub ports: u32,
+}
+
+impl Roster {
+    fn station(self, user: u32) -> String {
+        port_code(user % self.ports)
+    }
 }
 
 /// What was measured.
@@ -63,7 +79,7 @@ pub struct Users {
 impl Users {
     /// Failed calls.
     pub fn errors(&self) -> u64 {
-        self.calls.iter().flat_map(|calls| calls.failed.values()).sum::<u64>() + u64::from(!self.oldest_session_live)
+        self.calls.iter().map(Calls::errors).sum::<u64>() + u64::from(!self.oldest_session_live)
     }
 }
 
@@ -74,32 +90,33 @@ fn user_id(number: u32) -> String {
 /// Measures on a new cluster. The users with the lowest numbers are the active ones.
 pub async fn measure(cluster: Cluster, dir: &Path, supply: &Supply, args: &Args) -> Result<Users, BenchError> {
     let (active, period) = (args.users.active.min(args.accounts), args.users.period);
+    let roster = Roster { accounts: args.accounts, active, ports: 1 };
     load_all(&cluster, dir, args.small_border(), args.crossings).await?;
-    let shift = Shift::prepare(&cluster, args.small_border(), supply).await?;
+    let shift = Shift::new(args.small_border(), shift::create_readable(&cluster, supply).await?, supply);
     let mut memory = memory::of(&cluster, "before the accounts")?;
 
-    measuring("accounts");
     let begun = Instant::now();
-    accounts::create(&cluster, args.accounts, active).await?;
+    accounts::create(&cluster, roster).await?;
     let approval_seconds = begun.elapsed().as_secs_f64();
     memory.extend(memory::of(&cluster, "approved")?);
     rest(&cluster).await?;
     note("restarting with the usual rate limits");
     let cluster = cluster.with_usual_rates().await?;
 
-    measuring("sign-in");
-    let (begun, cards) = (Instant::now(), Cards::new(&cluster, dir)?);
-    let oldest = cards.sign_in_idle(active..args.accounts).await?;
-    let users = cards.sign_in_active(active).await?;
+    let (begun, cards, window) = (Instant::now(), Cards::new(&cluster, roster)?, measuring("sign-in"));
+    let oldest = cards.sign_in_idle().await?;
+    let users = cards.sign_in_active(shift::purpose).await?;
+    drop(window);
     let sign_in_seconds = begun.elapsed().as_secs_f64();
     memory.extend(memory::of(&cluster, "restarted and signed in")?);
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
 
     let before = Sample::of(&cluster).await?.by_label(REFUSED, "why");
-    measuring("users");
+    let window = measuring("users");
     let (begun, cpu) = (Instant::now(), cluster.cpu_seconds()?);
     let calls = shift.work(&users, shift::schedule(args.seed, active, period, args.seconds)).await?;
     let cores_used = (cluster.cpu_seconds()? - cpu) / begun.elapsed().as_secs_f64();
+    drop(window);
     let after = Sample::of(&cluster).await?.by_label(REFUSED, "why");
     let refused = after.iter().map(|(why, count)| (why.clone(), (count - before.get(why).unwrap_or(&0.0)) as u64));
     memory.extend(memory::of(&cluster, "after the work")?);

@@ -5,7 +5,7 @@
 
 use std::net::Ipv4Addr;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use client::{Client, Credentials};
 use futures_util::future::try_join_all;
@@ -15,10 +15,9 @@ use model::base::ids::{ClusterId, UserId, to_hex};
 use model::crypto::certificate::CertificateName;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, SanType};
 
-use super::shift::Job;
-use super::{AGENCY, STATION, user_id};
+use super::{AGENCY, Roster, user_id};
 use crate::clients::client_showing;
-use crate::cluster::{Cluster, NODES};
+use crate::cluster::{Cluster, NODES, Node};
 use crate::error::BenchError;
 use crate::output::note;
 
@@ -34,24 +33,27 @@ fn failed(error: impl ToString) -> BenchError {
 /// Issues certificates, all for one key, and signs their holders in.
 pub struct Cards<'a> {
     cluster: &'a Cluster,
+    roster: Roster,
     id: ClusterId,
-    dir: &'a Path,
+    dir: PathBuf,
     issuer: Issuer<'static, KeyPair>,
     key: KeyPair,
 }
 
 impl<'a> Cards<'a> {
-    /// Certificates are written to `dir`.
-    pub fn new(cluster: &'a Cluster, dir: &'a Path) -> Result<Self, BenchError> {
+    /// Certificates are written to a folder of the cluster's directory.
+    pub fn new(cluster: &'a Cluster, roster: Roster) -> Result<Self, BenchError> {
         let read = |path: &Path| std::fs::read_to_string(path).map_err(|error| BenchError::path(path, error));
         let key = |name: &str| KeyPair::from_pem(&read(&cluster.files_of(name).key)?).map_err(failed);
         let issuer =
             Issuer::from_ca_cert_pem(&read(&cluster.files_of("ca").certificate)?, key("ca")?).map_err(failed)?;
-        Ok(Self { cluster, id: cluster.secrets()?.0, dir, issuer, key: key("user-officer")? })
+        let dir = cluster.dir().join("cards");
+        std::fs::create_dir_all(&dir).map_err(|error| BenchError::path(&dir, error))?;
+        Ok(Self { cluster, roster, id: cluster.secrets()?.0, dir, issuer, key: key("user-officer")? })
     }
 
-    /// A client of the first of these users, with a certificate that names them all.
-    fn client(&self, users: Range<u32>) -> Result<Client, BenchError> {
+    /// A client of the first of these users at some nodes, with a certificate that names them all.
+    fn client(&self, users: Range<u32>, purpose: &str, nodes: &[Node]) -> Result<Client, BenchError> {
         let (first, mut params) = (users.start, CertificateParams::default());
         params.serial_number = Some((u64::from(first) + 1).into());
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
@@ -63,12 +65,19 @@ impl<'a> Cards<'a> {
         let certificate = self.dir.join(format!("{first}.pem"));
         std::fs::write(&certificate, pem).map_err(|error| BenchError::path(&certificate, error))?;
         let files = channel::Files { certificate, ..self.cluster.files_of("user-officer") };
-        client_showing(&self.cluster.endpoints(), first as usize, (&user_id(first), Job::of(first).purpose()), files)
+        let endpoints = Vec::from_iter(nodes.iter().map(|node| node.grpc.clone()));
+        client_showing(&endpoints, first as usize, (&user_id(first), &self.roster.station(first), purpose), files)
     }
 
-    /// Returns the client of the first user to sign in.
-    pub async fn sign_in_idle(&self, users: Range<u32>) -> Result<Option<Client>, BenchError> {
-        let groups = users.clone().step_by(GROUP as usize).map(|first| self.group(first..users.end.min(first + GROUP)));
+    fn core(&self) -> &[Node] {
+        &self.cluster.nodes()[..NODES]
+    }
+
+    /// Signs in the users who do not work, and returns the client of the first.
+    pub async fn sign_in_idle(&self) -> Result<Option<Client>, BenchError> {
+        let Roster { accounts, active, .. } = self.roster;
+        let groups =
+            (active..accounts).step_by(GROUP as usize).map(|first| self.group(first..accounts.min(first + GROUP)));
         let (mut groups, mut oldest) = (stream::iter(groups).buffer_unordered(GROUPS_AT_ONCE), None);
         while let Some(clients) = groups.try_next().await? {
             oldest = oldest.or(clients.into_iter().next());
@@ -77,18 +86,28 @@ impl<'a> Cards<'a> {
     }
 
     async fn group(&self, users: Range<u32>) -> Result<Vec<Client>, BenchError> {
-        let shared = self.client(users.clone())?;
-        let each = users.map(user_id).map(async |user| {
-            let who =
-                Credentials::User { user: &user, agency: AGENCY, port: STATION, purpose: "primary", session: None };
+        let shared = self.client(users.clone(), "primary", self.core())?;
+        let each = users.map(async |number| {
+            let (user, port) = (user_id(number), self.roster.station(number));
+            let who = Credentials::User { user: &user, agency: AGENCY, port: &port, purpose: "primary", session: None };
             sign_in(shared.acting_for(who, Ipv4Addr::LOCALHOST.into())?).await
         });
         try_join_all(each).await
     }
 
-    /// Returns their clients, by number.
-    pub async fn sign_in_active(&self, count: u32) -> Result<Vec<Client>, BenchError> {
-        let each = (0..count).map(async |number| sign_in(self.client(number..number + 1)?).await);
+    /// Signs in the active users at the core nodes, each for a purpose. Returns their clients, by number.
+    pub async fn sign_in_active(&self, purpose: fn(u32) -> &'static str) -> Result<Vec<Client>, BenchError> {
+        self.sign_in_at(self.core(), 0..self.roster.active, purpose).await
+    }
+
+    /// The same for some users at some nodes.
+    pub async fn sign_in_at(
+        &self,
+        nodes: &[Node],
+        users: impl Iterator<Item = u32>,
+        purpose: fn(u32) -> &'static str,
+    ) -> Result<Vec<Client>, BenchError> {
+        let each = users.map(async |number| sign_in(self.client(number..number + 1, purpose(number), nodes)?).await);
         stream::iter(each).buffered(HANDSHAKES_AT_ONCE).try_collect().await
     }
 }

@@ -20,10 +20,13 @@ use crate::work::Supply;
 
 /// Lookouts that are read by id.
 const READABLE: usize = 128;
+/// The names of the two calls of a lane.
+pub const INSPECTION: &str = "inspection";
+pub const DISPOSITION: &str = "disposition";
 
 /// What a user does.
 #[derive(Clone, Copy)]
-pub enum Job {
+enum Job {
     Inspect,
     Search,
     Read,
@@ -32,7 +35,7 @@ pub enum Job {
 
 impl Job {
     /// Of a hundred users, 70 work a lane, 14 run subject queries, 14 read lookouts and 2 enter them.
-    pub fn of(user: u32) -> Self {
+    fn of(user: u32) -> Self {
         match user % 50 {
             0..35 => Self::Inspect,
             35..42 => Self::Search,
@@ -40,11 +43,11 @@ impl Job {
             _ => Self::Write,
         }
     }
+}
 
-    /// The purpose of its calls, which sets their priority.
-    pub fn purpose(self) -> &'static str {
-        if matches!(self, Self::Inspect) { "primary" } else { "desk" }
-    }
+/// The purpose of a user's calls, which sets their priority.
+pub fn purpose(user: u32) -> &'static str {
+    if matches!(Job::of(user), Job::Inspect) { "primary" } else { "desk" }
 }
 
 /// The calls of one kind.
@@ -58,8 +61,15 @@ pub struct Calls {
     pub latency_ms: Latency,
 }
 
+impl Calls {
+    /// How many failed.
+    pub fn errors(&self) -> u64 {
+        self.failed.values().sum()
+    }
+}
+
 /// A finished call.
-struct Done {
+pub struct Done {
     name: &'static str,
     took: Duration,
     error: Option<String>,
@@ -89,19 +99,24 @@ pub fn schedule(seed: u64, users: u32, period: u64, seconds: u64) -> Vec<(Durati
     all
 }
 
+/// Creates the lookouts that will be read, and returns their ids.
+pub async fn create_readable(cluster: &Cluster, supply: &Supply) -> Result<Vec<String>, BenchError> {
+    let officer = client(cluster, 0)?;
+    let lookouts = try_join_all((0..READABLE).map(|_| officer.create_lookout(supply.lookout()))).await?;
+    Ok(lookouts.into_iter().map(|lookout| lookout.id).collect())
+}
+
 /// What the users ask about.
 pub struct Shift<'a> {
     inspections: Vec<v1::InspectRequest>,
-    lookouts: Vec<v1::ChangeResponse>,
+    readable: Vec<String>,
     supply: &'a Supply,
 }
 
 impl<'a> Shift<'a> {
-    /// Creates the lookouts that will be read.
-    pub async fn prepare(cluster: &Cluster, border: Border, supply: &'a Supply) -> Result<Self, BenchError> {
-        let officer = client(cluster, 0)?;
-        let lookouts = try_join_all((0..READABLE).map(|_| officer.create_lookout(supply.lookout()))).await?;
-        Ok(Self { inspections: shuffled_calls(border, 1), lookouts, supply })
+    /// `readable` is from [`create_readable`].
+    pub fn new(border: Border, readable: Vec<String>, supply: &'a Supply) -> Self {
+        Self { inspections: shuffled_calls(border, 1), readable, supply }
     }
 
     /// Starts each action when it is due, whether or not earlier ones have finished.
@@ -113,14 +128,19 @@ impl<'a> Shift<'a> {
             match Job::of(user) {
                 Job::Inspect => tasks.spawn(inspect(client, due, call.clone())),
                 Job::Search => tasks.spawn(search(client, due, call.travellers.first().cloned().unwrap_or_default())),
-                Job::Read => tasks.spawn(read(client, due, self.lookouts[turn % READABLE].id.clone())),
+                Job::Read => tasks.spawn(read(client, due, self.readable[turn % READABLE].clone())),
                 Job::Write => tasks.spawn(write(client, due, self.supply.lookout())),
             };
         }
-        let mut done: Vec<Done> = tasks.join_all().await.into_iter().flatten().collect();
-        done.sort_by_key(|it| it.name);
-        done.chunk_by(|one, other| one.name == other.name).map(tally).collect()
+        tallies(tasks).await
     }
+}
+
+/// Waits for all calls, and counts them by name.
+pub async fn tallies(tasks: JoinSet<Vec<Done>>) -> Result<Vec<Calls>, BenchError> {
+    let mut done: Vec<Done> = tasks.join_all().await.into_iter().flatten().collect();
+    done.sort_by_key(|it| it.name);
+    done.chunk_by(|one, other| one.name == other.name).map(tally).collect()
 }
 
 fn tally(done: &[Done]) -> Result<Calls, BenchError> {
@@ -134,13 +154,14 @@ fn tally(done: &[Done]) -> Result<Calls, BenchError> {
     Ok(Calls { name: done[0].name, calls: took.len(), failed, latency_ms: Latency::of(&took) })
 }
 
-async fn inspect(client: Client, due: Instant, call: v1::InspectRequest) -> Vec<Done> {
+/// An inspection, and the disposition that it advises.
+pub async fn inspect(client: Client, due: Instant, call: v1::InspectRequest) -> Vec<Done> {
     let answer = match client.inspect(call.clone()).await {
         Ok(answer) => answer,
-        Err(error) => return vec![Done::now("inspection", due, Err(error))],
+        Err(error) => return vec![Done::now(INSPECTION, due, Err(error))],
     };
-    let (inspected, decided) = (Done::now("inspection", due, Ok(answer.unchecked.is_empty())), Instant::now());
-    vec![inspected, Done::now("disposition", decided, client.dispose(as_advised(call, &answer)).await.map(|_| true))]
+    let (inspected, decided) = (Done::now(INSPECTION, due, Ok(answer.unchecked.is_empty())), Instant::now());
+    vec![inspected, Done::now(DISPOSITION, decided, client.dispose(as_advised(call, &answer)).await.map(|_| true))]
 }
 
 async fn search(client: Client, due: Instant, traveller: v1::Traveller) -> Vec<Done> {

@@ -1,0 +1,61 @@
+//! The work of the phase `users`, at the usual rate limits, with accounts for the active users only.
+
+use std::time::{Duration, Instant};
+
+use super::Build;
+use super::figures::Quantity::{Cores, Failed, OthersFailed, P50Ms, P99Ms};
+use super::inspections::{border_of, load_border};
+use super::lists::Lists;
+use crate::error::BenchError;
+use crate::growth::{leaders, restore_leaders};
+use crate::kept::Recipe;
+use crate::output::{measuring, note};
+use crate::phases::overload::by_code;
+use crate::phases::users::sessions::Cards;
+use crate::phases::users::shift::{self, Calls, DISPOSITION, INSPECTION, Shift};
+use crate::phases::users::{Roster, accounts};
+use crate::settle::{rest, until_indexed};
+use crate::work::Supply;
+
+pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply: &Supply) -> Result<(), BenchError> {
+    let (args, active) = (build.args, build.args.users.active);
+    let roster = Roster { accounts: active, active, ports: 1 };
+    let recipe = Recipe::new("users", format!("{active} users, list {}, {}", args.people, border_of(args)));
+    let (cluster, readable) = match build.store.resume::<Vec<String>>(&recipe).await? {
+        Some(kept) => kept,
+        None => {
+            let cluster = build.store.start(&recipe).await?;
+            lists.of(args.people)?.import(&cluster).await?.require_created(args.people)?;
+            let readable = shift::create_readable(&cluster, supply).await?;
+            accounts::create(&cluster, roster).await?;
+            load_border(&cluster, args).await?;
+            let led = leaders(&cluster).await?;
+            let cluster = cluster.with_usual_rates().await?;
+            restore_leaders(&cluster, &led).await?;
+            build.store.keep(&recipe, &cluster, &readable).await?;
+            (cluster, readable)
+        }
+    };
+    until_indexed(&cluster, args.people).await?;
+    let (work, day) = (format!("users-{active}"), Shift::new(args.small_border(), readable, supply));
+    let users = Cards::new(&cluster, roster)?.sign_in_active(shift::purpose).await?;
+    rest(&cluster).await?;
+    tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
+
+    let (window, begun, before) = (measuring(&build.named(&work)), Instant::now(), cluster.cpu_seconds()?);
+    let calls = day.work(&users, shift::schedule(args.seed, active, args.users.period, args.seconds)).await?;
+    let cores = (cluster.cpu_seconds()? - before) / begun.elapsed().as_secs_f64();
+    drop(window);
+    for kind in calls.iter().filter(|kind| kind.errors() > 0) {
+        note(format!("{} failed: {}", kind.name, by_code(&kind.failed)));
+    }
+    let (lanes, desks): (Vec<&Calls>, Vec<&Calls>) =
+        calls.iter().partition(|kind| [INSPECTION, DISPOSITION].contains(&kind.name));
+    let errors = |kinds: &[&Calls]| kinds.iter().map(|kind| kind.errors()).sum::<u64>() as f64;
+    build.record(&work, [(Cores, cores), (Failed, errors(&lanes)), (OthersFailed, errors(&desks))])?;
+    for kind in &calls {
+        let name = if kind.name == INSPECTION { work.clone() } else { format!("{work}, {}", kind.name) };
+        build.record(&name, [(P50Ms, kind.latency_ms.p50), (P99Ms, kind.latency_ms.p99)])?;
+    }
+    Ok(())
+}

@@ -6,6 +6,8 @@ use crate::cluster::{Cluster, asked, until};
 use model::audit::merkle::Frontier;
 use model::base::codec;
 use model::base::ids::GroupId;
+use model::storage::after_prefix;
+use model::storage::tables::LEAF_SUMMARIES;
 use proto::v1;
 use proto::v1::screening_client::ScreeningClient;
 use raft::machine::State;
@@ -44,6 +46,7 @@ fn rewrite(cluster: &Cluster, node: usize, history: u8) {
     let store = cluster.disk(node).state(AUDIT).unwrap();
     let shards = State(&*store).shards().unwrap();
     let (newest, mut tree, mut batch) = (shards.newest(), Frontier::default(), Vec::new());
+    batch.push(Op::DeleteRange(LEAF_SUMMARIES.tag.to_vec(), after_prefix(LEAF_SUMMARIES.tag)));
     for _ in newest.first..shards.size() {
         let completed = tree.append([history; 32]).into_iter();
         batch.extend(completed.map(|(place, hash)| Op::Put(keys::tree_node(newest.year, place), hash.to_vec())));

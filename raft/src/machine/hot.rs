@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::cluster::slots::SlotMap;
+use model::storage::MemoryRows;
 use model::storage::tables::{
-    CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, HOME_LOGS, LEVEL, POSTED, PUBLISHED, REQUESTS_BY_TIME, SLOT_MAP,
+    CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, HOME_LOGS, LEVEL, PORT_SEQUENCES, POSTED, PUBLISHED, REQUESTS_BY_TIME,
+    SESSION_SEQUENCES, SHARDS, SLOT_MAP,
 };
 
 use crate::storage::{Op, Reader, Result, Visit, after_prefix};
 
-const TABLES: [&[u8]; 9] = [
+const TABLES: [&[u8]; 11] = [
     LEVEL.tag,
     FENCE.tag,
     HELD.tag,
@@ -20,6 +22,8 @@ const TABLES: [&[u8]; 9] = [
     CHANGE_HEADS.tag,
     PUBLISHED.tag,
     HOME_LOGS.tag,
+    PORT_SEQUENCES.tag,
+    SESSION_SEQUENCES.tag,
 ];
 /// A full cache starts again empty.
 const ROWS_MAX: usize = 16_384;
@@ -30,6 +34,8 @@ const SLOT_PREFIX_BYTES: usize = 3;
 struct Cached {
     rows: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     slot_map: Option<Option<Arc<SlotMap>>>,
+    /// All rows of `SHARDS`, which every entry of an audit log scans.
+    years: Option<Arc<MemoryRows>>,
     /// By slot prefix, a key below which no request is remembered. It saves each write a scan for expired ones.
     oldest_requests: BTreeMap<Vec<u8>, Vec<u8>>,
 }
@@ -66,6 +72,19 @@ impl HotRows {
         Ok(cached.slot_map.clone().flatten())
     }
 
+    fn years(&self) -> Result<Arc<MemoryRows>> {
+        let mut cached = self.cached();
+        if let Some(years) = &cached.years {
+            return Ok(years.clone());
+        }
+        let mut years = MemoryRows::default();
+        self.store.scan(SHARDS.tag, &after_prefix(SHARDS.tag), &mut |key, value| {
+            years.0.insert(key.to_vec(), value.to_vec());
+            true
+        })?;
+        Ok(cached.years.insert(Arc::new(years)).clone())
+    }
+
     /// Follows a batch that goes to the store.
     pub(super) fn note(&self, batch: &[Op]) {
         let mut cached = self.cached();
@@ -80,6 +99,8 @@ impl HotRows {
             };
             if key.as_slice() == SLOT_MAP.tag {
                 cached.slot_map = None;
+            } else if key.starts_with(SHARDS.tag) {
+                cached.years = None;
             } else if is_hot(key)
                 && let Some(row) = cached.rows.get_mut(key)
             {
@@ -117,6 +138,9 @@ impl Reader for HotRows {
     }
 
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
+        if from.starts_with(SHARDS.tag) && to <= after_prefix(SHARDS.tag).as_slice() {
+            return Reader::scan(&*self.years()?, from, to, visit);
+        }
         if request_prefix(from) != Some(from) || !to.starts_with(from) {
             return self.store.scan(from, to, visit);
         }
@@ -164,7 +188,7 @@ mod tests {
             seed.to_be_bytes()[0] % end
         };
         for _ in 0..2_000 {
-            let tag = [POSTED.tag[0], REQUESTS_BY_TIME.tag[0]][usize::from(below(2))];
+            let tag = [POSTED.tag[0], REQUESTS_BY_TIME.tag[0], SHARDS.tag[0]][usize::from(below(3))];
             let [key, asked] = [(); 2].map(|()| vec![tag, 0, below(2), below(6)]);
             let op = match below(40) {
                 0 => Op::DeleteRange(key, vec![tag, 1]),

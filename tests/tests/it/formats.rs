@@ -78,6 +78,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::records::retention => AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
+        model::storage::audit_index => LeafSummaries, Postings;
         model::storage::expiry => ExpiryBuild;
         model::storage::purges => PurgeProgress, PurgeStage;
         model::storage::proposals => Proposal, ProposedUser;

@@ -8,8 +8,8 @@ use model::base::ids::GroupId;
 use model::keys::seal::{Scope, Sealed};
 use model::storage::after_prefix;
 use model::storage::tables::{
-    ARCHIVE, FIRST_YEAR_TREE, LEAF_BY_HASH, LEAVES, LEAVES_BY_CHANGE, LEAVES_BY_PORT, LEAVES_BY_SESSION,
-    LEAVES_BY_TOKEN, LEAVES_BY_USER, SEGMENTS, SHARDS, TREES,
+    ARCHIVE, FIRST_YEAR_TREE, LEAF_BY_HASH, LEAF_SUMMARIES, LEAVES, LEAVES_BY_CHANGE, LEAVES_BY_PORT,
+    LEAVES_BY_SESSION, LEAVES_BY_TOKEN, LEAVES_BY_USER, SEGMENTS, SHARDS, TREES,
 };
 use raft::storage::{Batch, Op, Reader};
 
@@ -17,11 +17,12 @@ use super::{Archive, Inner};
 use crate::host::keyring;
 
 /// The tables whose rows are kept for good.
-const KEPT: [&[u8]; 9] = [
+const KEPT: [&[u8]; 10] = [
     LEAVES.tag,
     FIRST_YEAR_TREE.tag,
     TREES.tag,
     LEAF_BY_HASH.tag,
+    LEAF_SUMMARIES.tag,
     LEAVES_BY_USER.tag,
     LEAVES_BY_PORT.tag,
     LEAVES_BY_SESSION.tag,

@@ -1,4 +1,4 @@
-//! What events are found by without reading all of them: rows beside the log, made as it takes an event in.
+//! What events are found by without reading all of them: the keys of the log's index.
 
 use super::circumstances::SessionName;
 use super::event::EventDraft;

@@ -151,8 +151,8 @@ impl TileBuilder {
     }
 }
 
-/// The root over the hashes of a full tile.
-fn subtree(hashes: &[Hash]) -> Hash {
+/// The root over the hashes of a complete subtree.
+pub(crate) fn subtree(hashes: &[Hash]) -> Hash {
     let mut level = hashes.to_vec();
     while level.len() > 1 {
         level =

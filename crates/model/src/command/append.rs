@@ -17,11 +17,14 @@ use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::{Appended, Outcome};
 use crate::crypto::merkle::{Frontier, Hash};
+use crate::storage::audit_index::{self, STORED_LEVEL};
 use crate::storage::tables::UNDELIVERED;
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// Numbers of sessions that are forgotten at a time.
 const FORGOTTEN_MAX: usize = 8;
+/// Room for the writes that most entries make once.
+const ENTRY_WRITES: usize = 3;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppendEvents {
@@ -110,13 +113,20 @@ pub fn append_from(
 ) -> Read<(Vec<Write>, Appended)> {
     let (mut frontier, shards) = (view.frontier()?, view.shards()?);
     let (first, mut shard, mut follows) = (shards.size(), shards.newest(), None);
-    let (mut writes, mut leaves, mut counted) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let level = view.level()?;
+    let has_summaries = level >= Level::NATIONAL;
+    let lowest_node = if has_summaries { STORED_LEVEL } else { 0 };
+    let mut writes = Vec::with_capacity(2 * events.len() + ENTRY_WRITES);
+    let (mut leaves, mut counted) = (Vec::with_capacity(events.len()), BTreeMap::new());
     if !events.is_empty()
         && let Some(begun) = shards.begun_at(context.time, &frontier)
     {
         // The first year has no row of its own before there is a second one.
         writes.extend(begun.follows.map(|_| Write::PutShard(shard)));
         writes.push(Write::PutShard(begun));
+        // The final root must not need the summaries, which are archived.
+        let small_peaks = frontier.peaks().filter(|(node, _)| node.level < lowest_node);
+        writes.extend(small_peaks.map(|(node, hash)| Write::PutTreeNode(shard.year, node, hash)));
         (shard, frontier) = (begun, Frontier::default());
         follows = begun.follows.filter(|_| !planted(KnownBug::YearFollowsNothing));
     }
@@ -138,14 +148,22 @@ pub fn append_from(
         }
         let leaf = StoredLeaf::record_from((event, spooled), index, context.time, numbers, follows.take());
         let leaf = leaf.map_err(|error| ViewError(error.to_string()))?;
-        leaves.push(leaf.hash());
+        let hash = leaf.hash();
+        leaves.push(hash);
         writes.push(Write::PutLeaf(index, leaf));
-        if numbered {
+        if !has_summaries {
+            writes.push(Write::PutReceipt(hash, index));
+        }
+        if !has_summaries && numbered {
             writes.extend(ways(event).into_iter().map(|way| Write::PutLeafRow(way, index)));
         }
     }
+    if has_summaries {
+        let leaves = leaves.iter().zip(events.iter().map(|(event, _)| *event));
+        writes.extend(audit_index::index(view.state(), (shard, first), leaves)?);
+    }
     let grow = |leaf: &Hash| {
-        let completed = frontier.append(*leaf).into_iter();
+        let completed = frontier.append(*leaf).into_iter().skip(lowest_node.into());
         writes.extend(completed.map(|(node, hash)| Write::PutTreeNode(shard.year, node, hash)));
     };
     if planted(KnownBug::RootOverReorderedLeaves) {
@@ -158,7 +176,7 @@ pub fn append_from(
         writes.push(Write::PutFrontier(frontier));
         // The scan steps over the tombstones of all forgotten sessions, so only entries that begin a session pay for it.
         let begun = writes.iter().filter(|write| matches!(write, Write::PutSessionBegun(..))).count();
-        let rounds = if view.level()? >= Level::LEAN { begun } else { 1 };
+        let rounds = if level >= Level::LEAN { begun } else { 1 };
         if rounds > 0 {
             writes.extend(forget_sessions(view, context, &counted, rounds * FORGOTTEN_MAX)?);
         }

@@ -2,6 +2,8 @@
 //! integrity checks follow from the declarations. The engine behind [`Reader`] is handed in.
 
 pub mod archive;
+#[doc(hidden)]
+pub mod audit_index;
 mod encoding;
 #[doc(hidden)]
 pub mod expiry;

@@ -115,7 +115,7 @@ impl<T: Tables> View for T {
         drill() -> Option<Drill> = state.drill();
         chain(node: NodeId) -> Option<Chain> = CHAINS.get(state, &node);
         episode(node: NodeId, number: u64) -> Option<Episode> = EPISODES.get(state, &(node, number));
-        has_receipt(receipt: &Hash) -> bool = state.leaf_of(receipt).map(|leaf| leaf.is_some());
+        has_receipt(receipt: &Hash) -> bool = LEAF_BY_HASH.get(state, receipt).map(|leaf| leaf.is_some());
         unjudged(index: u64) -> Option<Unjudged> = UNJUDGED.get(state, &index);
         placement() -> Option<Applied> = state.placement();
         level() -> Level = state.level();

@@ -3,6 +3,7 @@
 use std::marker::PhantomData;
 
 use super::archive::RowKey;
+use super::audit_index::{Bin, LeafSummaries, Postings};
 use super::expiry::{ExpiryBuild, Filed};
 use super::proposals::{Proposal, ProposedUser};
 use super::purges::{PurgeProgress, PurgeStage};
@@ -148,7 +149,7 @@ declare! {
     /// The Merkle trees of later years.
     [0x4d] TREES: (u16, Node) => Hash, Group, Plain, WithAudit;
     [0x42] FRONTIER: () => Frontier, Group, Plain, Always;
-    /// Leaf indexes by leaf hash, and by the receipt of an island's answer.
+    /// Leaf indexes by the receipt of an island's answer, and below feature level 14 by leaf hash.
     [0x43] LEAF_BY_HASH: Hash => u64, Group, Plain, WithAudit;
     [0x44] PUBLISHED: () => Published, Group, Plain, UntilRestore;
     [0x45] SESSION_SEQUENCES: SessionName => Last, Group, Plain, Pruned;
@@ -159,6 +160,9 @@ declare! {
     [0x4a] LEAVES_BY_SESSION: (SessionName, u64) => (), Group, Plain, WithAudit;
     [0x4b] LEAVES_BY_CHANGE: (RecordId, u64) => (), Group, Plain, WithAudit;
     [0x4c] LEAVES_BY_TOKEN: (Token, u64) => (), Group, Plain, WithAudit;
+    /// From feature level 14, this and `POSTINGS` replace the five tables above and the lowest levels of the trees.
+    [0xf4] LEAF_SUMMARIES: u64 => LeafSummaries, Group, Plain, WithAudit;
+    [0xf5] POSTINGS: (Bin, u64) => Postings, Group, Plain, WithAudit;
     /// By year. Empty while the log has only its first year.
     [0x4e] SHARDS: u16 => Shard, Group, Plain, WithAudit;
     [0x4f] CLOSED_YEARS: u16 => Published, Group, Plain, UntilRestore;

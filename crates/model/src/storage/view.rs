@@ -123,7 +123,7 @@ pub trait View: PeopleView + SlotView {
     fn chain(&self, node: NodeId) -> Read<Option<Chain>>;
     /// One time that a node was an island.
     fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>>;
-    /// Whether a leaf is found by a receipt.
+    /// Whether a leaf is found by the receipt of an island's answer.
     fn has_receipt(&self, receipt: &Hash) -> Read<bool>;
     /// The island's answer of a leaf, if it is still to be judged.
     fn unjudged(&self, index: u64) -> Read<Option<Unjudged>>;
@@ -256,7 +256,7 @@ pub enum Write {
     PutDrill(Drill),
     PutChain(Chain),
     PutEpisode(Episode),
-    /// A leaf is found by this beside its hash.
+    /// A leaf is found by this: the receipt of an island's answer, or below feature level 14 the leaf's hash.
     PutReceipt(Hash, u64),
     PutUnjudged(u64, Unjudged),
     DeleteUnjudged(u64),

@@ -104,10 +104,7 @@ impl Overlay<'_> {
             }
             Write::DeletePosted(lane, sequence) => self.delete(OUTBOX, &(lane.from, lane.to, sequence)),
             Write::PutCursor(lane, cursor) => self.put(CURSORS, &(lane.to, lane.from), &cursor),
-            Write::PutLeaf(leaf, it) => {
-                self.put(LEAF_BY_HASH, &it.hash(), &leaf)?;
-                self.put(LEAVES, &leaf, &it)
-            }
+            Write::PutLeaf(leaf, it) => self.put(LEAVES, &leaf, &it),
             Write::PutLeafRow(FoundBy::User(by), leaf) => self.put(LEAVES_BY_USER, &(by, leaf), &()),
             Write::PutLeafRow(FoundBy::Port(by), leaf) => self.put(LEAVES_BY_PORT, &(by, leaf), &()),
             Write::PutLeafRow(FoundBy::Session(by), leaf) => self.put(LEAVES_BY_SESSION, &(by, leaf), &()),

@@ -73,7 +73,9 @@ queries! {
     /// The undelivered decisions among the newest with a token, and whether the list is cut.
     light PendingDecisions { token: Token, limit: usize, bytes: usize } -> (Vec<(u64, StoredLeaf)>, bool) = |state, _| {
         let (mut found, mut size) = (Vec::new(), 0);
-        for index in state.newest_found(&[FoundBy::Token(*token)], u64::MAX, *limit)? {
+        // Nearly always nothing is undelivered, and the log is not searched.
+        let Some(oldest) = UNDELIVERED.scan(state.0).keys(1, |index| index)?.pop() else { return Ok((found, false)) };
+        for index in state.newest_found_in(&[FoundBy::Token(*token)], &(oldest..u64::MAX), *limit)? {
             if UNDELIVERED.get(state.0, &index)?.is_some() {
                 let Some(leaf) = LEAVES.get(state.0, &index)? else { return Ok((found, true)) };
                 size += leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());

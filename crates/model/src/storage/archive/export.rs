@@ -7,7 +7,7 @@ use crate::audit::archive::{Segment, SegmentRows, Year};
 use crate::audit::leaf::StoredLeaf;
 use crate::crypto::merkle::{Hash, Node, node_hash};
 use crate::storage::table::Range;
-use crate::storage::tables::{CLOSED_YEARS, LEAF_BY_HASH, LEAVES, TREES, UNDELIVERED, UNJUDGED};
+use crate::storage::tables::{CLOSED_YEARS, LEAF_BY_HASH, LEAF_SUMMARIES, LEAVES, TREES, UNDELIVERED, UNJUDGED};
 use crate::storage::view::Write;
 use crate::storage::{Result, RowChange, State, StorageError, Value, after_prefix};
 
@@ -42,6 +42,7 @@ impl Export {
     pub fn read(state: &State<'_>, year: &Year, from: &[u8], limit: usize) -> Result<Self> {
         let to = match from.get(..1).unwrap_or_default() {
             tag if tag == LEAVES.tag => LEAVES.key(&year.leaves.end),
+            tag if tag == LEAF_SUMMARIES.tag => LEAF_SUMMARIES.key(&year.leaves.end),
             tag if tag == TREES.tag => after_prefix(&TREES.prefix(&(year.number,))),
             tag => after_prefix(tag),
         };

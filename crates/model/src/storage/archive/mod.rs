@@ -13,7 +13,7 @@ use crate::crypto::merkle::Node;
 use crate::crypto::origin::FIRST_YEAR;
 
 /// The tables that are archived, in key order.
-const TABLES: [&[u8]; 9] = [
+const TABLES: [&[u8]; 11] = [
     LEAVES.tag,
     FIRST_YEAR_TREE.tag,
     LEAF_BY_HASH.tag,
@@ -23,6 +23,8 @@ const TABLES: [&[u8]; 9] = [
     LEAVES_BY_CHANGE.tag,
     LEAVES_BY_TOKEN.tag,
     TREES.tag,
+    LEAF_SUMMARIES.tag,
+    POSTINGS.tag,
 ];
 
 /// The key of another row, as the last part of a key.
@@ -54,6 +56,8 @@ fn leaf_in(key: &[u8]) -> Option<u64> {
         tag if tag == LEAVES_BY_SESSION.tag => Some(LEAVES_BY_SESSION.parse(key)?.1),
         tag if tag == LEAVES_BY_CHANGE.tag => Some(LEAVES_BY_CHANGE.parse(key)?.1),
         tag if tag == LEAVES_BY_TOKEN.tag => Some(LEAVES_BY_TOKEN.parse(key)?.1),
+        tag if tag == LEAF_SUMMARIES.tag => LEAF_SUMMARIES.parse(key),
+        tag if tag == POSTINGS.tag => Some(POSTINGS.parse(key)?.1),
         _ => None,
     }
 }

@@ -19,12 +19,12 @@ pub struct Archived<'a> {
 }
 
 impl Archived<'_> {
-    /// The archived years that may have rows in `from..=to`, oldest first.
-    fn years(&self, from: &[u8], to: &[u8]) -> Result<Vec<u16>> {
+    /// The archived years that may have rows from a key up to a leaf, oldest first.
+    fn years(&self, from: &[u8], last: Option<u64>) -> Result<Vec<u16>> {
         if !TABLES.iter().any(|tag| from.starts_with(tag)) {
             return Ok(Vec::new());
         }
-        let (first, last, tree) = (leaf_in(from).unwrap_or(0), leaf_in(to).unwrap_or(u64::MAX), node_in(from));
+        let (first, last, tree) = (leaf_in(from).unwrap_or(0), last.unwrap_or(u64::MAX), node_in(from));
         let mut years = self.local.archive()?.years;
         years.retain(|year| first < year.leaves.end && year.leaves.start <= last);
         Ok(years.iter().map(|year| year.number).filter(|year| tree.is_none_or(|(of, _)| of == *year)).collect())
@@ -49,12 +49,17 @@ impl Archived<'_> {
     }
 }
 
+/// The last leaf of a scan that ends before a key.
+fn last_before(key: &[u8]) -> Option<u64> {
+    leaf_in(key).map(|leaf| leaf.saturating_sub(1))
+}
+
 impl Reader for Archived<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
         if let Some(value) = self.local.get(key)? {
             return Ok(Some(value));
         }
-        for year in self.years(key, key)?.into_iter().rev() {
+        for year in self.years(key, leaf_in(key))?.into_iter().rev() {
             if let Some(segment) = self.segment_from(year, key)?.filter(|it| it.first.as_slice() <= key)
                 && let Some(value) = Reader::get(&self.rows(&segment)?.0, key)?
             {
@@ -66,7 +71,7 @@ impl Reader for Archived<'_> {
 
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         let mut more = true;
-        for year in self.years(from, to)? {
+        for year in self.years(from, last_before(to))? {
             let mut at = from.to_vec();
             while more && let Some(segment) = self.segment_from(year, &at)?.filter(|it| it.first.as_slice() < to) {
                 Reader::scan(&self.rows(&segment)?.0, from, to, &mut |key, value| {
@@ -89,7 +94,7 @@ impl Reader for Archived<'_> {
             Ok(more)
         };
         let mut more = scan(self.local)?;
-        for year in self.years(from, to)?.into_iter().rev() {
+        for year in self.years(from, last_before(to))?.into_iter().rev() {
             let mut at = to.to_vec();
             while more && let Some(segment) = self.segment_before(year, &at)?.filter(|it| it.last.as_slice() >= from) {
                 more = scan(&self.rows(&segment)?.0)?;

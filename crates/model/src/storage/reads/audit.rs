@@ -8,13 +8,14 @@ use crate::audit::found_by::FoundBy;
 use crate::audit::leaf::StoredLeaf;
 use crate::audit::published::Published;
 use crate::audit::shard::{Shard, Shards, year_of};
-use crate::audit::tiles::Tile;
+use crate::audit::tiles::{Kind, Tile, subtree};
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::{self, Hash, Node, ProofError, ReadNode};
 use crate::crypto::origin::FIRST_YEAR;
+use crate::storage::audit_index::{Order, STORED_LEVEL, Search, hashes_of, is_found, leaf_with_hash};
 use crate::storage::rows::damaged;
 use crate::storage::tables::*;
-use crate::storage::{Page, Result, State, StorageError, after_prefix, keys};
+use crate::storage::{Page, Result, State, StorageError, keys};
 
 impl State<'_> {
     /// The years of the audit log, and how many events they have.
@@ -29,28 +30,34 @@ impl State<'_> {
 
     /// The indexes of leaves from one on that are found by any of these ways, in order, and whether more may follow.
     pub fn leaves_found(&self, ways: &[FoundBy], from: u64, limit: usize) -> Result<Page<u64>> {
-        let (mut found, mut up_to) = (BTreeSet::new(), None);
+        self.leaves_found_in(ways, &(from..u64::MAX), limit)
+    }
+
+    /// The same within a range.
+    #[doc(hidden)]
+    pub fn leaves_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Page<u64>> {
+        let (mut found, wanted) = (BTreeSet::new(), limit.saturating_add(1));
+        // Leaves from before feature level 14 have a row for each way, and precede all others.
         for way in ways {
-            let (begin, end) = (keys::leaf_row(way, from), after_prefix(&keys::leaf_rows(way)));
-            let (mut rows, mut last) = (0, None);
-            self.scan(&begin, &end, &mut |key, _| {
-                if rows < limit {
-                    last = keys::row_leaf(key);
-                    found.extend(last);
-                }
+            let mut rows = 0;
+            self.scan(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
+                found.extend(keys::row_leaf(key));
                 rows += 1;
-                rows <= limit
+                rows < wanted
             })?;
-            if rows > limit {
-                // Beyond this row the others may have some that this way has not been asked for yet.
-                up_to = up_to.into_iter().chain(last).min();
-            }
         }
-        let known = |index: &u64| up_to.is_none_or(|up_to| *index <= up_to);
-        let mut rows: Vec<u64> = found.into_iter().take_while(known).collect();
-        let cut = up_to.is_some() || rows.len() > limit;
-        rows.truncate(limit);
-        Ok(Page { rows, cut })
+        Search::new(ways, range.clone(), Order::OldestFirst, wanted).run(self, &mut found)?;
+        Ok(Page { cut: found.len() > limit, rows: found.into_iter().take(limit).collect() })
+    }
+
+    /// Whether any of these ways finds a leaf.
+    #[doc(hidden)]
+    pub fn is_found_by(&self, ways: &[FoundBy], index: u64) -> Result<bool> {
+        if let Some(is_found) = is_found(self, ways, index)? {
+            return Ok(is_found);
+        }
+        let row = ways.iter().find_map(|way| self.get(&keys::leaf_row(way, index)).transpose());
+        Ok(row.transpose()?.is_some())
     }
 
     /// The indexes of the newest leaves before one that are found by any of these ways, newest first.
@@ -61,7 +68,9 @@ impl State<'_> {
     /// The same within a range.
     pub fn newest_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
         let mut found = BTreeSet::new();
-        for way in ways {
+        Search::new(ways, range.clone(), Order::NewestFirst, limit).run(self, &mut found)?;
+        let older = if found.len() < limit { ways } else { &[] };
+        for way in older {
             let mut rows = 0;
             self.scan_back(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
                 found.extend(keys::row_leaf(key));
@@ -103,12 +112,37 @@ impl State<'_> {
 
     /// Where a leaf with this hash stands.
     pub fn leaf_of(&self, hash: &Hash) -> Result<Option<u64>> {
-        LEAF_BY_HASH.get(self, hash)
+        // A recent leaf must not need the archive.
+        let archived = self.archive()?.end();
+        if let Some(index) = leaf_with_hash(self, archived..u64::MAX, hash)? {
+            return Ok(Some(index));
+        }
+        match LEAF_BY_HASH.get(self, hash)? {
+            Some(index) => Ok(Some(index)),
+            None => leaf_with_hash(self, 0..archived, hash),
+        }
     }
 
     /// The hash of a complete subtree of a year's tree.
     pub fn tree_node(&self, year: u16, node: Node) -> Result<Option<Hash>> {
-        if year <= FIRST_YEAR { FIRST_YEAR_TREE.get(self, &node) } else { TREES.get(self, &(year, node)) }
+        let stored =
+            if year <= FIRST_YEAR { FIRST_YEAR_TREE.get(self, &node)? } else { TREES.get(self, &(year, node))? };
+        if stored.is_some() || node.level >= STORED_LEVEL { Ok(stored) } else { self.computed_node(year, node) }
+    }
+
+    /// The hash of a subtree that is too small to have a row.
+    fn computed_node(&self, year: u16, Node { level, index }: Node) -> Result<Option<Hash>> {
+        let (shards, width) = (self.shards()?, 1_u64 << level);
+        let is_complete = |shard: &Shard| index < (shards.end(*shard) - shard.first) / width;
+        let Some(shard) = shards.of_year(year.max(FIRST_YEAR)).filter(is_complete) else { return Ok(None) };
+        let first = shard.first + index * width;
+        let hashes = hashes_of(self, &(first..first + width))?;
+        if hashes.is_empty() || hashes.len() as u64 == width {
+            return Ok((!hashes.is_empty()).then(|| subtree(&hashes)));
+        }
+        // Its first leaves are from before feature level 14.
+        let child = |index: u64| self.tree_node(year, Node { level: level - 1, index });
+        Ok(child(2 * index)?.zip(child(2 * index + 1)?).map(|(left, right)| merkle::node_hash(&left, &right)))
     }
 
     /// What is published of the audit log, in the year that is published.
@@ -141,6 +175,13 @@ impl State<'_> {
         let shards = self.shards()?;
         let within = |shard: &Shard| tile.is_within(shards.end(*shard) - shard.first);
         let Some(shard) = shards.of_year(year).filter(within) else { return Ok(None) };
+        if tile.kind == Kind::Hashes(0) {
+            let first = shard.first + tile.first();
+            let hashes = hashes_of(self, &(first..first + tile.width))?;
+            if hashes.len() as u64 == tile.width {
+                return Ok(Some(hashes));
+            }
+        }
         self.of_tree(shard, |read| tile.hashes(read)).map(Some)
     }
 

@@ -12,7 +12,7 @@ use model::base::error::Invalid;
 use model::base::limits::PAGE_BYTES_MAX;
 use model::base::time::UnixMillis;
 use model::storage::tables::LEAVES;
-use model::storage::{Result, StorageError, keys};
+use model::storage::{Result, StorageError};
 use raft::machine::State;
 use serde::{Deserialize, Serialize};
 
@@ -164,13 +164,12 @@ fn leaves_at(state: State<'_>, indexes: &[u64]) -> Result<Vec<Indexed>> {
 fn page(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, order: Order, limit: usize) -> Result<Leaves> {
     let size = state.shards()?.size();
     let range = range.start..range.end.min(size);
-    let mut indexes: Vec<u64> = match (order, ways.is_empty() || range.is_empty()) {
+    let indexes: Vec<u64> = match (order, ways.is_empty() || range.is_empty()) {
         (Order::OldestFirst, true) => range.clone().take(limit).collect(),
         (Order::NewestFirst, true) => range.clone().rev().take(limit).collect(),
-        (Order::OldestFirst, false) => state.leaves_found(ways, range.start, limit)?.rows,
+        (Order::OldestFirst, false) => state.leaves_found_in(ways, &range, limit)?.rows,
         (Order::NewestFirst, false) => newest(state, ways, &range, limit)?,
     };
-    indexes.retain(|index| range.contains(index));
     let rows = leaves_at(state, &indexes)?;
     Ok(Leaves { more: !rows.is_empty() && (rows.len() < indexes.len() || indexes.len() >= limit), rows })
 }
@@ -178,7 +177,7 @@ fn page(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, order: Order, li
 fn newest(state: State<'_>, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
     // Most tokens have few rows or none, and only a forward scan can use the store's Bloom filters.
     if let [FoundBy::Token(_)] = ways {
-        let page = state.leaves_found(ways, range.start, FORWARD_ROWS_MAX)?;
+        let page = state.leaves_found_in(ways, range, FORWARD_ROWS_MAX)?;
         if !page.cut {
             return Ok(page.rows.into_iter().rev().collect());
         }
@@ -190,8 +189,7 @@ fn filter(state: State<'_>, sets: &[Vec<FoundBy>], indexes: &[u64]) -> Result<Ve
     let mut kept = indexes.to_vec();
     for ways in sets {
         for index in std::mem::take(&mut kept) {
-            let row = ways.iter().find_map(|way| state.0.get(&keys::leaf_row(way, index)).transpose());
-            kept.extend(row.transpose()?.map(|_| index));
+            kept.extend(state.is_found_by(ways, index)?.then_some(index));
         }
     }
     Ok(kept)

@@ -289,8 +289,8 @@ impl Client {
         let (mut renewed, mut proved) = (Vec::new(), false);
         let mut told_to_wait = 0;
         loop {
-            let asked_enough = elsewhere > ELSEWHERE_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
-            if let Some(part) = part.take_if(|_| asked_enough) {
+            let asked_enough = || elsewhere > ELSEWHERE_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
+            if let Some(part) = part.take_if(|_| asked_enough()) {
                 island.into_iter().for_each(|at| endpoints.stay_with_island(at));
                 return Ok(part);
             }
@@ -323,7 +323,8 @@ impl Client {
             }
             let session = request.metadata().get(metadata::SESSION).cloned();
             let (margin, begun) = (timeout / 10, Instant::now());
-            let failure = match tokio::time::timeout(timeout + margin, send(channel, path, request, decode)).await {
+            let attempt = tokio::time::timeout(timeout + margin, Box::pin(send(channel, path, request, decode))).await;
+            let failure = match attempt {
                 Ok(Ok((answer, worth, members))) => {
                     turn.found_room();
                     let is_final = worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island());
@@ -383,7 +384,8 @@ impl Client {
             }
             if failure.error.code == STEP_UP_NEEDED && plan.session && !proved {
                 proved = true;
-                self.step_up(session, failure.error, until).await.map_err(|error| course.finish(error, false))?;
+                let stepped_up = Box::pin(self.step_up(session, failure.error, until)).await;
+                stepped_up.map_err(|error| course.finish(error, false))?;
                 continue;
             }
             tracing::debug!(endpoint = &*address, code = failure.error.code, retry = failure.retry, "attempt failed");
@@ -423,7 +425,7 @@ impl Client {
                 return Err(course.finish(said.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false));
             }
             if failure.error.code == BUSY {
-                at = round.after_pause(self, pause, at).await;
+                at = Box::pin(round.after_pause(self, pause, at)).await;
             } else {
                 tokio::time::sleep(pause).await;
             }

@@ -370,7 +370,7 @@ impl Endpoints {
     fn turn_from(&self, from: usize, kind: Kind, now: Instant) -> Result<Turn<'_>, Instant> {
         let mut busy = self.busy();
         let mut first: Option<Instant> = None;
-        for at in std::iter::once(from).chain(self.others(from)) {
+        for at in std::iter::once(from).chain(std::iter::once_with(|| self.others(from)).flatten()) {
             let turn = |held| Turn { endpoints: self, at, kind, held };
             let Some(hold) = busy.get_mut(&(at, kind)) else { return Ok(turn(None)) };
             let next = hold.next();

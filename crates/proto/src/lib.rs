@@ -1,6 +1,7 @@
 //! The public API (`v1`), the peer protocol (`peer`) and how both are carried (`transport`). Generated code and
 //! conversions; no rules.
 
+mod coalesced;
 pub mod convert;
 pub mod entities;
 pub mod federation;

@@ -14,6 +14,8 @@ use model::base::time::UnixMillis;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tonic::transport::{Channel, Endpoint, Uri};
 
+use crate::coalesced::Coalesced;
+
 /// Between two signs of life on a connection.
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
 /// Within this time the other side answers them.
@@ -146,21 +148,21 @@ pub fn channel(
                 Some(name) => network.connect_to(&address, name).await,
                 None => network.connect(&address).await,
             };
-            stream.map(TokioIo::new)
+            stream.map(Coalesced::of_client).map(TokioIo::new)
         }
     })))
 }
 
 /// An accepted connection, as tonic's server takes it.
 pub struct Accepted {
-    stream: Box<dyn Stream>,
+    stream: Coalesced<Box<dyn Stream>>,
     remote: Remote,
 }
 
 impl Accepted {
     /// Wraps what a listener accepted.
     pub fn new(stream: Box<dyn Stream>, remote: Remote) -> Self {
-        Self { stream, remote }
+        Self { stream: Coalesced::of_server(stream), remote }
     }
 }
 

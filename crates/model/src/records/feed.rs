@@ -30,6 +30,6 @@ impl Stored for Change {
 pub struct ChangeList(pub Vec<Change>);
 
 impl Stored for ChangeList {
-    const TAG: u16 = 620;
+    const TAG: u16 = 640;
     const VERSION: u8 = 1;
 }

@@ -6,7 +6,7 @@ use client::v1;
 use model::base::error::Warning;
 use model::base::ids::check_code;
 use model::base::time::Clock;
-use model::records::travel_document::TravelDocument;
+use model::records::travel_document::{TravelDocument, source_of};
 
 use super::fields::{Fields, Listed, many, one};
 use super::{Column, Content, Entry, Fault, schemas};
@@ -75,6 +75,10 @@ impl Content for TravelDocument {
         if let Some(document) = sent.document.as_mut().filter(|_| !was_given("status")) {
             document.status.clear();
         }
+    }
+
+    fn source_of_ids(name: &str) -> Option<String> {
+        source_of(name).ok().map(|source| source.to_string())
     }
 
     fn sent(row: u64, entry: Entry<Self>) -> v1::DocumentEntry {

@@ -90,6 +90,11 @@ pub trait Content: Sized + Send + 'static {
     fn sent(row: u64, entry: Entry<Self>) -> Self::Sent;
     /// Empties the fields that hold only a default, where the cluster must know that the file left them out.
     fn clear_defaults(_sent: &mut Self::Sent, _was_given: &dyn Fn(&str) -> bool) {}
+    /// The source that record ids derive from in an import under this name. None if a client cannot tell.
+    #[doc(hidden)]
+    fn source_of_ids(_name: &str) -> Option<String> {
+        None
+    }
 }
 
 impl Content for Lookout {
@@ -97,6 +102,10 @@ impl Content for Lookout {
 
     fn looks_wrong(&self) -> Vec<Warning> {
         self.warnings()
+    }
+
+    fn source_of_ids(name: &str) -> Option<String> {
+        Some(name.to_string())
     }
 
     fn sent(row: u64, entry: Entry) -> v1::ImportEntry {

@@ -79,6 +79,9 @@ pub(crate) fn values(cell: &str, field: &Field) -> Vec<String> {
     // `="007"` keeps a spreadsheet from dropping zeros; after a blank, quotes are not syntax to the CSV parser.
     let unwrapped = ["=\"", " \""].iter().find_map(|opening| cell.strip_prefix(opening)?.strip_suffix('"'));
     let (text, kind) = (trim(unwrapped.unwrap_or(cell)), field.kind);
+    if text.is_empty() {
+        return Vec::new();
+    }
     let pieces: Vec<&str> = match kind {
         _ if !field.many => vec![text],
         Kind::Document | Kind::Number => text.split(';').flat_map(number::split).collect(),
@@ -88,6 +91,7 @@ pub(crate) fn values(cell: &str, field: &Field) -> Vec<String> {
     let clean = |piece: &str| match kind {
         Kind::Text | Kind::Zone => piece.replace("\r\n", "\n").replace('\r', "\n"),
         Kind::Keyword | Kind::DocumentKind => keyword(piece),
+        _ if !piece.contains(|c: char| c.is_whitespace() && c != ' ') => piece.to_string(),
         _ => piece.replace("\r\n", " ").replace(char::is_whitespace, " "),
     };
     pieces.into_iter().map(trim).filter(|piece| !is_placeholder(piece, kind)).map(clean).collect()

@@ -1,5 +1,6 @@
 //! Dates as people write them, rewritten as `YYYY-MM-DD`. The order of day and month is never guessed.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::ops::Range;
 use std::str::FromStr;
@@ -106,16 +107,16 @@ fn split_time(text: &str) -> (&str, &str) {
 }
 
 /// The runs of digits and of letters in a date.
-fn tokens(text: &str) -> Vec<String> {
+fn tokens(text: &str) -> Vec<Cow<'_, str>> {
     if text.bytes().all(|byte| byte.is_ascii_digit() || b"-/.".contains(&byte)) {
-        return text.split_terminator(['-', '/', '.']).map(str::to_string).collect();
+        return text.split_terminator(['-', '/', '.']).map(Cow::Borrowed).collect();
     }
     let words = words(&text.replace("??", "00"));
     let runs = words.iter().flat_map(|word| {
         <[&str; 2]>::from(word.split_at(word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len())))
     });
     let runs = runs.filter(|run| !run.is_empty() && !among(FILLERS, run));
-    runs.map(|run| if among("xx|dd|mm", run) { "00" } else { run }.to_string()).collect()
+    runs.map(|run| if among("xx|dd|mm", run) { "00" } else { run }.to_string()).map(Cow::Owned).collect()
 }
 
 /// Parses a value of a field. A birth date keeps the year of another calendar, which is for the caller to convert.
@@ -144,7 +145,7 @@ fn parse(text: &str, latest: Option<i16>, epoch: Epoch, years: Range<i16>) -> Op
     let by_order =
         |readings: [Option<Date>; 3]| readings.iter().any(Option::is_some).then_some(Parsed::ByOrder(readings));
     let tokens = tokens(text);
-    let (numbers, names): (Vec<&str>, Vec<&str>) = tokens.iter().map(String::as_str).partition(|it| is_digits(it));
+    let (numbers, names): (Vec<&str>, Vec<&str>) = tokens.iter().map(|token| &**token).partition(|it| is_digits(it));
     if !names.is_empty() {
         // Passports give the month in two languages.
         let month = (1 + MONTHS.iter().position(|month| names.iter().all(|name| among(month, name)))?).to_string();
@@ -234,7 +235,7 @@ impl Evidence {
             }
             Some(Parsed::Serial(_)) => self.has_serials = true,
             Some(Parsed::Certain(date)) => {
-                self.has_swappable |= (1..=12).contains(&date.day) && date.to_string() == text;
+                self.has_swappable = self.has_swappable || (1..=12).contains(&date.day) && date.to_string() == text;
                 self.has_unswappable |= date.day > 12;
             }
             None => {}

@@ -12,7 +12,7 @@ const OWNERS: &str = "passenger|passengers|pax|traveller|traveler|holder|person|
 
 /// Whether a word is in a list separated by `|`.
 pub(crate) fn among(list: &str, word: &str) -> bool {
-    list.split('|').any(|known| known == word)
+    list.as_bytes().split(|byte| *byte == b'|').any(|known| known == word.as_bytes())
 }
 
 /// The words of a header, in lower case and without accents.

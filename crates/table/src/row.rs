@@ -141,7 +141,8 @@ impl Row {
                         let reason = "has lost letters when the file was saved; export it again as UTF-8 or xlsx";
                         self.report(ProblemKind::Doubtful, field.name, reason);
                     }
-                    vec![value]
+                    self.values[at].push(value);
+                    continue;
                 }
             };
             self.values[at].extend(values);

@@ -3,7 +3,7 @@
 use crate::columns::Column;
 use crate::error::listed;
 use crate::grid::Grid;
-use crate::header::{Certainty, Vocabulary, among, filled, key};
+use crate::header::{Certainty, Vocabulary, filled, key};
 use crate::master::Master;
 use crate::{
     ColumnReport, Encoding, Error, Kind, Options, Purpose, Record, Schema, UnusedColumn, UsedColumn, cell, unused,
@@ -75,7 +75,9 @@ impl Survey {
     /// Whether a row is a header such as `Cabin,Name`, with one known field in another column than before.
     fn moves_the_names(&self, record: &Record, vocabulary: &Vocabulary) -> bool {
         let cells = || record.cells.iter().enumerate().filter(|(_, text)| !cell::trim(text).is_empty());
-        let is_name_header = |text: &str| among("name|names|full name|surname", &cell::trim(text).to_lowercase());
+        let is_name_header = |text: &str| {
+            ["name", "names", "full name", "surname"].iter().any(|header| header.eq_ignore_ascii_case(cell::trim(text)))
+        };
         let is_heading = |text: &str| is_name_header(text) || unused::is_about_more(text) || key(text) == "no";
         let has_names =
             |at: usize| self.columns.get(at).and_then(|it| it.field(&self.schema)).is_some_and(|it| it.kind.is_name());

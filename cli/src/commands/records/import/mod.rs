@@ -5,6 +5,7 @@ mod guarded;
 pub(crate) mod observer;
 mod pass;
 mod recording;
+mod slot_order;
 mod summary;
 
 use std::path::PathBuf;

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 
 use super::observer::{Meter, WARNING};
 use super::recording::{self, Recording};
+use super::slot_order::SlotOrder;
 use super::summary::Summary;
 use super::{Checks, Manner};
 
@@ -82,6 +83,7 @@ impl Pass {
             Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
         pass.has_further_lookouts = !matches!(reader.format(), Format::Csv | Format::Ndjson);
         pass.recording = D::IS_PREVIEW.then(Recording::default);
+        let mut order = SlotOrder::<C::Sent>::new(C::source_of_ids(&manner.source));
         let (pieces, mut received) = mpsc::channel(8);
         let reading = tokio::task::spawn_blocking(move || (batches::read_from(&mut reader, &pieces), reader));
         while let Some(piece) = received.recv().await {
@@ -91,9 +93,8 @@ impl Pass {
                     pass.warn(&format!("{file}:{row}: {text} (entry {reference})"))
                 }
                 Piece::Batch { entries, bytes_read } => {
-                    pass.recording = pass.recording.take().and_then(|it| it.with(&entries, bytes_read));
-                    if let Some(done) = to.put(Batch { entries, kept: Vec::new() }).await? {
-                        pass.take(done);
+                    for entries in order.add(entries) {
+                        pass.send(to, entries, bytes_read).await?;
                     }
                     progress(bytes_read, format!("{} entries, {} rejected", pass.accepted, pass.summary.rejected));
                 }
@@ -101,6 +102,11 @@ impl Pass {
             pass.keep(to, IMPORT_BATCH_MAX).await?;
         }
         let (read, reader) = reading.await.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))?;
+        let bytes_read = reader.bytes_read();
+        while let Some(entries) = order.next_batch() {
+            pass.send(to, entries, bytes_read).await?;
+            progress(bytes_read, format!("{} entries, {} rejected", pass.accepted, pass.summary.rejected));
+        }
         pass.drain(to).await?;
         pass.keep(to, 1).await?;
         pass.drain(to).await?;
@@ -201,6 +207,20 @@ impl Pass {
         } else if self.summary.warnings == shown + 1 {
             self.messages.push(format!("more than {shown} warnings; the others are counted"));
         }
+    }
+
+    /// Sends a batch, and records it if this is a preview.
+    async fn send<E: Entry>(
+        &mut self,
+        to: &mut impl Destination<E>,
+        entries: Vec<E>,
+        bytes_read: u64,
+    ) -> Result<(), CliError> {
+        self.recording = self.recording.take().and_then(|it| it.with(&entries, bytes_read));
+        if let Some(done) = to.put(Batch { entries, kept: Vec::new() }).await? {
+            self.take(done);
+        }
+        Ok(())
     }
 
     /// Sends the references to keep, once there are enough of them.

@@ -15,8 +15,9 @@ pub struct Recording {
 impl Recording {
     /// Adds a batch. Returns None, which frees the memory, once the limit is passed.
     pub fn with<E: Message>(mut self, entries: &[E], position: u64) -> Option<Self> {
-        let encoded: Vec<Vec<u8>> = entries.iter().map(|entry| entry.encode_length_delimited_to_vec()).collect();
-        let batch: Vec<u8> = encoded.concat();
+        let mut batch = Vec::new();
+        entries.iter().try_for_each(|entry| entry.encode_length_delimited(&mut batch)).ok()?;
+        batch.shrink_to_fit();
         self.bytes += batch.len();
         self.batches.push((batch, position));
         (self.bytes <= BYTES_MAX).then_some(self)

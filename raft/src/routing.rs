@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
-use model::base::ids::{GroupId, SlotId};
+use model::base::ids::{GroupId, SlotId, Token};
 use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::scale::{Holdings, Moved};
 use model::cluster::slot_move::Claim;
 use model::cluster::slots::SlotSet;
+use model::storage::tables::TOKENS;
 use tokio::time::Instant;
 
 use crate::error::GroupError;
@@ -138,6 +139,13 @@ impl Share {
     /// The same as [`Group::read_watch`].
     pub fn read_watch<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
         self.read_as(true, read)
+    }
+
+    /// Whether [`Self::read_watch`] would find no record with a token. It reads nothing, so `false` proves nothing.
+    #[doc(hidden)]
+    pub fn lacks_token(&self, token: Token) -> bool {
+        let machine = self.group.machine();
+        machine.lacks(&TOKENS.prefix(&(token,))) && machine.moves() == self.moves
     }
 
     /// Runs a query on these slots, here or on a node that has a replica.

@@ -133,7 +133,8 @@ impl Group {
         if metrics.state != ServerState::Leader || !metrics.last_applied.as_ref().is_some_and(is_own) {
             return None;
         }
-        let alone = metrics.membership_config.membership().voter_ids().count() == 1;
+        let mut voters = metrics.membership_config.membership().get_joint_config().iter().flatten();
+        let alone = voters.next().is_some_and(|first| voters.all(|other| other == first));
         // The clock is read first, so that what is given back is not later than what openraft noted.
         let now = Instant::now();
         let confirmed = if alone { now } else { now.checked_sub(metrics.last_quorum_acked?.elapsed())? };

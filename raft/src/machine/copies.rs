@@ -147,6 +147,18 @@ impl Machine {
         self.0.journal.head()
     }
 
+    /// Whether it is known without a read that the copy that serves has no key with this prefix.
+    pub(crate) fn lacks(&self, prefix: &[u8]) -> bool {
+        // Held, so that the copy is not replaced and wiped meanwhile.
+        let current = self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner);
+        let lacks = match &*current {
+            Current { mirror: Some(mirror), reads_mirror: true, .. } => mirror.store.lacks(prefix),
+            Current { replaced: Some(_), .. } => false,
+            _ => self.0.store.lacks(prefix),
+        };
+        lacks && !self.0.copies.is_erased.load(Ordering::SeqCst)
+    }
+
     /// Runs `read` once, on one moment of the copy that serves.
     pub(super) fn view(&self, is_watch_read: bool, read: &mut dyn FnMut(State<'_>) -> Result<()>) -> Result<()> {
         let mut is_done = false;

@@ -83,6 +83,11 @@ pub trait Store: Reader + 'static {
     fn live_bytes(&self) -> u64 {
         0
     }
+    /// Whether it is known without a read that no key has this prefix.
+    #[doc(hidden)]
+    fn lacks(&self, _prefix: &[u8]) -> bool {
+        false
+    }
     /// Reads the store as it is now, whatever is written meanwhile.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
 }

@@ -70,7 +70,9 @@ fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
             Ok(())
         };
         store.view(&mut overtaken).expect("reads");
-        assert_eq!(read_now(&store, asked), read_now(&*store.store, asked), "round {round}");
+        let now = read_now(&*store.store, asked);
+        assert!(now.1 == 0 || !store.lacks(&TOKENS.prefix(&(token(asked),))), "round {round}");
+        assert_eq!(read_now(&store, asked), now, "round {round}");
     }
 }
 
@@ -95,6 +97,7 @@ fn what_is_remembered_is_not_read_from_the_store() {
     let store = cached();
     store.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
     assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));
+    assert!(store.lacks(&TOKENS.prefix(&(token(1),))) && !store.lacks(TOKENS.tag));
     let behind = [record_row(1), token_row(1), feed_row(1)].map(|key| Op::Put(key, Vec::new()));
     store.store.write(behind.into()).expect("writes");
     assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));

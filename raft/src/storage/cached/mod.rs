@@ -143,6 +143,13 @@ impl<S: Store + ?Sized> Store for CachedStore<S> {
         self.store.live_bytes()
     }
 
+    fn lacks(&self, prefix: &[u8]) -> bool {
+        self.scope.filter_for(prefix, prefix).is_some_and(|sought| {
+            let memory = lock(&self.memory);
+            matches!(memory.presence(sought, memory.version()), Presence::Absent)
+        })
+    }
+
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
         // Taken first, so that the view has every change that had ended by this version.
         let version = lock(&self.memory).version();

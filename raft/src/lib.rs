@@ -27,6 +27,8 @@ mod succession;
 mod types;
 
 pub use log_store::FLUSH_QUEUE_MAX;
+#[doc(hidden)]
+pub use mirror::{Followed, MirrorClient};
 pub use types::{Position, Seeded, StoredEntry, StoredLogId, StoredPayload, StoredVote};
 
 #[cfg(test)]

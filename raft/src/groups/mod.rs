@@ -4,6 +4,7 @@ mod attest;
 mod discard;
 mod heartbeats;
 mod journals;
+mod port_levels;
 mod refill;
 mod remove;
 mod repair;
@@ -380,6 +381,8 @@ impl Groups {
         spawn(Box::pin(mirror::compact_after_raise(group.clone())));
         if group.id() == GroupId::Directory {
             spawn(Box::pin(mirror::keep_vouching(self.clone(), group.clone())));
+            spawn(Box::pin(mirror::keep_pushing(self.clone(), group.clone())));
+            spawn(Box::pin(mirror::keep_subscribed(self.clone(), group.clone())));
         }
     }
 

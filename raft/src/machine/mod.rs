@@ -307,11 +307,7 @@ impl Machine {
             true => model::storage::watch::project(self.0.group, &batch).map_err(io::Error::other)?,
             false => Default::default(),
         };
-        if !watched.is_empty() {
-            // The level before this batch. If the batch raises it, mirrors delete the rows themselves.
-            let level = State(&self.0.hot).level().map_err(io::Error::other)?;
-            watched.retain(|key, _| !model::storage::watch::is_left_out(level, key));
-        }
+        model::storage::watch::leave_out(&self.0.hot, &mut watched).map_err(io::Error::other)?;
         self.0.hot.note(&batch);
         batch.extend((!watched.is_empty()).then(|| Journal::head_row(position)));
         let stored = codec::encode(position).map_err(io::Error::other)?;

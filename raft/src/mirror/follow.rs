@@ -1,8 +1,9 @@
 //! Keeps this node's copy of a group in line with the layout: builds and updates its mirror, switches between mirror and
 //! replica without going back in time, and deletes the one that is no longer needed.
 
+use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -10,26 +11,31 @@ use futures_util::stream::FuturesUnordered;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::layout::Layout;
 use model::cluster::level::Level;
+use model::storage::station::Station;
+use model::storage::watch::Changes;
 use proto::transport::BoxFuture;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::Mirror;
+use super::beat::{Fit, PORT_BEATS, to_changes};
 use super::hold::{Hold, moved_after};
-use super::pull::{CHECKED_PULL, Checked, PULL, Pull, Update};
+use super::pull::{CHECKED_PULL, Checked, PULL, Pull, STATION_PULL, Update};
+use super::subscription::News;
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::machine::{State, has_backlog};
 use crate::remote::{Call, decode, encode};
-use crate::storage::Part;
+use crate::storage::{Op, Part};
+use crate::types::Position;
 
-/// A port polls a records group once in this many heartbeats. The watch mark tells it of a change at once.
-const PORT_BEATS: u32 = 4;
+/// Entries of beats that wait for a busy mirror. It misses older ones, and pulls.
+const NEWS_MAX: usize = 16;
 /// Pulls that overlap on a long link.
 const OVERLAP_MAX: u128 = 5;
 /// The next source is asked after this time, plus what the last pull took.
-const HEDGE_AFTER: Duration = Duration::from_millis(150);
+pub(super) const HEDGE_AFTER: Duration = Duration::from_millis(150);
 /// A pull's deadline. It doubles after a failure while the directory is in reach, because the link may only be slow.
 const DEADLINE: Duration = Duration::from_secs(2);
 const DEADLINE_MAX: Duration = Duration::from_secs(16);
@@ -48,6 +54,9 @@ pub(crate) struct Upstream {
     /// The number of the last confirmed pull, and its index.
     confirmed: watch::Sender<(u64, u64)>,
     wake: Notify,
+    news: Mutex<VecDeque<News>>,
+    /// Whether beats keep the mirror current, so that it does not pull by itself.
+    pub(super) is_pushed: AtomicBool,
     /// 0: unknown.
     leader: AtomicU64,
     /// How often a voter was asked in place of an unknown leader.
@@ -71,6 +80,19 @@ impl Upstream {
         self.awaited.fetch_max(number, Ordering::SeqCst);
         self.wake.notify_one();
         number
+    }
+
+    pub(super) fn deliver(&self, news: News) {
+        let mut waiting = self.news.lock().unwrap_or_else(PoisonError::into_inner);
+        if waiting.len() >= NEWS_MAX {
+            waiting.pop_front();
+        }
+        waiting.push_back(news);
+        self.wake.notify_one();
+    }
+
+    fn take_news(&self) -> VecDeque<News> {
+        std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     fn is_awaited(&self) -> bool {
@@ -134,14 +156,18 @@ struct Follower {
     deadline: Duration,
     is_port: bool,
     hold: Hold,
+    /// Only for the directory.
+    station: Option<Station>,
+    has_only_own_station: bool,
 }
 
 /// Runs until it is dropped, or storage fails.
 pub(crate) async fn follow(groups: Groups, group: Group) {
-    let (paused, pulls, took, is_port, hold) = Default::default();
+    let (paused, pulls, took, is_port, hold, has_only_own_station) = Default::default();
+    let station = (group.id() == GroupId::Directory).then(|| group.router().station());
     let (building, due) = (group.machine().staged_mirror().map(|mirror| Building::new(mirror, None)), Instant::now());
     let mut follower =
-        Follower { groups, group, building, paused, pulls, took, due, deadline: DEADLINE, is_port, hold };
+        Follower { groups, group, building, paused, pulls, took, due, deadline: DEADLINE, is_port, hold, station, has_only_own_station };
     loop {
         match follower.step().await {
             Ok(()) => {}
@@ -165,6 +191,7 @@ impl Follower {
     async fn step(&mut self) -> Result<(), GroupError> {
         let group = self.group.clone();
         let (machine, me, shared) = (group.machine(), group.router().me(), group.shared());
+        self.drop_other_stations()?;
         if machine.has_stale_index() {
             sleep(RETRY_PAUSE).await;
             return Ok(());
@@ -197,6 +224,7 @@ impl Follower {
         let is_port = layout.ports.contains_key(&me);
         self.is_port = is_port;
         self.adopt_if_ready().await?;
+        self.take_news(&target).await?;
         if self.pulls.is_empty() && self.awaits_index(&target)? {
             self.alternate();
             sleep(WAIT_PAUSE).await;
@@ -206,13 +234,17 @@ impl Follower {
         let is_serial = self.building.is_some() || group.id().is_records();
         let overlap = if is_serial { 0 } else { self.round_trip().as_millis() / shared.heartbeat.as_millis().max(1) };
         let has_room = self.pulls.len() as u128 <= overlap.min(OVERLAP_MAX);
-        if has_room && (Instant::now() >= self.due || (self.pulls.is_empty() && group.upstream().is_awaited())) {
+        let is_due = Instant::now() >= self.due;
+        if is_due {
+            group.upstream().is_pushed.store(false, Ordering::Relaxed);
+        }
+        if has_room && (is_due || (self.pulls.is_empty() && group.upstream().is_awaited())) {
             let beats = if is_port && group.id().is_records() && group.is_mirror() { PORT_BEATS } else { 1 };
             let period = shared.heartbeat * beats;
             // By the wall clock, so that all nodes pull together and a source asks the leader once for them.
             let past = Duration::from_millis(group.router().clock().now().0 % (period.as_millis() as u64).max(1));
             let wait = period - past;
-            self.due = Instant::now() + if wait < period / 8 { wait + period } else { wait };
+            self.due = self.due.max(Instant::now() + if wait < period / 8 { wait + period } else { wait });
             let pull = self.pull(&target, layout, is_port)?;
             self.pulls.push(pull);
             return Ok(());
@@ -225,6 +257,92 @@ impl Follower {
             }
             () = group.upstream().wake.notified() => {}
             () = sleep_until(self.due), if has_room => {}
+        }
+        Ok(())
+    }
+
+    /// Once after the start, because the node may have had another port code.
+    fn drop_other_stations(&mut self) -> Result<(), GroupError> {
+        let station = self.station.as_ref().filter(|_| !self.has_only_own_station);
+        if let Some(station) = station
+            && let Some(mirror) = self.group.machine().mirror()
+        {
+            let keys = station.foreign_keys(State(&*mirror.store).0)?;
+            if !keys.is_empty() {
+                mirror.store.write(keys.into_iter().map(Op::Delete).collect())?;
+            }
+        }
+        self.has_only_own_station = true;
+        Ok(())
+    }
+
+    /// Applies the entries of beats that continue the mirror, and puts off the next pull while they are on time.
+    async fn take_news(&mut self, target: &Arc<Mirror>) -> Result<(), GroupError> {
+        let (group, mut needs_sync) = (self.group.clone(), false);
+        let all = group.upstream().take_news();
+        let serves = group.machine().serving_mirror().is_some_and(|serving| Arc::ptr_eq(&serving, target));
+        if !serves || self.building.is_some() || self.paused.is_some() || group.has_diverged() {
+            return Ok(());
+        }
+        for News { entry, confirmed, overdue, round_trip } in all {
+            let (own, index, leader) = (target.journal.position(), entry.last().index, entry.leader);
+            let is_usable = index >= group.log_start() && entry.has_all_documents == target.has_all_documents;
+            let Some(last) = own.applied.filter(|_| is_usable) else { continue };
+            match (entry.fit(last), entry.position_after(&own)) {
+                (Fit::Known, _) => {}
+                (Fit::Outdated, _) => continue,
+                (Fit::Continues, Some(position)) if entry.rows.is_empty() || !self.awaits_index(target)? => {
+                    needs_sync |= !entry.rows.is_empty();
+                    self.write(target, position, to_changes(entry.rows)).await?;
+                }
+                (Fit::Continues | Fit::Gap, _) => {
+                    if self.pulls.is_empty() {
+                        self.due = Instant::now();
+                    }
+                    continue;
+                }
+            }
+            if let Some(at) = confirmed {
+                self.confirm(at, index, round_trip)?;
+            }
+            if let Some(overdue) = overdue {
+                self.due = self.due.max(overdue);
+                group.upstream().leader.store(leader.map_or(0, |leader| leader.0), Ordering::Relaxed);
+                group.upstream().is_pushed.store(true, Ordering::Relaxed);
+            }
+        }
+        if needs_sync {
+            target.store.sync().await?;
+        }
+        Ok(())
+    }
+
+    /// Stores changes, once no other group's copy must come first.
+    async fn write(&mut self, target: &Mirror, position: Position, mut changes: Changes) -> Result<(), GroupError> {
+        let group = self.group.clone();
+        if let Some(station) = &self.station {
+            // A pull from before the raise to level 14 names no station.
+            changes.retain(|key, _| station.mirrors(key));
+        }
+        let may_be_held = self.is_port && group.id().is_records() && group.is_mirror() && self.building.is_none();
+        let moved = if may_be_held { moved_after(&group.machine().moved().1, &changes)? } else { None };
+        while moved.clone().is_some_and(|moved| self.hold.applies(&self.groups, &group, moved)) {
+            sleep(WAIT_PAUSE).await;
+        }
+        Ok(group.machine().write_mirror(target, position, changes)?)
+    }
+
+    /// Notes that nothing was committed beyond an index until a moment.
+    fn confirm(&self, at: Instant, index: u64, round_trip: Duration) -> Result<(), GroupError> {
+        let (group, router) = (&self.group, self.group.router());
+        group.pulled(at, index, round_trip);
+        // A peer that is behind may have taken this port for a removed node.
+        if router.was_removed()
+            && group.applied_now() >= index
+            && group.id() == GroupId::Directory
+            && self.groups.members()?.contains_key(&router.me())
+        {
+            router.forget_removal();
         }
         Ok(())
     }
@@ -343,14 +461,17 @@ impl Follower {
             wants_all_documents: target.has_all_documents,
             is_port,
             is_urgent: group.upstream().is_awaited(),
+            station: self.station.clone(),
         };
         let (number, sent) = (group.upstream().sent.fetch_add(1, Ordering::SeqCst) + 1, Instant::now());
         let directory = self.groups.get(GroupId::Directory)?;
         let sources = group.sources(directory, layout, number);
         let last = target.journal.position().applied.filter(|_| directory.machine().level() >= Level::VERDICT);
-        let (name, body) = match last {
-            Some(last) => (CHECKED_PULL, encode(group.id(), &(&pull, last))?),
-            None => (PULL, encode(group.id(), &pull)?),
+        let station = pull.station.as_ref().filter(|_| directory.machine().level() >= Level::NATIONAL);
+        let (name, body) = match (station, last) {
+            (Some(station), _) => (STATION_PULL, encode(group.id(), &(&pull, last, station))?),
+            (None, Some(last)) => (CHECKED_PULL, encode(group.id(), &(&pull, last))?),
+            (None, None) => (PULL, encode(group.id(), &pull)?),
         };
         let call = Call {
             name,
@@ -373,9 +494,9 @@ impl Follower {
             }
             let (met_gap, has_diverged) = (AtomicBool::new(false), AtomicBool::new(false));
             let accept = |reply: &[u8]| {
-                let checked = match last {
-                    Some(_) => decode(group.id(), reply)?,
-                    None => Checked::from(decode::<Option<Update>>(group.id(), reply)?),
+                let checked = match name {
+                    PULL => Checked::from(decode::<Option<Update>>(group.id(), reply)?),
+                    _ => decode(group.id(), reply)?,
                 };
                 has_diverged.fetch_or(matches!(checked, Checked::Diverged), Ordering::Relaxed);
                 let update = if let Checked::Update(update) = checked { Some(*update) } else { None };
@@ -438,12 +559,7 @@ impl Follower {
         let changes = update.take_changes();
         let needs_sync = !changes.is_empty() && (self.building.is_none() || machine.staged_mirror().is_some());
         if update.position.index() > target.index() || update.page.is_some() {
-            let may_be_held = self.is_port && group.id().is_records() && group.is_mirror() && self.building.is_none();
-            let moved = if may_be_held { moved_after(&machine.moved().1, &changes)? } else { None };
-            while moved.clone().is_some_and(|moved| self.hold.applies(&self.groups, &group, moved)) {
-                sleep(WAIT_PAUSE).await;
-            }
-            machine.write_mirror(target, update.position, changes)?;
+            self.write(target, update.position, changes).await?;
         }
         if update.has_more || update.page.is_some() {
             self.due = Instant::now();
@@ -457,17 +573,8 @@ impl Follower {
         self.adopt_if_ready().await?;
         machine.switch_copy(group.router().me()).await?;
         if let Some(index) = update.confirmed.filter(|_| group.is_mirror() && self.building.is_none()) {
-            group.pulled(sent, index, self.round_trip());
+            self.confirm(sent, index, self.round_trip())?;
             upstream.confirmed.send_modify(|last| *last = (*last).max((number, index)));
-            let (router, is_current) = (group.router(), group.applied_now() >= index);
-            // A peer that is behind may have taken this port for a removed node.
-            if router.was_removed()
-                && is_current
-                && group.id() == GroupId::Directory
-                && self.groups.members()?.contains_key(&router.me())
-            {
-                router.forget_removal();
-            }
         }
         if needs_sync {
             target.store.sync().await?;

@@ -3,8 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use model::storage::station::Station;
 use model::storage::tables::WATCH_HEAD;
 use model::storage::watch::Changes;
+use tokio::sync::Notify;
 
 use super::history::{History, Leaders};
 use crate::machine::State;
@@ -32,6 +34,7 @@ struct Steps {
     steps: VecDeque<Arc<Step>>,
     bytes: usize,
     history: History,
+    listener: Option<Arc<Notify>>,
 }
 
 struct Step {
@@ -49,7 +52,7 @@ impl Steps {
         let (position, head) = (Arc::new(state.position()?), WATCH_HEAD.get(state.0, &())?);
         let mut history = History::default();
         history.extend(position.applied);
-        Ok(Self { position, head, floor: head.unwrap_or(u64::MAX), steps: VecDeque::new(), bytes: 0, history })
+        Ok(Self { position, head, floor: head.unwrap_or(u64::MAX), steps: VecDeque::new(), bytes: 0, history, listener: None })
     }
 }
 
@@ -90,6 +93,11 @@ impl Journal {
         self.lock().history.leaders()
     }
 
+    /// Notifies once. The rows of single stations do not count: they change all the time.
+    pub(super) fn wake_at_next_change(&self, listener: &Arc<Notify>) {
+        self.lock().listener.get_or_insert_with(|| listener.clone());
+    }
+
     /// Whether it has every change after an index.
     pub(super) fn reaches(&self, index: u64) -> bool {
         index >= self.lock().floor
@@ -107,6 +115,9 @@ impl Journal {
         all.history.extend(position.applied);
         if changes.is_empty() {
             return;
+        }
+        if let Some(listener) = all.listener.take_if(|_| changes.keys().any(|key| !Station::is_local(key))) {
+            listener.notify_one();
         }
         let bytes = STEP_OVERHEAD + changes.iter().map(|(key, value)| row_bytes(key, value)).sum::<usize>();
         (all.head, all.floor) = (Some(position.index()), all.floor.min(position.index()));
@@ -140,6 +151,18 @@ impl Journal {
         taken.iter().for_each(|step| changes.extend(step.changes.clone()));
         Some((changes, position, has_more))
     }
+
+    /// All changes after an index, and the position that they lead to. None if some are gone, or they are too large.
+    pub(super) fn all_since(&self, index: u64, bytes_max: usize) -> Option<(Changes, Arc<Position>)> {
+        let all = Some(self.lock()).filter(|all| index >= all.floor)?;
+        let first = all.steps.partition_point(|step| step.position.index() <= index);
+        all.steps.range(first..).try_fold(bytes_max, |room, step| room.checked_sub(step.bytes))?;
+        let (taken, position) = (Vec::from_iter(all.steps.range(first..).cloned()), all.position.clone());
+        drop(all);
+        let mut changes = Changes::new();
+        taken.iter().for_each(|step| changes.extend(step.changes.clone()));
+        Some((changes, position))
+    }
 }
 
 #[cfg(test)]
@@ -168,6 +191,9 @@ mod tests {
         assert_eq!(since(1), None);
         assert_eq!(since(3), Some((vec![5], 5, true)));
         assert_eq!(since(5), Some((vec![6], 9, false)));
+        let all_since = |index, bytes| journal.all_since(index, bytes).map(|(all, at)| (all.len(), at.index()));
+        assert_eq!([1, 3].map(|index| all_since(index, 2 * REPLY_BYTES)), [None, Some((2, 9))]);
+        assert_eq!([3, 6].map(|index| all_since(index, REPLY_BYTES)), [None, Some((0, 9))]);
         record(10, Some(STEP_BYTES_MAX));
         assert_eq!((since(9), since(10)), (None, Some((vec![], 10, false))));
     }

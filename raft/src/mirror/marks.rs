@@ -1,6 +1,8 @@
 //! Watch marks. A records group acknowledges a change to its watch set only after the directory has noted its log index.
 //! So a copy that has reached the mark lacks no acknowledged lookout, and lanes go on while the group is down.
 
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use model::base::ids::GroupId;
@@ -8,7 +10,7 @@ use model::cluster::level::Level;
 use model::command::{Command, Outcome};
 use model::storage::tables::WATCH_MARKS;
 use tokio::sync::{Notify, watch};
-use tokio::time::{sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::error::GroupError;
 use crate::group::Group;
@@ -74,15 +76,27 @@ async fn mark(groups: &Groups, group: &Group) -> Result<(), GroupError> {
 
 /// Passes the directory's freshness on to the copies that have reached their marks, and hurries the others.
 pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
-    let shared = directory.shared();
+    let (shared, mut missed) = (directory.shared(), Missed::new());
     loop {
         // An unreadable directory is reported by its own group.
-        let has_marks = vouch(&groups, &directory).unwrap_or(false);
+        let has_marks = vouch(&groups, &directory, &mut missed).unwrap_or(false);
         sleep_until(shared.next_beat(if has_marks { shared.heartbeat / 5 } else { shared.heartbeat * 2 })).await;
     }
 }
 
-fn vouch(groups: &Groups, directory: &Group) -> Result<bool, GroupError> {
+/// By group, the oldest mark that its copy has not reached, and when that was first seen.
+type Missed = BTreeMap<GroupId, (u64, Instant)>;
+
+/// Whether a copy that lacks a mark should pull. A beat with the change is usually on its way.
+fn must_hurry(group: &Group, mark: u64, missed: &mut Missed) -> bool {
+    let oldest = missed.entry(group.id()).or_insert((mark, Instant::now()));
+    if group.applied_for_mark() >= oldest.0 {
+        *oldest = (mark, Instant::now());
+    }
+    !group.upstream().is_pushed.load(Ordering::Relaxed) || oldest.1.elapsed() >= group.shared().heartbeat / 2
+}
+
+fn vouch(groups: &Groups, directory: &Group, missed: &mut Missed) -> Result<bool, GroupError> {
     // In this order, so that the marks are at least as new as the moment.
     let Some((at, round_trip)) = directory.fresh_at() else { return Ok(false) };
     let (marks, split) = directory.read(|state| Ok((WATCH_MARKS.get(state.0, &())?, state.open_split()?)))?;
@@ -97,7 +111,7 @@ fn vouch(groups: &Groups, directory: &Group) -> Result<bool, GroupError> {
         if group.is_none_or(|group| group.applied_for_mark() < *mark) {
             // A group that queries do not ask yet may have taken a slot, with new lookouts in it.
             may_lack_a_slot |= routing.share(*id).is_none();
-            if let Some(group) = group {
+            if let Some(group) = group.filter(|group| must_hurry(group, *mark, missed)) {
                 group.upstream().hurry();
             }
         }

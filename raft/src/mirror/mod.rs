@@ -1,8 +1,10 @@
 //! Mirrors: the watch set of a group on a node that has no replica of it (decision 87).
 //!
-//! A mirror pulls changed rows from a replica or from another mirror, and always equals the watch set at one log index.
-//! The leader does not know of it.
+//! A mirror always equals the watch set at one log index. From feature level 14 a source pushes small changes to it
+//! (decision 121). It pulls all others, from a replica or from another mirror. Raft does not know of it.
 
+mod beat;
+mod client;
 mod copy;
 mod disk;
 #[cfg(test)]
@@ -13,12 +15,18 @@ mod hold;
 mod journal;
 mod marks;
 mod pull;
+mod push;
 mod shed;
+mod sources;
+mod subscription;
 
+pub use client::{Followed, MirrorClient};
 pub(crate) use copy::Mirror;
 pub(crate) use disk::DiskJournal;
 pub(crate) use follow::{Upstream, follow};
 pub(crate) use journal::Journal;
 pub(crate) use marks::{Marking, keep_marking, keep_vouching};
-pub(crate) use pull::{CHECKED_PULL, PULL};
+pub(crate) use pull::{CHECKED_PULL, PULL, STATION_PULL};
+pub(crate) use push::{Audience, Hub, Round, keep_pushing};
 pub(crate) use shed::compact_after_raise;
+pub(crate) use sources::keep_subscribed;

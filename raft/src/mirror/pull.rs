@@ -4,13 +4,15 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::base::ids::NodeId;
+use model::base::ids::{GroupId, NodeId};
 use model::cluster::layout::Layout;
+use model::cluster::level::Level;
+use model::storage::station::Station;
 use model::storage::watch::{self, Changes};
 use openraft::storage::RaftLogReader;
 use serde::{Deserialize, Serialize};
-use serde_bytes::ByteBuf;
 
+use super::beat::{Rows, to_changes, to_rows};
 use super::disk::{DiskJournal, Serving};
 use crate::error::GroupError;
 use crate::group::Group;
@@ -23,12 +25,15 @@ use crate::types::{Position, StoredLogId};
 pub(crate) const PULL: &str = "pull";
 /// From feature level 12: a pull together with the mirror's whole log id, answered by a [`Checked`].
 pub(crate) const CHECKED_PULL: &str = "checked-pull";
+/// From feature level 14: the same with a station, whose sessions and quotas are the only ones that are sent. A new copy
+/// has no log id yet.
+pub(crate) const STATION_PULL: &str = "station-pull";
 /// How long a source waits for the leader's confirmation.
-const CONFIRM_DEADLINE: Duration = Duration::from_millis(1_500);
+pub(super) const CONFIRM_DEADLINE: Duration = Duration::from_millis(1_500);
 /// Nodes besides the holders that one pull tries.
 const OTHERS_MAX: usize = 2;
 
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Pull {
     /// The mirror's log index. None starts a new copy.
     pub after: Option<u64>,
@@ -39,12 +44,15 @@ pub(super) struct Pull {
     pub is_port: bool,
     /// Whether a read is waiting. Other pulls of ports wait for the source's beat, and share one request to the leader.
     pub is_urgent: bool,
+    /// None: the rows of all stations. It travels beside the pull, whose layout older nodes share.
+    #[serde(skip)]
+    pub station: Option<Station>,
 }
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Update {
     pub position: Position,
-    rows: Vec<(ByteBuf, Option<ByteBuf>)>,
+    pub rows: Rows,
     pub has_more: bool,
     /// The log index at which the page among the rows was read, and the start of the next page.
     pub page: Option<(u64, Option<Vec<u8>>)>,
@@ -70,7 +78,7 @@ impl From<Option<Update>> for Checked {
 
 impl Update {
     pub fn take_changes(&mut self) -> Changes {
-        self.rows.drain(..).map(|(key, value)| (key.into_vec(), value.map(ByteBuf::into_vec))).collect()
+        to_changes(std::mem::take(&mut self.rows))
     }
 }
 
@@ -82,7 +90,22 @@ impl Group {
 
     /// Answers an encoded pull that names the mirror's last entry.
     pub(crate) async fn answer_checked_pull(&self, groups: &Groups, request: &[u8]) -> Result<Vec<u8>, GroupError> {
-        let (pull, last): (Pull, StoredLogId) = decode(self.id(), request)?;
+        let (pull, last) = decode(self.id(), request)?;
+        encode(self.id(), &self.feed_checked(groups, pull, last).await?)
+    }
+
+    /// Answers an encoded pull that also names a station.
+    pub(crate) async fn answer_station_pull(&self, groups: &Groups, request: &[u8]) -> Result<Vec<u8>, GroupError> {
+        let (pull, last, station): (Pull, Option<StoredLogId>, Station) = decode(self.id(), request)?;
+        let pull = Pull { station: Some(station), ..pull };
+        let checked = match last {
+            Some(last) => self.feed_checked(groups, pull, last).await?,
+            None => Checked::from(self.feed(pull).await?),
+        };
+        encode(self.id(), &checked)
+    }
+
+    async fn feed_checked(&self, groups: &Groups, pull: Pull, last: StoredLogId) -> Result<Checked, GroupError> {
         let (confirmed, copy) = (self.confirm(&pull).await?, self.machine().copy_number());
         let (is_page, disk) = (pull.page_from.is_some(), groups.disk_journal(self));
         let update = self.update(pull, confirmed, disk.clone()).await?;
@@ -99,14 +122,13 @@ impl Group {
         if self.machine().copy_number() != copy {
             return Err(self.unavailable("this node's copy was replaced"));
         }
-        let checked = match agrees {
+        Ok(match agrees {
             Some(true) => Checked::from(update),
             Some(false) if confirmed.is_some() => Checked::Diverged,
             // Without the leader's word, this node may be the one that is wrong.
             Some(false) if !is_page => return Err(self.unavailable("this node and the mirror have different logs")),
             Some(false) | None => Checked::Gap,
-        };
-        encode(self.id(), &checked)
+        })
     }
 
     /// None if the journal no longer reaches back to the mirror.
@@ -174,8 +196,10 @@ impl Group {
         confirmed: Option<u64>,
         disk: Option<&DiskJournal>,
     ) -> Result<Option<Update>, GroupError> {
-        let (machine, host) = (self.machine(), self.host()?);
+        let machine = self.machine();
         let (copy, has_documents) = (machine.copy_number(), self.has_all_documents());
+        // A former port, until its replica has taken over.
+        let lacks_stations = self.id() == GroupId::Directory && self.is_mirror();
         let after = pull.after.unwrap_or(u64::MAX);
         let since = machine.with_journal(|journal| journal.since(after)).or_else(|| {
             let (changes, position) = self.read_disk(disk, |disk, copy| disk.since(copy, after))?;
@@ -185,29 +209,36 @@ impl Group {
         let mut page = None;
         // A page is read after the changes, and is at least as new. Later changes then bring both to one index.
         if let Some(from) = pull.page_from.as_ref().filter(|_| !has_more && Some(position.index()) >= pull.after) {
-            let (index, (rows, next)) =
-                self.read_watch(|state| Ok((state.position()?.index(), watch::page(self.id(), state.0, from)?)))?;
+            let (index, (rows, next)) = self.read_watch(|state| {
+                Ok((state.position()?.index(), watch::page_for(self.id(), pull.station.as_ref(), state.0, from)?))
+            })?;
             changes.extend(rows);
             page = Some((index, next));
         }
-        if machine.copy_number() != copy || (pull.wants_all_documents && !has_documents) {
+        let lacks_stations = lacks_stations && machine.level() >= Level::NATIONAL;
+        if machine.copy_number() != copy || (pull.wants_all_documents && !has_documents) || lacks_stations {
             return Err(self.unavailable("this node lacks some of the rows"));
         }
         if !pull.wants_all_documents {
-            let awaits_key = Cell::new(false);
-            watch::keep_reported(&mut changes, |record| {
-                let is_reported = host.is_reported(record);
-                awaits_key.set(awaits_key.get() || (is_reported && host.awaits_key(record)));
-                is_reported
-            })?;
-            // A document that cannot be read counts as reported, and would stay in the mirror for good.
-            if awaits_key.get() {
-                return Err(self.unavailable("this node lacks the key of a document"));
-            }
+            self.keep_reported(&mut changes)?;
         }
-        let rows = changes.into_iter().map(|(key, value)| (key.into(), value.map(Into::into))).collect();
-        let position = Arc::unwrap_or_clone(position);
+        if let Some(station) = &pull.station {
+            changes.retain(|key, _| station.mirrors(key));
+        }
+        let (position, rows) = (Arc::unwrap_or_clone(position), to_rows(changes));
         Ok(Some(Update { position, rows, has_more, page, confirmed, leader: self.leader() }))
+    }
+
+    /// Turns the documents that are not reported into deletions.
+    pub(super) fn keep_reported(&self, changes: &mut Changes) -> Result<(), GroupError> {
+        let (host, awaits_key) = (self.host()?, Cell::new(false));
+        watch::keep_reported(changes, |record| {
+            let is_reported = host.is_reported(record);
+            awaits_key.set(awaits_key.get() || (is_reported && host.awaits_key(record)));
+            is_reported
+        })?;
+        // A document that cannot be read counts as reported, and would stay in the mirror for good.
+        if awaits_key.get() { Err(self.unavailable("this node lacks the key of a document")) } else { Ok(()) }
     }
 
     /// The nodes to pull from, best first. A port prefers the nearest node, even if that only relays. The last ones vary

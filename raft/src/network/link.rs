@@ -9,6 +9,8 @@ use tokio::time::Instant;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Link {
     opened: Instant,
+    /// When the last call began.
+    pub used: Instant,
     /// How long calls may go unanswered: the connect timeout at first, then what connecting and one call took.
     pub patience: Duration,
     /// The quickest call so far; None before the first reply.
@@ -18,10 +20,11 @@ pub(super) struct Link {
 
 impl Link {
     pub fn new(now: Instant, connect_timeout: Duration) -> Self {
-        Self { opened: now, patience: connect_timeout, round_trip: None, unanswered_since: None }
+        Self { opened: now, used: now, patience: connect_timeout, round_trip: None, unanswered_since: None }
     }
 
     pub fn sent(&mut self, now: Instant) {
+        self.used = now;
         self.unanswered_since.get_or_insert(now);
     }
 

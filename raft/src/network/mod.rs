@@ -5,6 +5,7 @@ mod chunks;
 mod client;
 mod dial;
 mod fetch;
+mod follow;
 mod frames;
 mod link;
 mod pipe;
@@ -13,11 +14,13 @@ mod pulse;
 mod server;
 mod skew;
 mod stamps;
+mod unused;
 mod window;
 
 pub use client::{GroupNetwork, GroupNetworks};
 use dial::Dial;
 pub(crate) use fetch::fetch;
+pub(crate) use follow::Following;
 use link::Link;
 pub(crate) use pipe::PIPED_BYTES_MAX;
 use pipe::Pipe;
@@ -233,6 +236,12 @@ impl Router {
     /// What this node tells of itself.
     pub fn presence(&self) -> Presence {
         self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The station whose sessions and quotas this node mirrors, if it is a port.
+    #[doc(hidden)]
+    pub fn station(&self) -> model::storage::station::Station {
+        model::storage::station::Station::new(&self.presence().site.port.unwrap_or_default())
     }
 
     /// The highest feature level that this node knows.

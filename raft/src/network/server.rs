@@ -101,7 +101,11 @@ impl PeerService {
     }
 
     /// As [`Self::addressed`], unless it is of a node that was removed.
-    fn admit(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
+    pub(super) fn admit(
+        &self,
+        remote: Option<&Remote>,
+        route: Option<&peer::Route>,
+    ) -> Result<(Group, NodeId), Status> {
         let (group, from) = self.addressed(remote, route)?;
         self.refuse_removed(remote, &group, from)?;
         Ok((group, from))
@@ -122,6 +126,14 @@ impl PeerService {
         let Ok(directory) = self.groups.get(GroupId::Directory) else { return false };
         let known = || directory.read(|state| state.nodes()).unwrap_or_default();
         !self.is_in_cluster(node) && known().iter().any(|known| known.node == node)
+    }
+
+    pub(super) fn require_in_cluster(&self, node: NodeId) -> Result<(), Status> {
+        if self.is_in_cluster(node) {
+            return Ok(());
+        }
+        let reason = if self.was_removed(node) { REMOVED } else { "is not a member of the cluster" };
+        Err(Status::permission_denied(format!("node {node} {reason}")))
     }
 
     fn is_in_cluster(&self, node: NodeId) -> bool {
@@ -322,15 +334,13 @@ impl PeerService {
             return Box::pin(self.on_upload(remote, request)).await;
         }
         let (group, from) = self.admit(remote, request.route.as_ref())?;
-        if !self.is_in_cluster(from) {
-            let reason = if self.was_removed(from) { REMOVED } else { "is not a member of the cluster" };
-            return Err(Status::permission_denied(format!("node {from} {reason}")));
-        }
+        self.require_in_cluster(from)?;
         let answer = match request.name.as_str() {
             crate::group::RECOVERY => Box::pin(group.answer_recovery(request.body.to_vec())).await,
             _ if group.is_superseded() => Err(group.unavailable("this node's copy is from before its recovery")),
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
+            crate::mirror::STATION_PULL => Box::pin(group.answer_station_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::INVENTORY => self.groups.answer_inventory(),
             crate::groups::OFFER if !is_member(&group, from) => Err(group.unavailable(MEMBERS_ONLY)),

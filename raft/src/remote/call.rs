@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout};
 use super::Host;
 use crate::error::GroupError;
 use crate::group::Group;
-use crate::mirror::{CHECKED_PULL, PULL};
+use crate::mirror::{CHECKED_PULL, PULL, STATION_PULL};
 
 /// A peer that was late or unreachable is asked last for this long.
 const SUSPECT_FOR: Duration = Duration::from_secs(5);
@@ -75,7 +75,7 @@ impl Group {
         let (route, deadline) = (Some(router.route(self.id(), peer.0)), deadline + router.patience(&peer));
         let request = call::Body::Shard(peer::ShardRequest { route, name: name.into(), body, is_bulk });
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
-        let label = if matches!(name, PULL | CHECKED_PULL) { PULL } else { "query" };
+        let label = if matches!(name, PULL | CHECKED_PULL | STATION_PULL) { PULL } else { "query" };
         let reply = router.call_piped(label, (&peer.1, Some(peer.0)), deadline, request, expected).await;
         self.suspect(peer.0, reply.is_err());
         let reply = reply.map_err(|status| self.unavailable(status.message()))?;

@@ -73,6 +73,16 @@ impl Station {
         self.0.as_ref().map_or(Ok(None), |port| STATION_SESSIONS.get(state, &(port.clone(), *handle)))
     }
 
+    /// Whether anybody is signed in at the station.
+    pub fn is_staffed(&self, state: &State<'_>, now: UnixMillis) -> Result<bool> {
+        let (Some(port), mut is_staffed) = (&self.0, false) else { return Ok(false) };
+        STATION_SESSIONS.under(state, &(port.clone(),)).each(|_, session| {
+            is_staffed = !session.is_over(now);
+            !is_staffed
+        })?;
+        Ok(is_staffed)
+    }
+
     /// A holder's quota, if it is the lane quota of a user with a session here.
     pub fn quota(&self, state: &State<'_>, holder: &Holder, way: Way) -> Result<Option<Shown>> {
         match (&self.0, holder, way) {
@@ -124,7 +134,8 @@ impl Overlay<'_> {
         if !self.keeps_station_rows(level)? {
             return Ok(());
         }
-        let (state, key): (&State<'_>, _) = (&*self, (session.station.clone(), session.handle));
+        let key = (session.station.clone(), session.handle);
+        let state: &State<'_> = &*self;
         if STATION_SESSIONS.get(state, &key).map_err(unreadable)?.is_none() {
             let shown = state.shown(&Holder::Account(session.user.clone()), Way::Lane).map_err(unreadable)?;
             self.put(STATION_QUOTAS, &(session.station.clone(), session.user.clone()), &shown)?;

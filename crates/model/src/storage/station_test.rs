@@ -96,8 +96,9 @@ fn sessions_and_lane_quotas_reach_only_the_stations_of_their_user() {
 fn a_copy_has_one_station_and_refuses_the_tables_that_it_lacks() {
     let (mut directory, own) = (Directory::at(Level::REPAIR), Station::new("2404"));
     directory.write(vec![session(1, "2404")]);
-    let copy =
-        |directory: &Directory, station| page_for(GroupId::Directory, station, &directory.0, &[]).expect("reads");
+    let copy = |directory: &Directory, station: Option<&Station>| {
+        page_for(GroupId::Directory, station, &directory.0, &[]).expect("reads")
+    };
     let mut mirror = MemoryRows::default();
     mirror.apply(to_batch(MemoryRows::EMPTY, &copy(&directory, Some(&own)).0).expect("reads"));
     let read = |mirror: &MemoryRows| {

@@ -1,0 +1,37 @@
+//! Remembers the feature level that each port last told this node, so that a raise need not reach every port at once.
+
+use std::collections::BTreeMap;
+
+use model::base::ids::NodeId;
+use model::cluster::level::Level;
+
+use super::Groups;
+use crate::storage::Result;
+
+/// One line for each port: its id and its level.
+const FILE: &str = "PORT_LEVELS";
+
+impl Groups {
+    /// A line that does not read counts as a port that has told nothing.
+    #[doc(hidden)]
+    pub fn port_levels(&self) -> Result<BTreeMap<NodeId, Level>> {
+        let read = |line: &str| {
+            let (node, level) = line.split_once(' ')?;
+            Some((NodeId(node.parse().ok()?), Level(level.parse().ok()?)))
+        };
+        let saved = self.0.engine.read_file(FILE)?.unwrap_or_default();
+        Ok(String::from_utf8_lossy(&saved).lines().filter_map(read).collect())
+    }
+
+    /// Saves what some ports have just told, and returns the levels of all.
+    #[doc(hidden)]
+    pub fn note_port_levels(&self, told: BTreeMap<NodeId, Level>) -> Result<BTreeMap<NodeId, Level>> {
+        let mut levels = self.port_levels()?;
+        if told.iter().any(|(node, level)| levels.get(node) != Some(level)) {
+            levels.extend(told);
+            let lines = Vec::from_iter(levels.iter().map(|(node, level)| format!("{node} {level}")));
+            self.0.engine.write_file(FILE, lines.join("\n").as_bytes())?;
+        }
+        Ok(levels)
+    }
+}

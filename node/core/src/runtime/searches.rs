@@ -2,12 +2,14 @@
 //! The queue is bounded; beyond it, searches are refused at once.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use model::access::admission::Priority;
 use prometheus::IntGauge;
 use raft::metrics::Registry;
-use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
+use tokio::runtime::Handle;
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
 use crate::runtime::error::{ApiError, BUSY};
@@ -23,6 +25,8 @@ pub struct Searches {
     turnstile: Arc<Mutex<()>>,
     /// Long searches get at most half of the permits, because a lane cannot overtake one that runs.
     long: Arc<Semaphore>,
+    /// The searches that are running on the runtime's own threads.
+    in_place: Arc<AtomicUsize>,
     waiting: IntGauge,
 }
 
@@ -32,13 +36,21 @@ impl Searches {
         let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         registry.register(Box::new(waiting.clone()))?;
         let [places, long] = [places, places / 2].map(|count| Arc::new(Semaphore::new(count.max(1))));
-        Ok(Self { places, turnstile: Arc::default(), long, waiting })
+        Ok(Self { places, turnstile: Arc::default(), long, in_place: Arc::default(), waiting })
     }
 
     /// The extra permit that a long search takes before its search permit.
     pub(crate) async fn enter_long(&self, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
         let permit = timeout(within, self.long.clone().acquire_owned()).await;
         permit.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })
+    }
+
+    /// A permit for a short search on the calling thread, if one is free at once. One of the runtime's threads always
+    /// stays free of searches, for Raft.
+    pub(crate) fn enter_in_place(&self) -> Option<InPlace<'_>> {
+        let entered = InPlace { _place: self.places.try_acquire().ok()?, count: &self.in_place };
+        let others = self.in_place.fetch_add(1, Ordering::Relaxed);
+        (others + 1 < Handle::current().metrics().num_workers()).then_some(entered)
     }
 
     /// A low-priority permit, held until it is dropped.
@@ -65,6 +77,18 @@ impl Searches {
     }
 }
 
+/// The permit of a search on one of the runtime's threads.
+pub(crate) struct InPlace<'a> {
+    _place: SemaphorePermit<'a>,
+    count: &'a AtomicUsize,
+}
+
+impl Drop for InPlace<'_> {
+    fn drop(&mut self) {
+        self.count.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
 struct Waits<'a>(&'a IntGauge);
 
 impl Drop for Waits<'_> {
@@ -88,6 +112,18 @@ mod tests {
         let all = futures_util::future::join_all([Priority::Batch, Priority::Subject, Priority::Primary].map(&search));
         tokio::join!(all, async { drop(place) });
         assert_eq!(order.into_inner(), [Priority::Batch, Priority::Primary, Priority::Subject]);
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn searches_in_place_leave_one_thread_free_and_need_a_permit() {
+        let searches = Searches::new(2, &Registry::default()).expect("registers");
+        let first = searches.enter_in_place().expect("one of two threads");
+        assert!(searches.enter_in_place().is_none());
+        drop(first);
+        let held = [searches.enter(Duration::from_secs(1)).await, searches.enter(Duration::from_secs(1)).await];
+        assert!(held.iter().all(Result::is_ok) && searches.enter_in_place().is_none());
+        drop(held);
+        assert!(searches.enter_in_place().is_some());
     }
 
     #[tokio::test]

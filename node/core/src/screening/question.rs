@@ -47,6 +47,10 @@ pub struct ScreeningQuery {
     pub primary_only: bool,
     /// Whether possible matches are wanted beside the hits.
     pub with_possible: bool,
+    /// Whether only those possible matches are needed that are a safety warning. Others may still be returned.
+    pub(crate) only_warnings: bool,
+    /// Whether hits get their sentence and the details of their words.
+    pub(crate) explains: bool,
     rules: Rules,
     /// The caller's own threshold.
     asked: Option<Score>,
@@ -97,6 +101,8 @@ impl ScreeningQuery {
             audits_denied: false,
             primary_only,
             with_possible: false,
+            only_warnings: false,
+            explains: true,
             rules,
             asked,
             alternatives: Default::default(),
@@ -106,6 +112,9 @@ impl ScreeningQuery {
     /// The same query for an entity: each record is scored with the date and the nationality that agree best.
     pub(crate) fn with_alternatives(self, alternatives: &Alternatives) -> Self {
         let Alternatives { birth_dates, nationalities, .. } = alternatives;
+        if birth_dates.is_empty() && nationalities.is_empty() {
+            return Self { alternatives: alternatives.clone(), ..self };
+        }
         let wider = |search: Search| Search {
             prepared: search.prepared.with_alternatives(birth_dates, nationalities),
             ..search
@@ -133,6 +142,16 @@ impl ScreeningQuery {
     pub fn with_possible(self) -> Self {
         let wider = |search: Search| Search { prepared: search.prepared.with_namesakes(), ..search };
         Self { with_possible: true, searches: self.searches.into_iter().map(wider).collect(), ..self }
+    }
+
+    /// The same query for a caller that shows no hit and only decides by them.
+    pub fn unexplained(self) -> Self {
+        Self { explains: false, ..self }
+    }
+
+    /// The same query for a boarding decision: the hits on primary and the safety warnings, without explanations.
+    pub fn for_boarding(self) -> Self {
+        Self { only_warnings: true, ..self.with_possible().on_primary().unexplained() }
     }
 
     /// The same query with room for every hit.

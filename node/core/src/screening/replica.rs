@@ -37,7 +37,7 @@ use crate::screening::question::ScreeningQuery;
 pub use again::Again;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
-pub use joint::{GroupHits, ask_together};
+pub use joint::{GroupHits, ask_together, is_short};
 pub use late::Lasted;
 use tokio::sync::{Notify, watch};
 
@@ -77,6 +77,7 @@ struct Inner {
     purged: AtomicU64,
     /// While the index moves on to another copy: the number of the copy that serves, and the view that fits it.
     pinned: RwLock<Option<(u64, Views)>>,
+    last_search: joint::LastSearch,
 }
 
 impl Replica {
@@ -90,8 +91,21 @@ impl Replica {
         (work, linger): (Work, Duration),
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
-        let (hurry, stepped, changed, purged, pinned) = Default::default();
-        Self(Arc::new(Inner { group, index, judge, metrics, work, linger, hurry, stepped, changed, purged, pinned }))
+        let (hurry, stepped, changed, purged, pinned, last_search) = Default::default();
+        Self(Arc::new(Inner {
+            group,
+            index,
+            judge,
+            metrics,
+            work,
+            linger,
+            hurry,
+            stepped,
+            changed,
+            purged,
+            pinned,
+            last_search,
+        }))
     }
 
     /// The log index that the search index covers.

@@ -10,11 +10,14 @@ use model::screening::screen::Hit;
 use search::Lead;
 use search::grade::as_possible;
 
+use crate::screening::question::ScreeningQuery;
+
 /// What a match must beat.
 pub(super) struct Bar {
     hits: Band,
     /// None if possible matches are not wanted.
     possible: Option<Band>,
+    only_warnings: bool,
 }
 
 /// The hits, or the possible matches.
@@ -38,9 +41,9 @@ impl Band {
 }
 
 impl Bar {
-    pub fn new(limit: usize, with_possible: bool) -> Self {
+    pub fn new(&ScreeningQuery { limit, with_possible, only_warnings, .. }: &ScreeningQuery) -> Self {
         let band = || Band { limit, first: BinaryHeap::new(), best: BTreeMap::new() };
-        Self { hits: band(), possible: with_possible.then(band) }
+        Self { hits: band(), possible: with_possible.then(band), only_warnings }
     }
 
     /// Takes a record's final match, with its override marked.
@@ -66,7 +69,8 @@ impl Bar {
         }
         let own = best_case(lead, true);
         let warns = own.0 == Cause::PossiblyArmed && !self.hits.best.contains_key(&Cause::ArmedAndDangerous);
-        (warns || !self.hits.overflows()) && self.possible.as_ref().is_some_and(|band| band.admits(own))
+        let is_wanted = own.0 == Cause::PossiblyArmed || !self.only_warnings;
+        is_wanted && (warns || !self.hits.overflows()) && self.possible.as_ref().is_some_and(|band| band.admits(own))
     }
 }
 

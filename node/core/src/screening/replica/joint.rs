@@ -1,5 +1,7 @@
 //! Answers queries from several replicas in one pass: words are expanded once, and one selection spans all groups.
 
+use std::sync::{Mutex, PoisonError};
+
 use model::audit::denied::DeniedRecord;
 use model::base::ids::{GroupId, RecordId};
 use model::base::known_bugs::{KnownBug, planted};
@@ -22,6 +24,10 @@ use crate::screening::question::{ScreeningQuery, Search};
 const VIEW_ATTEMPTS: usize = 5;
 /// With more unindexed changes, waiting for the indexer costs less than scoring them.
 const JOINT_FEED_MAX: usize = 32;
+/// A short search has at most so many names, readings of any kind, and lookouts to search.
+const SHORT_NAMES_MAX: usize = 8;
+const SHORT_READINGS_MAX: usize = 64;
+const SHORT_LOOKOUTS_MAX: u64 = 50_000;
 
 /// The answers of some groups, each at one moment.
 #[derive(Default)]
@@ -38,6 +44,27 @@ pub struct GroupHits {
     pub has_gained: bool,
 }
 
+/// What a replica's last search saw, which the next one usually sees again.
+#[derive(Default)]
+pub(super) struct LastSearch {
+    /// The row of the state's position, and the index in it.
+    position: Mutex<(Option<Vec<u8>>, u64)>,
+    /// The count of unindexed changes that the gauge shows.
+    pending: Mutex<Option<usize>>,
+}
+
+impl LastSearch {
+    /// The applied index of a state. Its row also lists the members, so it is decoded only when it has changed.
+    fn applied(&self, state: State<'_>) -> storage::Result<u64> {
+        let row = state.0.get(storage::keys::APPLIED)?;
+        let mut last = self.position.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.0 != row {
+            *last = (row, state.position()?.applied.map_or(0, |id| id.index));
+        }
+        Ok(last.1)
+    }
+}
+
 /// One pass over some groups.
 struct Pass<'a> {
     groups: &'a [(Replica, Share)],
@@ -47,6 +74,16 @@ struct Pass<'a> {
     views: Vec<Views>,
     /// A group with more unindexed changes is left out.
     feed_max: usize,
+}
+
+/// Whether [`ask_together`] is likely to take a few milliseconds at most. A search for hidden matches never counts as
+/// short: a time limit must not cut it, and its duration must not decide anything.
+pub fn is_short(groups: &[(Replica, Share)], questions: &[ScreeningQuery]) -> bool {
+    let readings = || questions.iter().flat_map(|it| &it.searches);
+    questions.iter().all(|it| !it.audits_denied)
+        && readings().count() <= SHORT_READINGS_MAX
+        && readings().filter(|it| it.query.name.is_some()).count() <= SHORT_NAMES_MAX
+        && groups.iter().map(|(replica, _)| replica.lookouts()).sum::<u64>() <= SHORT_LOOKOUTS_MAX
 }
 
 /// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
@@ -103,7 +140,11 @@ impl Pass<'_> {
         if queued.len() > self.feed_max {
             return Ok(None);
         }
-        replica.0.metrics.pending(share.id(), queued.len());
+        let mut shown = replica.0.last_search.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        if shown.replace(queued.len()) != Some(queued.len()) {
+            replica.0.metrics.pending(share.id(), queued.len());
+        }
+        drop(shown);
         queued.sort_unstable();
         queued.dedup();
         Ok(Some(queued))
@@ -112,7 +153,7 @@ impl Pass<'_> {
     fn run(&self, states: &[State<'_>]) -> Result<GroupHits, Failure> {
         let (mut found, mut ready, mut views) = (GroupHits::default(), Vec::new(), Vec::new());
         for (group, ((replica, share), state)) in self.groups.iter().zip(states).enumerate() {
-            let applied = state.position()?.applied.map_or(0, |id| id.index);
+            let applied = replica.0.last_search.applied(*state)?;
             if let Some(queued) = self.queued(group, *state, applied)? {
                 found.positions.push((share.id(), applied));
                 found.has_gained |= share.has_gained(*state)?;

@@ -64,7 +64,7 @@ pub(super) struct Selection<'a> {
 impl<'a> Selection<'a> {
     pub fn new(question: &'a ScreeningQuery, sources: &'a [Source<'a>], until: Instant) -> Self {
         let searches = Judging::all(question, &sources[0].judge.tables);
-        let bar = Bar::new(question.limit, question.with_possible);
+        let bar = Bar::new(question);
         let (hits, grounds, judged, hidden, effort) = Default::default();
         Self { question, sources, until, searches, bar, hits, grounds, judged, hidden, effort }
     }
@@ -186,6 +186,9 @@ impl<'a> Selection<'a> {
         narrow(&mut hits, question.limit);
         if self.hidden > 0 {
             hits.truncate(question.limit.saturating_sub(self.hidden));
+        }
+        if hits.is_empty() || !question.explains {
+            return Ok((hits, self.effort));
         }
         let tables = &self.sources[0].judge.tables;
         let tellers = question.searches.iter().map(|search| WordTeller::new(&search.query, &search.prepared, tables));

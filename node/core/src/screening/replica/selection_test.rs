@@ -116,3 +116,14 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
     let (hits, read) = Groups::new(listed).search(&question);
     assert_eq!((hits[0].id, read), (id(200), question.limit + 1));
 }
+
+#[test]
+fn a_boarding_query_has_the_same_hits_without_explanations() {
+    let groups = Groups::new(vec![(person("Aurelio Zawahiri"), Action::Refer, [false; 3]); 3]);
+    let question = || zawahiri(false).question(Visibility::Ungated);
+    let [shown, decided] =
+        [question().with_possible().on_primary(), question().for_boarding()].map(|it| groups.search(&it).0);
+    let facts = |hits: &[Hit]| Vec::from_iter(hits.iter().map(|hit| (hit.id, hit.score, hit.is_possible())));
+    assert_eq!((shown.len(), facts(&shown)), (3, facts(&decided)));
+    assert!(shown.iter().all(|hit| !hit.sentence.is_empty()) && decided.iter().all(|hit| hit.sentence.is_empty()));
+}

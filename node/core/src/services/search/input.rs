@@ -142,7 +142,7 @@ impl QueryInput {
         visibility: &Visibility,
         tables: &Tables,
     ) -> Option<ScreeningQuery> {
-        self.threshold.map(|_| self.question_from(None, at, rules, visibility, tables).with_possible())
+        self.threshold.map(|_| self.question_from(None, at, rules, visibility, tables).with_possible().unexplained())
     }
 
     /// The searches of a `screen`, followed by those of [`Self::by_policy`].

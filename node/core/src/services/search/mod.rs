@@ -7,6 +7,7 @@ pub mod reconstruct;
 pub mod screen_answer;
 pub mod verdict;
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,7 +35,7 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
 use crate::screening::question::{Rules, ScreeningQuery};
-use crate::screening::replica::{GroupHits, Replica, ask_together};
+use crate::screening::replica::{GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, tick_after};
 use crate::services::screening::GroupResults;
@@ -44,6 +45,8 @@ use crate::services::shards::Shards;
 /// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets
 /// more.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
+/// The time limit of a search on a thread of the runtime, of which [`ask_together`] uses half.
+const IN_PLACE_MAX: Duration = Duration::from_millis(40);
 
 /// Runs a query on every shard under the matching policies.
 #[derive(Clone)]
@@ -79,7 +82,7 @@ impl Searcher {
                 Freshness::Linearizable => {
                     let _parked = admitted.park();
                     let barrier = self.groups.linearize(until.saturating_duration_since(Instant::now()));
-                    barrier.instrument(debug_span!("barrier")).await?
+                    Box::pin(barrier).instrument(debug_span!("barrier")).await?
                 }
             };
             let answers = self
@@ -170,13 +173,34 @@ impl Searcher {
                 Err(error) => answers.push(Err(error.into())),
             }
         }
-        let (all, questions) = (groups.clone(), asked.clone());
-        let together = self.run_search(admitted, until, move || Ok(ask_together(&all, &questions, until))).await?;
+        let together = match self.search_in_place(&groups, asked, until) {
+            Some(found) => found,
+            None => {
+                let (all, questions) = (groups.clone(), asked.clone());
+                Box::pin(self.run_search(admitted, until, move || Ok(ask_together(&all, &questions, until)))).await?
+            }
+        };
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
-        let alone =
-            join_all(groups.into_iter().map(|group| self.search_group(admitted, group, asked.clone(), until))).await;
+        let search_alone = |group| Box::pin(self.search_group(admitted, group, asked.clone(), until));
+        let alone = join_all(Vec::from_iter(groups.into_iter().map(search_alone))).await;
         answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
         Ok(answers)
+    }
+
+    /// Runs a short search on this thread, which saves two thread switches. None if it is not short, has no permit,
+    /// fails or runs out of time; it then starts again on a blocking thread.
+    fn search_in_place(
+        &self,
+        groups: &[(Replica, Share)],
+        asked: &[ScreeningQuery],
+        until: Instant,
+    ) -> Option<GroupHits> {
+        if self.work != Work::Threads || !is_short(groups, asked) {
+            return None;
+        }
+        let (_permit, until) = (self.searches.enter_in_place()?, until.min(Instant::now() + IN_PLACE_MAX));
+        let found = catch_unwind(AssertUnwindSafe(|| ask_together(groups, asked, until)));
+        found.ok().filter(|found| !found.positions.is_empty())
     }
 
     async fn search_group(

@@ -1,6 +1,7 @@
 //! What every part of a node uses: its environment, identity, health and errors.
 
 pub mod cached;
+pub mod decoded;
 pub mod env;
 pub mod error;
 pub mod gather;

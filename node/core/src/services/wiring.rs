@@ -258,6 +258,7 @@ impl Core {
             case_writer: case_writer.clone(),
             pending: pending.clone(),
             inspector: inspector.clone(),
+            reference: Arc::default(),
         });
         let history = Arc::new(QueryHistory {
             records: parts.records.clone(),

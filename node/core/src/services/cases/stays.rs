@@ -10,6 +10,7 @@ use model::records::admission::{ClassFault, settle_class};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{Case, Day, Details, Step};
 use model::records::crossing::Crossing;
+use model::storage::tables::REFERENCE;
 use proto::v1 as message;
 use proto::v1::case_details::Of;
 
@@ -45,8 +46,8 @@ pub fn require_class(case: &Case) -> Result<(), ApiError> {
 impl CaseReader {
     /// The ports' time zones, from this node's copy of the directory.
     pub fn port_zones(&self) -> Result<Arc<PortZones>, ApiError> {
-        let directory = self.groups.get(GroupId::Directory)?;
-        Ok(self.zones.read(directory, |state| Ok(PortZones::new(state.table(TableName::Ports)?.as_ref())))?)
+        let (directory, key) = (self.groups.get(GroupId::Directory)?, REFERENCE.key(&TableName::Ports));
+        Ok(self.zones.read(directory, &key, |state| Ok(PortZones::new(state.table(TableName::Ports)?.as_ref())))?)
     }
 
     /// The time by which a case's days are counted: its port's clock for an I-94, and UTC for other kinds.

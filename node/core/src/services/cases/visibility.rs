@@ -19,7 +19,7 @@ use raft::groups::Groups;
 use crate::gate::{Admitted, Gate};
 use crate::records::store::RecordStore;
 use crate::records::{DATASET, Records};
-use crate::runtime::cached::Cached;
+use crate::runtime::decoded::Decoded;
 use crate::runtime::error::ApiError;
 use crate::services::documents::DocumentLookup;
 use crate::services::shards::Shards;
@@ -34,7 +34,7 @@ pub struct CaseReader {
     pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) shards: Arc<Shards>,
     pub(crate) documents: Arc<DocumentLookup>,
-    pub(crate) zones: Arc<Cached<PortZones>>,
+    pub(crate) zones: Arc<Decoded<PortZones>>,
 }
 
 impl CaseReader {

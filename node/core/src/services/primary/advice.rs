@@ -20,7 +20,12 @@ type Given = (Advice, Vec<Advice>);
 pub struct RecentAdvice(Mutex<BTreeMap<RequestId, Given>>);
 
 impl RecentAdvice {
-    pub fn remember(&self, encounter: RequestId, party: &message::Verdict, travellers: &[message::Verdict]) {
+    pub fn remember<'a>(
+        &self,
+        encounter: RequestId,
+        party: &message::Verdict,
+        travellers: impl IntoIterator<Item = &'a message::Verdict>,
+    ) {
         let advice = |verdict: &message::Verdict| Advice::from_code(&verdict.advice).unwrap_or(Advice::AskAgain);
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Another node may give the final verdict.
@@ -28,7 +33,7 @@ impl RecentAdvice {
             all.remove(&encounter);
             return;
         }
-        all.insert(encounter, (advice(party), travellers.iter().map(advice).collect()));
+        all.insert(encounter, (advice(party), travellers.into_iter().map(advice).collect()));
         if all.len() > ENCOUNTERS_MAX {
             all.pop_first();
         }

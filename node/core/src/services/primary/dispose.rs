@@ -43,7 +43,7 @@ use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane;
 use crate::services::primary::lane::{Lane, check_count, check_typed, field_of, within};
 use crate::services::reading::RecordReader;
-use crate::services::reference::Codes;
+use crate::services::reference::{Codes, SharedTables};
 use crate::services::requests::{Requests, request_id};
 use crate::services::search::input::redress_number;
 use crate::services::shards::Shards;
@@ -84,6 +84,7 @@ pub struct Dispositions {
     pub(crate) case_writer: Arc<CaseWriter>,
     pub(crate) pending: Arc<OfflineDecisions>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) reference: Arc<SharedTables>,
 }
 
 impl Dispositions {
@@ -183,7 +184,8 @@ impl Dispositions {
         together.plate.map_or(Ok(()), |plate| number("plate", plate))?;
         check_typed("conveyance", &request.conveyance)?;
         check_count(request.travellers.len())?;
-        let (mut crossings, mut stays, mut codes) = (Vec::new(), Vec::new(), Codes::new(&self.groups, &self.gate));
+        let (mut crossings, mut stays) = (Vec::new(), Vec::new());
+        let mut codes = Codes::new(&self.groups, &self.gate).sharing(&self.reference);
         for (place, decided) in (0_u16..).zip(&request.travellers) {
             let field = field_of(place.into());
             let crossing = self.decided(&together, (place, decided), &mut codes).and_then(|mut crossing| {
@@ -202,7 +204,7 @@ impl Dispositions {
         let mut has_cases = true;
         // An island has checked the level, allowing for a group whose replica has not arrived.
         for share in self.shards.routing()?.shares().filter(|_| !admitted.on_island) {
-            has_cases &= share.group().read(|state| state.level())? >= Level::CASES;
+            has_cases &= share.group().machine().level() >= Level::CASES;
         }
         let mut decision = LaneDecision {
             crossings: Vec::new(),

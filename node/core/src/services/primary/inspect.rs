@@ -208,8 +208,9 @@ impl Inspector {
             answer_of(admitted.request, (party, members), (&flags, &instructions), is_partial, &payload);
         payload.terms.extend(terms);
         self.consultations.offer_follow(admitted, &mut as_of, for_partners, (&local, &flags));
-        let (verdict, verdicts) = flags.verdicts(&local);
-        self.advice.remember(admitted.request, &verdict, &verdicts);
+        if let Some(verdict) = &body.verdict {
+            self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
+        }
         self.requests.release_with(admitted, Unreleased::new(body, Some(as_of), header, payload), &fetched).await
     }
 

@@ -11,13 +11,16 @@ use model::base::ids::GroupId;
 use model::command::Command;
 use model::command::put_table::PutTable;
 use model::records::admission::ClassRules;
+use model::storage::tables::REFERENCE;
 use proto::convert::reference::{entry_from, entry_to, table_to};
 use proto::v1 as message;
 use raft::groups::Groups;
+use raft::machine::State;
 
 use crate::audit::Released;
 use crate::gate::{Admitted, Gate, Need};
 use crate::rpcs;
+use crate::runtime::decoded::Decoded;
 use crate::runtime::error::ApiError;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, Requests};
@@ -28,16 +31,31 @@ use crate::services::writing::operations::Operations;
 /// The field of an entry that holds a code of the table of countries.
 const COUNTRY: &str = "country";
 
+/// The tables as they were last decoded, for calls that need them too often to decode them each time.
+pub struct SharedTables(BTreeMap<TableName, Decoded<Table>>);
+
+impl Default for SharedTables {
+    fn default() -> Self {
+        Self(TableName::ALL.iter().map(|name| (*name, Decoded::default())).collect())
+    }
+}
+
 /// The codes that are active today, read from the local directory replica. Each table is read once.
 pub struct Codes<'a> {
     groups: &'a Groups,
     gate: &'a Gate,
-    tables: BTreeMap<TableName, Table>,
+    shared: Option<&'a SharedTables>,
+    tables: BTreeMap<TableName, Arc<Table>>,
 }
 
 impl<'a> Codes<'a> {
     pub fn new(groups: &'a Groups, gate: &'a Gate) -> Self {
-        Self { groups, gate, tables: BTreeMap::new() }
+        Self { groups, gate, shared: None, tables: BTreeMap::new() }
+    }
+
+    /// The same codes, from tables that are decoded only when they have changed.
+    pub(crate) fn sharing(self, shared: &'a SharedTables) -> Self {
+        Self { shared: Some(shared), ..self }
     }
 
     /// A code as it is to be stored, whatever the case of its letters.
@@ -63,11 +81,17 @@ impl<'a> Codes<'a> {
         let table = match self.tables.entry(name) {
             btree_map::Entry::Occupied(known) => known.into_mut(),
             btree_map::Entry::Vacant(place) => {
-                let table = self.groups.get(GroupId::Directory)?.read(|state| state.table(name))?;
-                place.insert(table.map_or_else(|| built_in(name), Table::with_special_outcomes))
+                let directory = self.groups.get(GroupId::Directory)?;
+                let decode = |state: State<'_>| {
+                    state.table(name).map(|table| table.map_or_else(|| built_in(name), Table::with_special_outcomes))
+                };
+                place.insert(match self.shared.and_then(|shared| shared.0.get(&name)) {
+                    Some(shared) => shared.read(directory, &REFERENCE.key(&name), decode)?,
+                    None => Arc::new(directory.read(decode)?),
+                })
             }
         };
-        Ok(table)
+        Ok(&**table)
     }
 }
 

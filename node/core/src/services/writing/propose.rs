@@ -86,7 +86,8 @@ impl RecordWriter {
             envelope.decision = Some(self.decide(admitted)?);
             let (replica, left) = (self.groups.get(group)?, admitted.left()?);
             let _parked = admitted.park();
-            let outcome = replica.propose(&envelope, left).instrument(debug_span!("propose", %group)).await?;
+            let proposal = Box::pin(replica.propose(&envelope, left));
+            let outcome = proposal.instrument(debug_span!("propose", %group)).await?;
             match outcome {
                 // Each attempt adds a log entry, and a slow clock must not flood the log.
                 Outcome::Refused(refusal)
@@ -123,7 +124,7 @@ impl RecordWriter {
                 (Ok((owner, Outcome::Refused(refusal))), _) if refusal.code == RefusalCode::WrongGroup => {
                     refused_by = Some(owner);
                     // Each attempt adds a log entry, so catch up with that group before the next one.
-                    drop(self.groups.get(owner)?.linearize(admitted.left()?).await);
+                    drop(Box::pin(self.groups.get(owner)?.linearize(admitted.left()?)).await);
                     tokio::time::sleep(LOOK).await;
                 }
                 (Ok((_, outcome)), _) => return Ok(outcome),

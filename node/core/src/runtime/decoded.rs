@@ -1,0 +1,68 @@
+//! A costly value that follows from one row of a replica, and is built again only when that row has changed.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::machine::State;
+use raft::storage;
+
+/// Each use of one instance must name the same group and row, and build the value in the same way.
+pub struct Decoded<T>(Mutex<Option<Built<T>>>);
+
+struct Built<T> {
+    row: Option<Vec<u8>>,
+    value: Arc<T>,
+}
+
+impl<T> Default for Decoded<T> {
+    fn default() -> Self {
+        Self(Mutex::new(None))
+    }
+}
+
+impl<T> Decoded<T> {
+    /// The value as of the group's present state. `build` must read no row but the one under `key`.
+    pub fn read(
+        &self,
+        group: &Group,
+        key: &[u8],
+        build: impl FnOnce(State<'_>) -> storage::Result<T>,
+    ) -> Result<Arc<T>, GroupError> {
+        group.read(|state| self.read_in(state, key, build))
+    }
+
+    fn read_in(
+        &self,
+        state: State<'_>,
+        key: &[u8],
+        build: impl FnOnce(State<'_>) -> storage::Result<T>,
+    ) -> storage::Result<Arc<T>> {
+        let row = state.0.get(key)?;
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(built) = kept.as_ref().filter(|built| built.row == row) {
+            return Ok(built.value.clone());
+        }
+        let value = Arc::new(build(state)?);
+        *kept = Some(Built { row, value: value.clone() });
+        Ok(value)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::storage::{MemoryRows, Op};
+
+    use super::*;
+
+    #[test]
+    fn a_value_is_built_again_exactly_when_its_row_changes() {
+        let (decoded, mut rows) = (Decoded::default(), MemoryRows::default());
+        let put = |key: u8, value: u8| Op::Put(vec![key], vec![value]);
+        let changes = [(put(2, 0), 0), (put(2, 1), 0), (put(1, 0), 2), (put(1, 0), 2), (Op::Delete(vec![1]), 4)];
+        for (step, (change, built_at)) in changes.into_iter().enumerate() {
+            rows.apply(vec![change]);
+            assert_eq!(*decoded.read_in(State(&rows), &[1], |_| Ok(step)).expect("reads"), built_at);
+        }
+    }
+}

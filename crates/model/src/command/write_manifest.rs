@@ -9,7 +9,7 @@ use crate::base::error::RefusalCode;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::remember::{misplaced, post, put, stamp, told};
+use crate::command::remember::{misplaced, post, put_into, stamp, told};
 use crate::records::change::ChangeKind;
 use crate::records::record::{Dataset, Draft, RecordKind, StoredRecord};
 use crate::storage::Slotted;
@@ -45,7 +45,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    let (mut writes, mut changes) = (Vec::new(), Vec::new());
+    // Each record also gets a row in the change log, and at most one event.
+    let room = records.iter().map(|(draft, _)| draft.tokens.len() + 3).sum();
+    let (mut writes, mut changes) = (Vec::with_capacity(room), Vec::with_capacity(records.len()));
     for (draft, replaces) in records {
         let before = view.record(draft.dataset, draft.id)?;
         let (after, kind) = match &before {
@@ -60,7 +62,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             _ => return Ok(Effects::refused(RefusalCode::StaleVersion, "the manifest has changed; read it again")),
         };
         changes.push(ChangedRecord::new(draft.id, after.header.version, kind));
-        writes.extend(put(before.as_ref(), after));
+        put_into(&mut writes, before.as_ref(), after);
     }
     writes.extend(post(view, slot, told(event, Verdict::Changed, None, Vec::new()).split(&changes))?);
     Ok(Effects { writes, outcome: Outcome::Done(()) })

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
+use futures_util::{StreamExt, stream};
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::base::date::PartialDate;
@@ -22,7 +24,7 @@ use node_core::records::store::RecordStore;
 use node_core::runtime::env::Work;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::screening::question::{Rules, ScreeningQuery};
-use node_core::services::documents::DocumentLookup;
+use node_core::services::documents::{DocumentLookup, IssuerRecords};
 use node_core::services::manifests::ManifestReader;
 use node_core::services::monitoring::Metrics;
 use node_core::services::partners::consult::Consultations;
@@ -36,7 +38,9 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 /// Travellers in one search. Lanes get their turn between two searches.
-const TOGETHER: usize = 16;
+const TOGETHER: usize = 8;
+/// With two, one search is prepared while the other runs.
+const SEARCHES_AT_ONCE: usize = 2;
 /// Separate searches start only within this time, so that each has its full deadline and results are stored soon.
 const SEPARATELY_FOR: Duration = Duration::from_secs(1);
 
@@ -54,6 +58,16 @@ pub(crate) struct Screened {
     pub hits: Vec<Hit>,
     /// Whether the whole watch set was searched, even if the screening is incomplete for another reason.
     pub is_searched: bool,
+}
+
+/// What the searches of one screening share.
+struct Round<'a> {
+    admitted: &'a Admitted,
+    rules: Rules,
+    visibility: Visibility,
+    until: Instant,
+    /// Whether the watch set has every write that was acknowledged before.
+    is_current: bool,
 }
 
 /// What every lane is shown, whoever its officer is.
@@ -153,34 +167,13 @@ impl ManifestScreening {
         let left = || until.saturating_duration_since(Instant::now());
         // A stale replica clears nobody, but what it finds counts.
         let is_current = !entries.is_empty() && !left().is_zero() && self.catch_up_watch_set(left() / 2).await;
-        let (rules, visibility, mut all) = (self.boarding_rules()?, any_lane(admitted), Vec::new());
-        let begun = Instant::now();
-        for entries in entries.chunks(if separately { 1 } else { TOGETHER }) {
-            let (mut questions, mut travellers) = (Vec::new(), Vec::new());
-            for entry in entries {
-                let traveller = entry.traveller();
-                let mut lookups = self.lookups_for(&traveller, admitted.at, &rules, &visibility);
-                let count = lookups.questions.len();
-                questions.append(&mut lookups.questions);
-                travellers.push((traveller, lookups, count));
-            }
-            let answered =
-                Box::pin(self.searcher.search(&admitted.prolonged(left()), &Arc::new(questions), Freshness::Local))
-                    .await
-                    .ok();
-            let is_searched = is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
-            let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
-            for (entry, (traveller, Lookups { documents, problems, .. }, count)) in entries.iter().zip(travellers) {
-                let screening = Screening { problems, identity: traveller.identity(), ..Screening::default() };
-                let mut screened =
-                    Screened { screening, hits: found.by_ref().take(count).flatten().collect(), is_searched };
-                // A possible match matters before boarding only for its safety warning.
-                screened.hits.retain(|hit| !hit.is_possible() || is_safety_warning(hit));
-                self.note_expiry(&mut screened.screening, entry, &traveller);
-                let noted = Box::pin(self.note_findings(&mut screened, &documents, &visibility, admitted.at)).await;
-                screened.screening.is_complete = is_searched && noted.is_ok();
-                all.push(screened);
-            }
+        let round =
+            Round { admitted, rules: self.boarding_rules()?, visibility: any_lane(admitted), until, is_current };
+        let (together, at_once) = if separately { (1, 1) } else { (TOGETHER, SEARCHES_AT_ONCE) };
+        let parts = Vec::from_iter(entries.chunks(together).map(|part| self.screen_together(&round, part)));
+        let (mut parts, mut all, begun) = (stream::iter(parts).buffered(at_once), Vec::new(), Instant::now());
+        while let Some(screened) = parts.next().await {
+            all.extend(screened);
             if separately && begun.elapsed() >= SEPARATELY_FOR {
                 break;
             }
@@ -190,6 +183,50 @@ impl ManifestScreening {
         let answers = Box::pin(self.partner_answers(&admitted.prolonged(left()), travellers, until)).await;
         all.iter_mut().zip(answers).for_each(|(it, answer)| self.note_partners(&mut it.screening, answer));
         Ok(all)
+    }
+
+    /// Screens entries with one search, and one query for their documents.
+    fn screen_together<'a>(
+        &'a self,
+        round: &'a Round<'a>,
+        entries: &'a [&'a Passenger],
+    ) -> BoxFuture<'a, Vec<Screened>> {
+        Box::pin(async move {
+            let Round { admitted, rules, visibility, until, is_current } = round;
+            let (mut questions, mut travellers) = (Vec::new(), Vec::new());
+            for entry in entries {
+                let traveller = entry.traveller();
+                let mut lookups = self.lookups_for(&traveller, admitted.at, rules, visibility);
+                let count = lookups.questions.len();
+                questions.extend(lookups.questions.drain(..).map(ScreeningQuery::for_boarding));
+                travellers.push((traveller, lookups, count));
+            }
+            let in_time = admitted.prolonged(until.saturating_duration_since(Instant::now()));
+            let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(questions), Freshness::Local)).await.ok();
+            let is_searched = *is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
+            let mut numbers = Vec::new();
+            for (_, lookups, _) in &travellers {
+                numbers.extend(lookups.documents.iter().map(|document| document.number.as_str()));
+            }
+            let issued = Box::pin(self.documents.issuer_records(&numbers)).await.ok();
+            let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
+            let mut all = Vec::with_capacity(entries.len());
+            for (entry, (traveller, Lookups { documents, problems, .. }, count)) in entries.iter().zip(travellers) {
+                let screening = Screening { problems, identity: traveller.identity(), ..Screening::default() };
+                let mut screened =
+                    Screened { screening, hits: found.by_ref().take(count).flatten().collect(), is_searched };
+                // A possible match matters before boarding only for its safety warning.
+                screened.hits.retain(|hit| !hit.is_possible() || is_safety_warning(hit));
+                self.note_expiry(&mut screened.screening, entry, &traveller);
+                let has_hits_noted = self.note_hits(&mut screened).is_ok();
+                let has_documents_noted = issued.as_ref().is_some_and(|issued| {
+                    self.note_documents(&mut screened.screening, round, &documents, issued).is_ok()
+                });
+                screened.screening.is_complete = is_searched && has_hits_noted && has_documents_noted;
+                all.push(screened);
+            }
+            all
+        })
     }
 
     fn document_finding(&self, cause: Cause, number: &str) -> Finding {
@@ -208,13 +245,7 @@ impl ManifestScreening {
         }
     }
 
-    async fn note_findings(
-        &self,
-        screened: &mut Screened,
-        documents: &[ShownDocument],
-        visibility: &Visibility,
-        at: UnixMillis,
-    ) -> Result<()> {
+    fn note_hits(&self, screened: &mut Screened) -> Result<()> {
         let findings = &mut screened.screening.findings;
         for hit in &screened.hits {
             let content = self.store.watched(hit.id, Some(hit.version))?.ok_or(ApiError::NoRecord)?.header.content;
@@ -222,11 +253,21 @@ impl ManifestScreening {
                 findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
             }
         }
+        Ok(())
+    }
+
+    fn note_documents(
+        &self,
+        screening: &mut Screening,
+        round: &Round<'_>,
+        documents: &[ShownDocument],
+        issued: &IssuerRecords,
+    ) -> Result<()> {
         let (mut standings, mut outcome) = (Vec::new(), Ok(()));
         for shown in documents {
             // A document that cannot be checked must not conceal another that is reported.
-            match self.documents.document_standing_now((visibility, true), shown, at).await {
-                Ok(standing) => standings.push((shown.number.clone(), standing)),
+            match self.documents.document_standing_among((&round.visibility, true), shown, round.admitted.at, issued) {
+                Ok(standing) => standings.push((shown.number.as_str(), standing)),
                 Err(error) => outcome = Err(error),
             }
         }
@@ -234,7 +275,7 @@ impl ManifestScreening {
             // It is enough that one of the traveller's names is the holder's.
             let differs = standings.iter().all(|(other, standing)| other != number || standing.holder_differs);
             for ground in of_document(1, &standing.state, differs) {
-                findings.insert(self.document_finding(ground.cause, number));
+                screening.findings.insert(self.document_finding(ground.cause, number));
             }
         }
         outcome

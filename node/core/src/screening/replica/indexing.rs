@@ -148,9 +148,12 @@ impl Replica {
             self.0.metrics.indexed(group.id(), 0);
             return Ok(Done::Nothing);
         }
-        let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
-        let (records, more) = (due.records.len(), due.more);
-        self.0.index.take_rows(changes?, due.upto).map_err(failed)?;
+        let (records, more, mut changes) = (due.records.len(), due.more, Vec::with_capacity(due.records.len()));
+        // Each record is freed at once, so that the next row reuses its memory.
+        for (id, record) in due.records {
+            changes.push(self.change(id, &record)?);
+        }
+        self.0.index.take_rows(changes, due.upto).map_err(failed)?;
         let done = if commits {
             // Queries need not wait for the syncs.
             self.0.stepped.send_replace(());
@@ -279,7 +282,10 @@ impl Due {
     /// Each record at the last version that these changes name, and whether all of them are still there.
     fn versions(state: State<'_>, fed: &[Fed]) -> storage::Result<(Vec<Versioned>, bool)> {
         let newest: BTreeMap<RecordId, u64> = fed.iter().map(|fed| (fed.change.id, fed.change.version)).collect();
-        let (mut records, mut is_whole) = (Vec::new(), true);
+        // Records are stored by slot, so neighbours share blocks in this order.
+        let mut newest = Vec::from_iter(newest);
+        newest.sort_by_key(|(id, _)| id.slot());
+        let (mut records, mut is_whole) = (Vec::with_capacity(newest.len()), true);
         for (id, version) in newest {
             // Of a record that is being moved here the newest version comes before its history.
             let record = match state.record(DATASET, id)?.filter(|record| record.header.version == version) {

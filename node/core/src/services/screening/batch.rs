@@ -48,7 +48,7 @@ impl ScreeningService {
             Arc::new(Batch { service: self.clone(), admitted, queued: Semaphore::new(ROWS_QUEUED), _open: open });
         let rows = until_idle(request.into_inner()).map(move |row| {
             // In a task of its own, a row returns its permit even if the client stops reading.
-            let task = row.map(|row| AbortOnDropHandle::new(tokio::spawn(batch.clone().screen(row))));
+            let task = row.map(|row| AbortOnDropHandle::new(tokio::spawn(Box::pin(batch.clone().screen(row)))));
             async move { task?.await.map_err(|_| Status::from(ApiError::Internal("a batch row panicked".into())))? }
         });
         Ok(Response::new(Box::pin(rows.buffered(ROWS_UNDER_WAY))))
@@ -73,7 +73,7 @@ impl Batch {
 
     /// The row's evaluation time and deadline start when it has a permit.
     async fn attempt(&self, question: message::ScreenRequest) -> Result<Released<message::ScreenResponse>, ApiError> {
-        let (service, queued) = (self.service.clone(), self.queued.acquire().await);
+        let (service, queued) = (&self.service, self.queued.acquire().await);
         let place = service.admission.turn(&self.admitted).await;
         drop(queued);
         let mut admitted = self.admitted.renewed(Duration::from_millis(DEADLINE_DEFAULT_MS));
@@ -81,7 +81,9 @@ impl Batch {
         admitted.request = service.gate.request_id();
         admitted.at = service.gate.now();
         admitted.terms = question.terms();
-        let screen = async |admitted: &Admitted, question| service.screen(BATCH.kind, admitted, question).await;
+        // Boxed, or each future around it would be as large, and be copied as often as it moves.
+        let screen =
+            async |admitted: &Admitted, question| Box::pin(service.screen(BATCH.kind, admitted, question)).await;
         service.requests.run(BATCH, admitted, question, screen).await
     }
 }

@@ -220,6 +220,7 @@ impl Pipeline {
             circumstances.bytes = body.len() as u64;
         }
         answer.header.answer = Some(digest);
+        answer.encoded = Some(body);
         answer.payload.nonce = Some(nonce);
         if planted(KnownBug::AuditAfterRelease) {
             let (pipeline, header, payload) = (self.clone(), answer.header.clone(), answer.payload.clone());

@@ -48,12 +48,18 @@ use crate::runtime::error::ApiError;
 /// }
 /// ```
 #[derive(Debug)]
-pub struct Released<T>(T);
+pub struct Released<T>(
+    T,
+    /// The same answer in plain wording and encoded, if its digest needed that.
+    Option<Vec<u8>>,
+);
 
 /// An answer that still waits for its event. `body` has no positions: the digest covers what is the same on every
 /// replica.
 pub struct Unreleased<T> {
     pub(super) body: T,
+    /// The bytes of `body` that were digested.
+    pub(super) encoded: Option<Vec<u8>>,
     pub(super) as_of: Option<v1::AsOf>,
     pub(super) header: EventHeader,
     pub(super) payload: EventPayload,
@@ -62,7 +68,7 @@ pub struct Unreleased<T> {
 impl<T: Answer> Unreleased<T> {
     /// Pairs an answer with its audit event.
     pub fn new(body: T, as_of: Option<v1::AsOf>, header: EventHeader, payload: EventPayload) -> Self {
-        Self { body, as_of, header, payload }
+        Self { body, encoded: None, as_of, header, payload }
     }
 
     /// The audit event, for disclosure accounting.
@@ -82,14 +88,20 @@ impl<T: Answer> Unreleased<T> {
             ReleasedBy::Spool => v1::AsOf { mode: metadata::ISLAND.into(), ..as_of },
             _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
         });
+        // Two encoded messages in a row read as one, so only what is attached has to be encoded now.
+        if let Some(encoded) = &mut self.encoded {
+            let mut attached = T::default();
+            attached.attach(as_of.clone(), audit.clone());
+            encoded.extend_from_slice(&attached.encode_to_vec());
+        }
         self.body.attach(as_of, audit);
-        Released(self.body)
+        Released(self.body, self.encoded)
     }
 }
 
 /// An answer that can carry its positions and the reference to its evidence. The build script implements it for every
 /// message with an `audit` field.
-pub trait Answer: Message {
+pub trait Answer: Message + Default {
     /// Sets what the digest does not cover.
     fn attach(&mut self, as_of: Option<v1::AsOf>, audit: v1::AuditRef);
 
@@ -143,17 +155,27 @@ impl NoRecordDataHere for v1::OverviewResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
 
 impl<T> Released<T> {
+    fn of(body: T) -> Self {
+        Self(body, None)
+    }
+
     /// An answer about the cluster or its work, without record data.
     pub fn without_record_data(body: T) -> Self
     where
         T: NoRecordData,
     {
-        Self(body)
+        Self::of(body)
     }
 
     #[doc(hidden)]
     pub fn into_body(self) -> T {
         self.0
+    }
+
+    /// The bytes for the caller. `encode` is for an answer that has not been encoded yet.
+    pub(crate) fn into_encoded(self, encode: impl FnOnce(T) -> Vec<u8>) -> Vec<u8> {
+        let Self(body, encoded) = self;
+        encoded.unwrap_or_else(|| encode(body))
     }
 }
 
@@ -162,7 +184,7 @@ impl Released<v1::ChangeResponse> {
     /// caller's input and its outcome, and hold no record data.
     #[doc(hidden)]
     pub fn by_outbox(changed: &Changed, warnings: Vec<v1::Warning>) -> Self {
-        Self(v1::ChangeResponse {
+        Self::of(v1::ChangeResponse {
             id: changed.id.to_string(),
             version: changed.version,
             change: changed.change.map_or("unchanged".to_string(), |change| change.to_string()),
@@ -173,7 +195,7 @@ impl Released<v1::ChangeResponse> {
     /// An island log-off, whose event is in the spools.
     #[doc(hidden)]
     pub fn logged_off_alone(_: &Receipt) -> Self {
-        Self(v1::ChangeResponse { change: ChangeKind::Removed.to_string(), ..Default::default() })
+        Self::of(v1::ChangeResponse { change: ChangeKind::Removed.to_string(), ..Default::default() })
     }
 }
 
@@ -181,7 +203,7 @@ impl Released<v1::PartnerTasks> {
     /// An idle poll discloses nothing, and has no event.
     #[doc(hidden)]
     pub fn no_partner_tasks() -> Self {
-        Self(v1::PartnerTasks::default())
+        Self::of(v1::PartnerTasks::default())
     }
 }
 
@@ -189,13 +211,13 @@ impl Released<v1::LogOnResponse> {
     /// A log-on, whose event is in the outbox of the committed entry.
     #[doc(hidden)]
     pub fn session(_: &Changed, body: v1::LogOnResponse) -> Self {
-        Self(body)
+        Self::of(body)
     }
 
     /// An island log-on, whose event is in the spools.
     #[doc(hidden)]
     pub fn session_alone(_: &Receipt, body: v1::LogOnResponse) -> Self {
-        Self(v1::LogOnResponse { island: true, ..body })
+        Self::of(v1::LogOnResponse { island: true, ..body })
     }
 }
 
@@ -203,7 +225,7 @@ impl Released<v1::SetPasswordResponse> {
     /// A password change, whose event is in the outbox of the committed entry.
     #[doc(hidden)]
     pub fn password(_: &Changed, body: v1::SetPasswordResponse) -> Self {
-        Self(body)
+        Self::of(body)
     }
 }
 
@@ -211,19 +233,19 @@ impl Released<v1::DisclosedRecord> {
     /// A record disclosed under a case. Its event and accounting entry are in the outbox of the committed entry.
     #[doc(hidden)]
     pub fn disclosed(_: &Changed, body: v1::DisclosedRecord) -> Self {
-        Self(body)
+        Self::of(body)
     }
 }
 
 impl Released<v1::DisposeResponse> {
     /// The crossings of an encounter, whose event is in the outbox of the committed entry.
     pub(crate) fn crossings(_: &Changed, body: v1::DisposeResponse) -> Self {
-        Self(body)
+        Self::of(body)
     }
 
     /// A decision that is stored in its event, in the spools or an audit log, until it is delivered.
     pub(crate) fn pending(body: v1::DisposeResponse) -> Self {
-        Self(v1::DisposeResponse { pending: true, ..body })
+        Self::of(v1::DisposeResponse { pending: true, ..body })
     }
 }
 
@@ -231,7 +253,7 @@ impl Released<v1::FeedPage> {
     /// A page of a feed without its items, which holds no record data.
     #[doc(hidden)]
     pub fn without_items(body: v1::FeedPage) -> Self {
-        Self(v1::FeedPage { items: Vec::new(), ..body })
+        Self::of(v1::FeedPage { items: Vec::new(), ..body })
     }
 }
 
@@ -239,14 +261,14 @@ impl Released<v1::BoardingUpdatesResponse> {
     /// The empty answer to a carrier's poll, which needs no event.
     #[doc(hidden)]
     pub fn no_updates(missing_groups: Vec<String>) -> Self {
-        Self(v1::BoardingUpdatesResponse { missing_groups, ..Default::default() })
+        Self::of(v1::BoardingUpdatesResponse { missing_groups, ..Default::default() })
     }
 }
 
 impl Released<v1::ScreenResponse> {
     /// The same answer as a row of a batch.
     pub(crate) fn into_row(self, row: u64) -> Released<v1::BatchResponse> {
-        Released(v1::BatchResponse { row, answer: Some(self.0), ..Default::default() })
+        Released::of(v1::BatchResponse { row, answer: Some(self.0), ..Default::default() })
     }
 }
 
@@ -254,6 +276,12 @@ impl Released<v1::BatchResponse> {
     /// A row that was not answered; its refusal was audited where it was made.
     pub(crate) fn row_refused(row: u64, error: &ApiError) -> Self {
         let field = error.field().unwrap_or_default().to_string();
-        Self(v1::BatchResponse { row, error: error.to_string(), code: error.code().to_string(), field, answer: None })
+        Self::of(v1::BatchResponse {
+            row,
+            error: error.to_string(),
+            code: error.code().to_string(),
+            field,
+            answer: None,
+        })
     }
 }

@@ -211,7 +211,7 @@ impl Authority {
                 let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
                 // The user may have just re-authenticated, and this replica not applied it yet.
                 if !on_island && (is_locked || stepped_up(function, Some(&session), now).is_err()) {
-                    self.directory.linearize(left).await?;
+                    Box::pin(self.directory.linearize(left)).await?;
                     session = self.session(caller, handle, (on_island, left)).await?;
                 }
                 let known = self.person((&caller.agency, &caller.user), now)?;
@@ -437,7 +437,7 @@ impl Authority {
         } else if self.alone.was_ended(&digest) {
             found = None;
         } else if found.is_none() {
-            self.directory.linearize(left).await?;
+            Box::pin(self.directory.linearize(left)).await?;
             found = self.directory.read(|state| state.session(&digest))?;
         }
         // Another user's session is treated as absent.

@@ -9,12 +9,14 @@ use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::people::floor::Epochs;
 use model::access::people::principal::{epochs, grants_by, links_of, narrowed, system_principal};
-use model::access::people::{Agency, Agreement, Memorandum};
+use model::access::people::{Agency, Agreement, Memorandum, Profile};
 use model::access::principal::{Category, Principal};
 use model::access::team::under_profile;
 use model::base::ids::{AgencyId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::time::UnixMillis;
+use model::storage::Value;
+use model::storage::tables::PROFILES;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::machine::Facts;
@@ -43,6 +45,8 @@ pub struct Known {
     pub directory_index: u64,
     powers: u64,
     version: u64,
+    /// The stored row of the account. Empty for a system.
+    row: Vec<u8>,
     made_at: UnixMillis,
 }
 
@@ -122,25 +126,30 @@ impl Callers {
         let powers = directory.machine().progress().borrow().powers;
         let kept = self.kept(agency, user);
         let found = directory.read(|state| {
-            let Some(profile) = state.profile(user)?.filter(|profile| profile.agency == *agency) else {
+            let key = PROFILES.key(user);
+            let Some(row) = state.0.get(&key)? else { return Ok(None) };
+            let kept = kept.filter(|known| known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS);
+            if let Some(known) = kept.as_ref().filter(|known| known.version > 0 && known.row == row) {
+                return Ok(Some(Err(known.clone())));
+            }
+            let profile = Profile::from_row(&key, &row)?;
+            if profile.agency != *agency {
                 return Ok(None);
-            };
-            let same = |known: &Arc<Known>| {
-                known.version == profile.version && known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS
-            };
-            if let Some(known) = kept.filter(same) {
+            }
+            // Activity changes the row, but not its version.
+            if let Some(known) = kept.filter(|known| known.version == profile.version) {
                 return Ok(Some(Err(known)));
             }
             let index = state.position()?.applied.map_or(0, |id| id.index);
             let small_team = state.0.is_small_team_administrator(user)?;
-            Ok(state.facts_of(&profile, now)?.map(|facts| Ok((facts, small_team, profile, index))))
+            Ok(state.facts_of(&profile, now)?.map(|facts| Ok((facts, small_team, profile, row, index))))
         })?;
         match found {
             None => Err(Unknown::Nobody),
             Some(Err(known)) => Ok(known),
-            Some(Ok((facts, small_team, profile, index))) => {
+            Some(Ok((facts, small_team, profile, row, index))) => {
                 let epochs = epochs(&profile, &facts.agency);
-                self.keep(bundle, (facts, epochs, small_team), (powers, profile.version, index), now)
+                self.keep(bundle, (facts, epochs, small_team), (powers, profile.version, row, index), now)
             }
         }
     }
@@ -169,7 +178,7 @@ impl Callers {
         })?;
         let (facts, index) = found.ok_or(Unknown::Nobody)?;
         let epochs = Epochs { user: 0, agency: facts.agency.epoch };
-        self.keep(bundle, (facts, epochs, false), (powers, 0, index), now)
+        self.keep(bundle, (facts, epochs, false), (powers, 0, Vec::new(), index), now)
     }
 
     fn kept(&self, agency: &AgencyId, user: &UserId) -> Option<Arc<Known>> {
@@ -184,7 +193,7 @@ impl Callers {
         &self,
         bundle: &Bundle,
         (facts, epochs, small_team): (Facts, Epochs, bool),
-        (powers, version, directory_index): (u64, u64, u64),
+        (powers, version, row, directory_index): (u64, u64, Vec<u8>, u64),
         made_at: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         let Facts { principal, agency, agreements, memoranda } = facts;
@@ -212,6 +221,7 @@ impl Callers {
             directory_index,
             powers,
             version,
+            row,
             made_at,
         });
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);

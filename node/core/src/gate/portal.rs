@@ -24,7 +24,8 @@ impl Gate {
     pub fn portal(&self, remote: Option<&Remote>) -> Option<Hash> {
         let is_ours = |name: CertificateName| name.cluster == self.cluster && matches!(name.bearer, Bearer::Portal(_));
         let names = &remote?.certificate.as_ref()?.names;
-        names.iter().find(|name| name.parse().is_ok_and(is_ours)).map(|name| Sha256::digest(name).into())
+        let mut portals = names.iter().filter(|name| name.contains("/portal/"));
+        portals.find(|name| name.parse().is_ok_and(is_ours)).map(|name| Sha256::digest(name).into())
     }
 
     /// The terms of a request's API key, if it has one.

@@ -14,6 +14,10 @@ impl Requests {
         if !matches!(call.kind, EventKind::ImageView | EventKind::ImageWrite) {
             return call.need;
         }
+        Box::pin(self.need_for_images(call, admitted)).await
+    }
+
+    async fn need_for_images(&self, call: Call, admitted: &Admitted) -> Need {
         let mut signed_on = admitted.clone();
         if self.gate.authorise(&mut signed_on, Need::Session).await.is_err() {
             return call.need;

@@ -21,6 +21,7 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/services.rs"));
 }
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,6 +44,7 @@ use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Status};
 use tracing::field::Empty;
+use tracing::level_filters::LevelFilter;
 use tracing::{Instrument, Span, debug_span};
 
 use crate::audit::island::{ALONE, Island};
@@ -313,8 +315,8 @@ impl Requests {
             None => self.keeping(admitted),
         };
         let _parked = admitted.park();
-        let released =
-            tokio::time::timeout(left, self.pipeline.release(keeping, answer).instrument(debug_span!("audit"))).await;
+        let release = pin!(self.pipeline.release(keeping, answer));
+        let released = tokio::time::timeout(left, release.instrument(debug_span!("audit"))).await;
         Ok(released.unwrap_or(Err(AuditError::Late))?)
     }
 }
@@ -413,7 +415,9 @@ impl Drop for Counted<'_> {
         if code != "ok" {
             self.span.record("code", code);
         }
-        self.span.in_scope(|| tracing::debug!(call = self.call.name, code, ?took, "a call has ended"));
+        if LevelFilter::current() >= LevelFilter::DEBUG {
+            self.span.in_scope(|| tracing::debug!(call = self.call.name, code, ?took, "a call has ended"));
+        }
     }
 }
 

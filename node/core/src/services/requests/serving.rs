@@ -68,7 +68,7 @@ impl Requests {
     ) -> Result<Released<T>, ApiError> {
         let mut counted = self.count(call);
         let span = counted.span(&admitted);
-        let begun = Box::pin(self.begin_attempt(counted, admitted, None).instrument(span));
+        let begun = Box::pin(self.begin_attempt(counted, Box::new(admitted), None).instrument(span));
         handle(begun, message, handler, |answer| answer).await
     }
 
@@ -79,7 +79,7 @@ impl Requests {
             Ok(mut admitted) => {
                 admitted.terms = terms();
                 let span = counted.span(&admitted);
-                Box::pin(self.begin_with_permit(counted, admitted).instrument(span))
+                Box::pin(self.begin_with_permit(counted, Box::new(admitted)).instrument(span))
             }
         }
     }
@@ -88,19 +88,19 @@ impl Requests {
     async fn begin_with_permit<'a>(
         &'a self,
         counted: Counted<'a>,
-        mut admitted: Admitted,
+        mut admitted: Box<Admitted>,
     ) -> Result<Box<Serving<'a>>, ApiError> {
         let call = counted.call;
         let place = match self.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
             Ok(place) => place,
-            Err(error) => return Err(counted.failed(self.refused(call, &admitted, error).await)),
+            Err(error) => return Err(counted.failed(Box::pin(self.refused(call, &admitted, error)).await)),
         };
         admitted.hold(&place);
         let leaves_at_ticks = self.gate.authority().is_some()
             && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
         if leaves_at_ticks {
             // A short deadline must not reveal when the work was done.
-            admitted = admitted.prolonged(admitted.left().unwrap_or_default().max(TICKED_MIN));
+            *admitted = admitted.prolonged(admitted.left().unwrap_or_default().max(TICKED_MIN));
         }
         self.begin_attempt(
             counted,
@@ -114,14 +114,14 @@ impl Requests {
     async fn begin_attempt<'a>(
         &'a self,
         counted: Counted<'a>,
-        admitted: Admitted,
+        admitted: Box<Admitted>,
         permit: Option<HeldPermit>,
     ) -> Result<Box<Serving<'a>>, ApiError> {
         let (call, deadline) = (counted.call, Instant::now() + admitted.left().unwrap_or_default() + GRACE);
         let limit = Limit { deadline: Box::pin(sleep_until(deadline)), span: counted.span.clone() };
         let attempt = Attempt { service: self, call, admitted, ended: false };
         let mut serving = Box::new(Serving { attempt, limit, permit, counted });
-        let admitted = &mut serving.attempt.admitted;
+        let admitted = serving.attempt.admitted.as_mut();
         let checks = async {
             self.authorise(call, admitted).await?;
             self.admission.within_agency_rate(call.need, admitted)?;
@@ -143,7 +143,8 @@ async fn handle<Q, T, R, E: From<ApiError>>(
     let mut serving = begun.await?;
     let result = {
         let Serving { attempt, limit, .. } = &mut *serving;
-        let mut work = pin!(handler(&attempt.admitted, message));
+        // Boxed, so that the futures around it stay small: each of them is moved.
+        let mut work = Box::pin(handler(attempt.admitted.as_ref(), message));
         poll_fn(|context| limit.poll(work.as_mut(), context)).await
     };
     match result {
@@ -210,7 +211,7 @@ async fn next_tick(from: Option<Instant>) {
 struct Attempt<'a> {
     service: &'a Requests,
     call: Call,
-    admitted: Admitted,
+    admitted: Box<Admitted>,
     ended: bool,
 }
 

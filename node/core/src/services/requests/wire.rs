@@ -61,11 +61,12 @@ fn encoded<'a, T: Message + Reword + 'a>(answer: Handled<'a, Released<T>>) -> Ha
     Box::pin(async { Ok(answer.await?.map(|answer| Encoded(encode(answer).into()))) })
 }
 
-/// Changes and rejections carry stored text, which gets its plain wording here.
+/// Changes and rejections carry stored text, which gets its plain wording here. Audited answers have it already.
 fn encode<T: Message + Reword>(answer: Released<T>) -> Vec<u8> {
-    let mut body = answer.into_body();
-    body.reword();
-    body.encode_to_vec()
+    answer.into_encoded(|mut body| {
+        body.reword();
+        body.encode_to_vec()
+    })
 }
 
 fn undecodable(error: &prost::DecodeError) -> Handled<'static, Encoded> {

@@ -145,3 +145,40 @@ fn a_lookout_is_read_by_the_id_of_its_source_unless_that_is_ambiguous_or_hidden(
     assert_eq!([hidden, json!("gone")].map(|id| get(&ann, &id).unwrap_err()), [missing.as_str(); 2]);
     assert_eq!(ann.screen(json!({"names": ["Ivo Brandt", NAME]}))["hits"].as_array().unwrap().len(), 3);
 }
+
+#[test]
+fn an_entity_is_answered_with_the_records_of_its_hits_in_one_event() {
+    let cluster = Cluster::cut_by_agency();
+    let [ann, eve] = [("ann", "CBP"), ("eve", "IRS")].map(|it| User::of(&cluster, it.0, it.1));
+    import(&cluster, "one", &[("NK-7", NAME), ("36", "Brisa Quakeston")]);
+    import(&cluster, "two", &[("NK-7", NAME)]);
+    ann.lookout("1");
+    let hidden = eve.lookout("3");
+    let ask = |mut request: Value| {
+        request["entity"] = json!({"names": [NAME], "birth_dates": ["1971-03-09"], "freshness": "linearizable"});
+        ann.try_call("Entities/ScreenWithRecords", request)
+    };
+    let column = |list: &Value, field: &str| {
+        let mut all = Vec::from_iter(list.as_array().unwrap().iter().map(|it| it[field].as_str().unwrap().to_string()));
+        all.sort();
+        all
+    };
+
+    let answer = ask(json!({"records": 10})).unwrap();
+    assert_eq!(column(&answer["records"], "source"), ["", "one", "two"]);
+    assert_eq!(column(&answer["records"], "id"), column(&answer["screen"]["hits"], "id"));
+    assert!(!answer.to_string().contains(hidden.as_str().unwrap()));
+    for record in answer["records"].as_array().unwrap() {
+        assert_eq!(record["lookout"], ann.call("Entities/Get", json!({"id": record["id"]}))["lookout"]);
+    }
+    assert_eq!(ann.call("Audit/Shown", json!({"receipt": answer["audit"]["receipt"]}))["compared"], "same");
+    let events = ann.call("Audit/Search", json!({"name": NAME, "kinds": ["query"]}))["events"].take();
+    assert_eq!(events.as_array().unwrap().len(), 1);
+
+    let sources = |request: Value| column(&ask(request).unwrap()["records"], "source");
+    assert_eq!([0, 1].map(|records| sources(json!({"records": records})).len()), [0, 1]);
+    assert_eq!(sources(json!({"records": 10, "sources": ["two", ""]})), ["", "two"]);
+    // The best hit has a birth date, so it is no vessel and does not count.
+    assert_eq!(sources(json!({"records": 1, "subjects": ["vessel"], "sources": ["", "one"]})), ["", "one"]);
+    assert!(ask(json!({"records": 1, "sources": ["three"]})).unwrap_err().contains("sources: "));
+}

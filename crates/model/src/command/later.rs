@@ -34,6 +34,7 @@ crate::numbered! {
         480 => Propose(Box<super::proposal::Propose>),
         481 => ApproveProposal(Box<super::proposal::ApproveProposal>),
         482 => CloseProposal(Box<super::proposal::CloseProposal>),
+        520 => Pointers(Box<super::pointers::Change>),
         560 => CarryChanges(Box<super::carry_changes::CarryChanges>),
     }
 }
@@ -56,6 +57,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
         Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
         Later::CarryChanges(command) => super::carry_changes::decide(command),
+        Later::Pointers(change) => super::pointers::decide(view, context, change),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
         Later::IndexExpiry(command) => super::retention::index::decide(view, context, command),

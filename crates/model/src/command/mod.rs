@@ -40,6 +40,8 @@ pub mod notices;
 pub mod people;
 pub mod place;
 #[doc(hidden)]
+pub mod pointers;
+#[doc(hidden)]
 pub mod proposal;
 pub mod publish;
 pub mod put_table;

@@ -242,6 +242,8 @@ specify! { Later, it;
         signed(Act::propose(&it.bundle));
     ApproveProposal: Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text));
     CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
+    Pointers: Level::NATIONAL, Reapplied, if matches!(**it, super::pointers::Change::Add(_)) { Bulk } else { Small }, [],
+        unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
 }
 

@@ -16,6 +16,8 @@ pub mod outcome;
 mod overlay;
 pub mod people_view;
 #[doc(hidden)]
+pub mod pointers;
+#[doc(hidden)]
 pub mod proposals;
 #[doc(hidden)]
 pub mod purges;

@@ -7,9 +7,9 @@
 use std::collections::BTreeSet;
 
 use super::encoding::after_tag;
-use super::tables::{self, HELD, HISTORY, TIMED, TOMBSTONES, UNSCRUBBED};
+use super::tables::{self, HELD, HISTORY, POINTERS, PURGED_POINTERS, TIMED, TOMBSTONES, UNSCRUBBED};
 use super::view::{Read, unreadable};
-use super::{Key, Overlay, Result, Retention, Slot, State};
+use super::{Key, Overlay, Result, Retention, Schema, Slot, State};
 use crate::base::ids::SlotId;
 use crate::base::limits::SLOTS;
 use crate::cluster::level::Level;
@@ -24,7 +24,7 @@ const EVERYWHERE: (Dataset, SlotId) = (Dataset::Tecs, SlotId(SLOTS));
 impl Overlay<'_> {
     /// Marks the place of a row that an entry deletes.
     pub(super) fn mark_deletion(&mut self, key: &[u8], (index, level): (u64, Level)) -> Read<()> {
-        let table = tables::of(key).filter(|table| level >= Level::REPAIR && table.retention == Retention::WithRecord);
+        let table = tables::of(key).filter(|table| level >= Level::REPAIR && is_of_records(table));
         let place = table.and_then(|table| match table.slot {
             Slot::AfterDataset => <(Dataset, SlotId)>::read(&mut key.get(table.tag.len()..)?),
             _ => Some((Dataset::Tecs, table.stored_under(key)?)),
@@ -59,7 +59,7 @@ pub fn prefixes(marks: &[Mark]) -> BTreeSet<Vec<u8>> {
         if place == EVERYWHERE {
             return [Vec::new()].into();
         }
-        for table in tables::ALL.iter().filter(|table| table.retention == Retention::WithRecord) {
+        for table in tables::ALL.iter().filter(|table| is_of_records(table)) {
             prefixes.extend(match table.slot {
                 Slot::AfterDataset => Some(after_tag(table.tag, &place)),
                 Slot::Leading => Some(after_tag(table.tag, &slot)),
@@ -68,6 +68,11 @@ pub fn prefixes(marks: &[Mark]) -> BTreeSet<Vec<u8>> {
         }
     }
     prefixes
+}
+
+/// Whether a purge deletes rows of a table.
+fn is_of_records(table: &Schema) -> bool {
+    table.retention == Retention::WithRecord || [POINTERS.tag, PURGED_POINTERS.tag].contains(&table.tag)
 }
 
 /// Only crossings have history rows, and manifests are found by time alone.

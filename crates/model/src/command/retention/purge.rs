@@ -102,6 +102,7 @@ pub(super) fn carry_out(
     }
     facts.extend(tallies(view, context, *purge, counts)?);
     let mut writes = erase(view, &purged)?;
+    writes.extend(crate::command::pointers::note_purge(view, context.time, &purged)?);
     writes.extend(ledger::record(view, facts)?);
     writes.extend(tell(view, event, &changes)?);
     let (removed, unchanged) = (purged.len() as u32, (records.len() - purged.len()) as u32);

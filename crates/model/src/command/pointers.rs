@@ -1,0 +1,105 @@
+//! Stores and removes pointers, and notes how far a group has come with them (decision 86). Every change may be repeated.
+
+use std::collections::BTreeSet;
+
+use super::remember::misplaced_among;
+use super::scale::{done, unfit};
+use crate::base::ids::SlotId;
+use crate::base::known_bugs::injected;
+use crate::base::time::UnixMillis;
+use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::records::record::RecordHeader;
+use crate::storage::pointers::{Coverage, Pointer, Purged, SlotProgress, has_pointers, purged_key, slot_of};
+use crate::storage::tables::{POINTER_COVERAGE, POINTER_PROGRESS, POINTERS, PURGED_POINTERS};
+use crate::storage::view::{Effects, Read, Timed, View, Write};
+
+/// The rows of one change.
+pub const ROWS_MAX: usize = 1_024;
+
+crate::numbered! {
+    /// A change in the slots of one records group.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Change {
+        /// Pointers, each with whether it is brief. They are refused after the time, because their record may have been
+        /// purged since, and nothing would remove them then.
+        1 => Add((UnixMillis, Vec<(Pointer, bool)>)),
+        2 => Remove(Vec<Pointer>),
+        3 => Advance(Vec<(SlotId, SlotProgress)>),
+        /// These purged records have no pointers any more.
+        4 => Forget(Vec<Timed>),
+        /// Publishes or withdraws the group's coverage.
+        5 => Cover(Option<Coverage>),
+    }
+}
+
+impl Change {
+    /// The slot of each row.
+    fn slots(&self) -> Vec<SlotId> {
+        match self {
+            Self::Add((_, pointers)) => pointers.iter().map(|(pointer, _)| slot_of(pointer.token)).collect(),
+            Self::Remove(pointers) => pointers.iter().map(|pointer| slot_of(pointer.token)).collect(),
+            Self::Advance(progress) => progress.iter().map(|(slot, _)| *slot).collect(),
+            Self::Forget(places) => places.iter().map(|place| place.id.slot()).collect(),
+            Self::Cover(_) => Vec::new(),
+        }
+    }
+}
+
+/// Refused as a whole if the group cannot write one of the slots.
+pub fn decide(view: &dyn View, context: Context, change: &Change) -> Read<Effects> {
+    let slots = change.slots();
+    if slots.len() > ROWS_MAX {
+        return unfit(format!("a change of pointers has at most {ROWS_MAX} rows"));
+    }
+    if let Some(refusal) = misplaced_among(view, context, BTreeSet::from_iter(slots))? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let mut writes = Vec::new();
+    match change {
+        Change::Add((until, _)) if context.time > *until => return unfit("the pointers were read too long ago"),
+        Change::Add((_, pointers)) => {
+            for (pointer, is_brief) in pointers {
+                // An earlier version may arrive last, so a lasting pointer never becomes brief.
+                if !is_brief || POINTERS.read(view, pointer)?.is_none() {
+                    writes.push(POINTERS.put(pointer, &u64::from(*is_brief))?);
+                }
+            }
+        }
+        // As rows of a record, so that the purge also removes them from the files.
+        Change::Remove(pointers) => writes.extend(pointers.iter().map(|it| Write::DeleteRow(POINTERS.key(it)))),
+        Change::Advance(progress) => {
+            for (slot, progress) in progress {
+                writes.push(POINTER_PROGRESS.put(slot, progress)?);
+            }
+        }
+        Change::Forget(places) => {
+            writes.extend(places.iter().map(|place| Write::DeleteRow(PURGED_POINTERS.key(&purged_key(*place)))));
+        }
+        Change::Cover(Some(coverage)) => writes.push(POINTER_COVERAGE.put(&(), coverage)?),
+        Change::Cover(None) => writes.push(POINTER_COVERAGE.delete(&())),
+    }
+    done(writes)
+}
+
+/// Keeps the tokens of records that are being purged, where they may have pointers.
+pub(super) fn note_purge(view: &dyn View, at: UnixMillis, records: &[RecordHeader]) -> Read<Vec<Write>> {
+    let mut writes = Vec::new();
+    for header in records.iter().filter(|it| has_pointers(it.kind) && !injected("purge-leaves-pointers")) {
+        let RecordHeader { dataset, id, version, .. } = *header;
+        if POINTER_PROGRESS.read(view, &id.slot())?.is_none() {
+            continue;
+        }
+        let mut tokens = BTreeSet::from_iter(header.tokens.iter().copied());
+        for earlier in 1..version {
+            tokens.extend(view.version(dataset, id, earlier)?.into_iter().flat_map(|it| it.header.tokens));
+        }
+        let key = purged_key(Timed { at: header.created.at, dataset, id });
+        writes.push(PURGED_POINTERS.put(&key, &Purged { at, tokens: tokens.into_iter().collect() })?);
+    }
+    Ok(writes)
+}
+
+#[cfg(test)]
+#[path = "pointers_test.rs"]
+mod tests;

@@ -1,0 +1,281 @@
+//! Pointers: the slot of a token lists the crossings, documents or manifest entries that have it (decision 86).
+//!
+//! A pointer only says where to look. It stays until its record is purged, so a reader checks the record.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::encoding::after_tag;
+use super::tables::{CHANGE_HEADS, CHANGES, POINTER_PROGRESS, POINTERS, PURGED_POINTERS, RECOVERIES};
+use super::{Key, Result, Slotted, State};
+use crate::base::codec::Stored;
+use crate::base::ids::{RecordId, SlotId, Token};
+use crate::base::known_bugs::injected;
+use crate::base::limits::SLOTS;
+use crate::base::time::UnixMillis;
+use crate::cluster::slots::SlotSet;
+use crate::records::case::Day;
+use crate::records::change_log::ring_key;
+use crate::records::record::{Dataset, RecordKind, StoredRecord};
+use crate::storage::view::Timed;
+
+/// The datasets whose records can have pointers, in key order.
+pub const DATASETS: [Dataset; 3] = [Dataset::Tecs, Dataset::Apis, Dataset::Bci];
+/// A brief pointer is of no use to a lane this many days after its record was made. It is part of the stored format.
+pub const BRIEF_DAYS: u32 = 14;
+/// The cost of reading a record, where a row of the change log costs 1.
+pub const RECORD_COST: usize = 32;
+
+/// Whether a lane finds records of this kind by pointers.
+pub fn has_pointers(kind: RecordKind) -> bool {
+    use RecordKind as K;
+    matches!(kind, K::Crossing | K::Manifest | K::TravelDocument | K::EnhancedDocument)
+}
+
+/// The slot that holds a token's pointers.
+pub fn slot_of(token: Token) -> SlotId {
+    SlotId(u16::from_be_bytes([token.0[14], token.0[15]]) % SLOTS)
+}
+
+/// The key of a pointer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pointer {
+    /// See [`State::pointer_generation`].
+    pub generation: u32,
+    pub token: Token,
+    pub place: Timed,
+}
+
+impl Key for Pointer {
+    fn write(&self, out: &mut Vec<u8>) {
+        ((self.place.dataset, slot_of(self.token), self.generation), self.token, self.place).write(out);
+    }
+
+    fn read(input: &mut &[u8]) -> Option<Self> {
+        let ((_, _, generation), token, place) = <((Dataset, SlotId, u32), Token, Timed)>::read(input)?;
+        Some(Self { generation, token, place })
+    }
+}
+
+/// A pointer as a lane reads it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Pointed {
+    pub place: Timed,
+    /// Set for a manifest entry whose journey is over within [`BRIEF_DAYS`].
+    pub is_brief: bool,
+}
+
+impl Pointed {
+    /// Whether a lane need not read the record any more.
+    pub fn is_over(&self, now: UnixMillis) -> bool {
+        self.is_brief && Day::of(now) >= Day::of(self.place.at).plus(BRIEF_DAYS)
+    }
+}
+
+/// How far the records of a slot have their pointers. It is stored before the first of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SlotProgress {
+    pub generation: u32,
+    /// The last change of the slot's change log that is done.
+    pub followed: u64,
+    /// Where the backfill goes on: a dataset, after a record. None once it is complete.
+    pub backfill: Option<(Dataset, Option<RecordId>)>,
+}
+
+impl Stored for SlotProgress {
+    const TAG: u16 = 620;
+    const VERSION: u8 = 1;
+}
+
+impl SlotProgress {
+    /// The backfill finds whatever the changes up to `head` have made.
+    fn start(generation: u32, head: u64) -> Self {
+        Self { generation, followed: head, backfill: Some((DATASETS[0], None)) }
+    }
+}
+
+/// The progress of a group's slots.
+pub type Progress = BTreeMap<SlotId, SlotProgress>;
+
+/// A leader's claim that the records of its slots have their pointers, but for the last few seconds. It lapses when the
+/// generation, the term or the slots change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    pub generation: u32,
+    /// The Raft term, and the node that leads in it.
+    pub leader: (u64, u64),
+    pub slots: SlotSet,
+}
+
+impl Stored for Coverage {
+    const TAG: u16 = 621;
+    const VERSION: u8 = 1;
+}
+
+/// What a purge leaves of a record until its pointers are removed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Purged {
+    pub at: UnixMillis,
+    /// Those of all its versions.
+    pub tokens: Vec<Token>,
+}
+
+impl Stored for Purged {
+    const TAG: u16 = 622;
+    const VERSION: u8 = 1;
+}
+
+/// The key of a record in `PURGED_POINTERS`.
+pub fn purged_key(Timed { at, dataset, id }: Timed) -> (Dataset, Slotted, UnixMillis) {
+    (dataset, Slotted(id), at)
+}
+
+impl State<'_> {
+    /// In the directory: the generation of the pointers in force. A recovered group has lost pointers and records, so
+    /// each recovery starts a new one. None until the recovered group serves.
+    pub fn pointer_generation(&self) -> Result<Option<u32>> {
+        let all = RECOVERIES.scan(self).values(usize::MAX)?;
+        let newest = all.iter().map(|it| (it.first >> 32) as u32).max().unwrap_or(0);
+        Ok(all.iter().all(|it| it.is_open).then_some(newest))
+    }
+
+    /// The pointers of a token, newest first, after a place in the same dataset.
+    pub fn pointed(
+        &self,
+        (generation, dataset, token): (u32, Dataset, Token),
+        after: Option<Timed>,
+        limit: usize,
+    ) -> Result<Vec<Pointed>> {
+        let prefix = after_tag(POINTERS.tag, &((dataset, slot_of(token), generation), token));
+        let rows = POINTERS.scan_bytes(self, prefix).after(after.map(|place| Pointer { generation, token, place }));
+        rows.rows(limit, |pointer, is_brief| Pointed { place: pointer.place, is_brief: is_brief != 0 })
+    }
+
+    /// Whether any slot has begun to keep pointers.
+    pub fn keeps_pointers(&self) -> Result<bool> {
+        Ok(POINTER_PROGRESS.scan(self).count(1)? > 0)
+    }
+
+    /// The stored progress of those slots that have begun a generation, and the first progress of the others.
+    pub fn pointer_progress(&self, slots: SlotSet, generation: u32) -> Result<(Progress, Progress)> {
+        let stored = POINTER_PROGRESS.scan(self).rows(usize::MAX, |slot, progress| (slot, progress))?;
+        let stored = Progress::from_iter(
+            stored.into_iter().filter(|(slot, it)| slots.contains(*slot) && it.generation == generation),
+        );
+        let mut first = Progress::new();
+        for slot in slots.iter().filter(|slot| !stored.contains_key(slot)) {
+            first.insert(slot, SlotProgress::start(generation, CHANGE_HEADS.get(self, &slot)?.unwrap_or(0)));
+        }
+        Ok((stored, first))
+    }
+
+    /// The next records that need pointers, changes first, as far as a budget goes. It advances `progress` past them,
+    /// and says whether no others are left.
+    pub fn without_pointers(&self, progress: &mut Progress, budget: &mut usize) -> Result<(Vec<StoredRecord>, bool)> {
+        let (mut records, mut is_complete) = (Vec::new(), true);
+        for (slot, head) in CHANGE_HEADS.scan(self).rows(usize::MAX, |slot, head| (slot, head))? {
+            if let Some(progress) = progress.get_mut(&slot) {
+                self.follow_changes((slot, head), progress, budget, &mut records)?;
+                is_complete &= progress.followed == head;
+            }
+        }
+        for (slot, progress) in progress {
+            self.backfill(*slot, progress, budget, &mut records)?;
+            is_complete &= progress.backfill.is_none();
+        }
+        records.retain(|record| has_pointers(record.header.kind));
+        Ok((records, is_complete))
+    }
+
+    fn follow_changes(
+        &self,
+        (slot, head): (SlotId, u64),
+        progress: &mut SlotProgress,
+        budget: &mut usize,
+        records: &mut Vec<StoredRecord>,
+    ) -> Result<()> {
+        while progress.followed != head && *budget > 0 {
+            let next = progress.followed + 1;
+            let Some(change) = CHANGES.get(self, &ring_key(slot, next))?.filter(|it| it.sequence == next) else {
+                // The ring has overwritten it.
+                *progress = SlotProgress::start(progress.generation, head);
+                break;
+            };
+            let is_needed = has_pointers(change.kind) && change.purged.is_none();
+            if is_needed && !(injected("pointers-skip-changes") && next.is_multiple_of(2)) {
+                records.extend(self.record(change.dataset, change.id)?);
+            }
+            (progress.followed, *budget) = (next, budget.saturating_sub(if is_needed { RECORD_COST } else { 1 }));
+        }
+        Ok(())
+    }
+
+    fn backfill(
+        &self,
+        slot: SlotId,
+        progress: &mut SlotProgress,
+        budget: &mut usize,
+        records: &mut Vec<StoredRecord>,
+    ) -> Result<()> {
+        while let Some((dataset, after)) = progress.backfill.filter(|_| *budget > 0) {
+            let page = self.slot_records((dataset, slot), after, budget.div_ceil(RECORD_COST))?;
+            *budget = budget.saturating_sub(1 + page.rows.len() * RECORD_COST);
+            progress.backfill = match page.rows.last().filter(|_| page.cut) {
+                Some(last) => Some((dataset, Some(last.header.id))),
+                None => DATASETS.into_iter().find(|next| *next > dataset).map(|next| (next, None)),
+            };
+            records.extend(page.rows);
+        }
+        Ok(())
+    }
+
+    /// The first records that were purged before a time and still have pointers, and whether there are others.
+    pub fn purged_with_pointers(&self, before: UnixMillis, limit: usize) -> Result<(Vec<(Timed, Purged)>, bool)> {
+        let (mut found, mut has_others) = (Vec::new(), false);
+        PURGED_POINTERS.scan(self).each(|(dataset, Slotted(id), at), purged| {
+            let is_full = found.len() == limit;
+            if is_full || purged.at >= before {
+                has_others = true;
+            } else {
+                found.push((Timed { at, dataset, id }, purged));
+            }
+            !is_full
+        })?;
+        Ok((found, has_others))
+    }
+
+    /// The next pointers in some slots that are of an earlier generation, in key order.
+    pub fn outdated_pointers(
+        &self,
+        (slots, generation): (SlotSet, u32),
+        after: Option<Pointer>,
+        limit: usize,
+    ) -> Result<Vec<Pointer>> {
+        let mut found = Vec::new();
+        for dataset in DATASETS.into_iter().filter(|_| generation > 0) {
+            for slot in slots.iter() {
+                let rows = POINTERS.scan_bytes(self, after_tag(POINTERS.tag, &(dataset, slot))).after(after);
+                rows.each(|pointer, _| {
+                    let is_taken = pointer.generation < generation && found.len() < limit;
+                    found.extend(is_taken.then_some(pointer));
+                    is_taken
+                })?;
+                if found.len() == limit {
+                    return Ok(found);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether a pointer may remain of a record that was purged from these datasets.
+    pub fn has_pointers_to_remove(&self, datasets: &[Dataset], of: (SlotSet, u32)) -> Result<bool> {
+        for dataset in datasets {
+            if PURGED_POINTERS.under(self, &(*dataset,)).count(1)? > 0 {
+                return Ok(true);
+            }
+        }
+        Ok(!self.outdated_pointers(of, None, 1)?.is_empty())
+    }
+}

@@ -194,6 +194,7 @@ impl Node {
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
         let home = (groups.clone(), config.region.clone());
         let pipeline = Pipeline::start(home, keys.clone(), (entropy, steps), metrics.audit.clone());
+        tasks.spawn(node_core::audit::leadership::keep(groups.clone(), stopping.clone()).boxed());
         let times = config.capacity.budget_factor;
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
         keepers.spawn(spending.clone().keep(shown, served.clone()).boxed());

@@ -32,14 +32,24 @@ pub fn is_in_reach(group: &Group) -> bool {
     group.silence().is_some_and(|age| age < ALONE)
 }
 
+/// The audit groups in a node's order.
+pub(super) struct Preference {
+    groups: Vec<GroupId>,
+    /// How many of the first take turns.
+    turns: usize,
+    /// How many of the first are equally near. Of these, the node uses those that it leads.
+    nearest: usize,
+}
+
 /// Routes a node's events to the audit groups.
 pub(super) struct Home {
     pub groups: Groups,
     pub region: String,
+    /// Events that became durable.
+    pub appended: IntCounter,
     /// Events written to a group other than the preferred one.
     pub diverted: IntCounter,
-    /// The audit groups, by this node's preference, and how many of the first take turns.
-    pub order: Cached<(Vec<GroupId>, usize)>,
+    pub order: Cached<Preference>,
     /// Counts appends.
     pub turn: AtomicUsize,
 }
@@ -73,6 +83,7 @@ impl Home {
                 biased;
                 appended = append_to(group, &envelope, end) => match appended {
                     Ok(leaves) => {
+                        self.appended.inc_by(leaves.len() as u64);
                         self.diverted.inc_by(if group.id() == home { 0 } else { leaves.len() as u64 });
                         return Ok((if planted(KnownBug::ReceiptNamesTheHomeLog) { home } else { group.id() }, leaves));
                     }
@@ -89,14 +100,34 @@ impl Home {
         let (directory, me) = (self.groups.get(GroupId::Directory)?, self.groups.router().me());
         let layout = self.groups.layout()?;
         let known = self.order.read(directory, |state| {
+            let logs = state.audit_groups()?;
             Ok(match &layout {
-                Some(layout) => state.audit_groups()?.preferred_under(layout, me, &self.region),
-                None => (state.audit_groups()?.preferred_by(me, &self.region), 1),
+                Some(layout) => {
+                    let (groups, turns) = logs.preferred_under(layout, me, &self.region);
+                    Preference { groups, turns, nearest: turns }
+                }
+                None => {
+                    let nearest = logs.regions().filter(|(_, region)| *region == self.region).count();
+                    Preference { groups: logs.preferred_by(me, &self.region), turns: 1, nearest }
+                }
             })
         })?;
-        let (mut order, turns) = (known.0.clone(), known.1);
-        order[..turns].rotate_left(self.turn.fetch_add(1, Ordering::Relaxed) % turns);
+        let leads = |group: GroupId| self.groups.get(group).is_ok_and(Group::leads);
+        let order = known.order(self.turn.fetch_add(1, Ordering::Relaxed), leads);
         Ok(order.iter().flat_map(|group| self.groups.get(*group)).collect())
+    }
+}
+
+impl Preference {
+    /// The order for one append.
+    fn order(&self, turn: usize, leads: impl Fn(GroupId) -> bool) -> Vec<GroupId> {
+        let mut order = self.groups.clone();
+        let led: Vec<usize> = (0..self.nearest).filter(|at| self.nearest > 1 && leads(order[*at])).collect();
+        match turn.checked_rem(led.len()) {
+            Some(which) => order[..=led[which]].rotate_right(1),
+            None => order[..self.turns].rotate_left(turn % self.turns),
+        }
+        order
     }
 }
 
@@ -104,5 +135,28 @@ async fn append_to(group: &Group, envelope: &Envelope, end: Instant) -> Result<V
     match group.propose(envelope, end.saturating_duration_since(Instant::now())).await.map_err(unavailable)? {
         Outcome::Appended(appended) => Ok(appended.leaves),
         other => Err(AuditError::Unavailable(format!("the audit log answered with {}", other.name()))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_uses_the_nearest_logs_that_it_leads_and_otherwise_takes_turns() {
+        let cases = [
+            (3, &[][..], [[0, 1, 2, 3], [1, 2, 0, 3]]),
+            (3, &[2][..], [[2, 0, 1, 3], [2, 0, 1, 3]]),
+            (3, &[1, 2][..], [[1, 0, 2, 3], [2, 0, 1, 3]]),
+            (1, &[1][..], [[1, 0, 2, 3], [1, 0, 2, 3]]),
+            // The last log is of another region.
+            (1, &[3][..], [[0, 1, 2, 3], [0, 1, 2, 3]]),
+        ];
+        for (turns, led, expected) in cases {
+            let preference = Preference { groups: (0..4).map(GroupId::Audit).collect(), turns, nearest: 3 };
+            let leads = |group: GroupId| led.iter().any(|log: &u16| group == GroupId::Audit(*log));
+            let orders = [0, 1].map(|turn| preference.order(turn, leads));
+            assert_eq!(orders, expected.map(|order| order.map(GroupId::Audit).to_vec()));
+        }
     }
 }

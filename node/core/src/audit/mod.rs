@@ -3,9 +3,12 @@
 
 #[doc(hidden)]
 pub mod archive;
+mod batching;
 mod home;
 #[doc(hidden)]
 pub mod island;
+#[doc(hidden)]
+pub mod leadership;
 mod pipeline;
 mod publish;
 mod released;

@@ -35,6 +35,7 @@ use zeroize::Zeroizing;
 
 use crate::runtime::env::{SystemClock, SystemEntropy};
 use crate::runtime::error::ApiError;
+use crate::runtime::nonces::Nonces;
 
 /// The interval between checks that this month's and next month's keys exist.
 const LOOK: Duration = Duration::from_secs(60);
@@ -86,6 +87,8 @@ struct Inner {
     directory: Option<Group>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
+    /// For events, each of which has a key of its own.
+    nonces: Nonces,
     metrics: KeyMetrics,
 }
 
@@ -98,14 +101,16 @@ impl Keys {
         entropy: Arc<dyn Entropy>,
         metrics: KeyMetrics,
     ) -> Self {
-        Self(Arc::new(Inner { ring: RwLock::new(Arc::new(root)), directory: Some(directory), clock, entropy, metrics }))
+        let (ring, nonces) = (RwLock::new(Arc::new(root)), Nonces::new(entropy.clone()));
+        Self(Arc::new(Inner { ring, directory: Some(directory), clock, entropy, nonces, metrics }))
     }
 
     /// A keyring that never changes, for decrypting existing data.
     pub fn fixed(ring: Keyring) -> Result<Self, prometheus::Error> {
         let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
         let (ring, metrics) = (RwLock::new(Arc::new(ring)), KeyMetrics::new(&Registry::default())?);
-        Ok(Self(Arc::new(Inner { ring, directory: None, clock, entropy, metrics })))
+        let nonces = Nonces::new(Arc::new(SystemEntropy));
+        Ok(Self(Arc::new(Inner { ring, directory: None, clock, entropy, nonces, metrics })))
     }
 
     /// The same, with a key for current records.
@@ -138,7 +143,7 @@ impl Keys {
     /// Encrypts an event's payload. Auditing never waits for a key: if the month has none yet, because the cluster is
     /// new or the directory was down for a month, the root key is used.
     pub fn seal_event(&self, id: [u8; 16], plain: &[u8]) -> Result<Sealed, SealError> {
-        let (ring, nonce, scope) = (self.ring(), self.nonce(), Scope::Event(id));
+        let (ring, nonce, scope) = (self.ring(), self.0.nonces.draw(), Scope::Event(id));
         let mut bucket = Bucket::of_event(self.0.clock.now());
         if planted(KnownBug::PayloadKeySharedBetweenBuckets) {
             let of_events = ring.in_use().map(|(bucket, _)| bucket).filter(|bucket| bucket.set == KeySet::Audit);
@@ -147,7 +152,7 @@ impl Keys {
         match ring.seal_in(bucket, scope, nonce, plain) {
             Err(SealError::NoKey(_)) => {
                 self.0.metrics.under_root.inc();
-                ring.seal(scope, nonce, plain)
+                ring.seal(scope, self.nonce(), plain)
             }
             sealed => sealed,
         }

@@ -10,6 +10,8 @@ pub mod gauges;
 pub mod identity;
 pub mod journal;
 pub mod node_error;
+#[doc(hidden)]
+pub mod nonces;
 pub mod queries;
 pub mod searches;
 pub mod steps;

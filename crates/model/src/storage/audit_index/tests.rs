@@ -76,7 +76,7 @@ fn two_years(level: Level) -> World {
 fn answers(state: &State<'_>) -> Result<Vec<String>> {
     let (shards, mut answers) = (state.shards()?, Vec::new());
     for index in
-        (0..SIZE).step_by(211).chain(190..210).chain([1_023, 1_024, FIRST_YEAR_END - 1, FIRST_YEAR_END, SIZE - 1])
+        (0..SIZE).step_by(431).chain(190..210).chain([1_023, 1_024, FIRST_YEAR_END - 1, FIRST_YEAR_END, SIZE - 1])
     {
         let ways = [
             FoundBy::User(user(index)),

@@ -1,0 +1,299 @@
+//! Turns events into log entries (decision 39). An event that is alone is appended by its own request, without a timer
+//! or another task. Events that overlap go through a queue, and share the cost of replication.
+
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use model::audit::event::{EventDraft, ReleasedBy};
+use model::audit::merkle::Hash;
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
+use prometheus::IntGauge;
+use tokio::runtime::Handle;
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+use super::home::Home;
+use super::pipeline::{AuditError, Kept, Receipt};
+use crate::runtime::env::BoxFuture;
+use crate::runtime::steps::{Step, Steps};
+
+/// The maximum batching delay.
+const LINGER_MAX: Duration = Duration::from_millis(15);
+/// After this long an entry no longer blocks the next one: it may be stuck at a lost leader.
+const ALONE_MAX: Duration = Duration::from_millis(500);
+/// A longer pause between events counts as this long, so that the mean follows a burst quickly.
+const GAP_MAX: Duration = Duration::from_millis(100);
+
+type Appended = Result<(GroupId, Vec<Hash>), AuditError>;
+
+struct Waiting {
+    draft: EventDraft,
+    bytes: usize,
+    /// Its maximum batching delay.
+    patience: Duration,
+    done: oneshot::Sender<Result<Kept, AuditError>>,
+}
+
+/// How busy the node is with events.
+struct Load {
+    /// Events that are on their way to the log.
+    pending: usize,
+    last: Instant,
+    /// The moving mean of the time between events.
+    gap: Duration,
+}
+
+impl Load {
+    /// Counts an event whose answer took this long. Returns its batching delay, or None if it should go alone.
+    fn arrive(&mut self, now: Instant, took: Duration) -> Option<Duration> {
+        self.gap = (self.gap * 7 + now.saturating_duration_since(self.last).min(GAP_MAX)) / 8;
+        (self.pending, self.last) = (self.pending + 1, now);
+        // A tenth is too small for the caller to notice. It must be longer than a timer's tick, and likely to meet
+        // another event.
+        let tenth = (took / 10).min(LINGER_MAX);
+        let pays = tenth >= Duration::from_millis(AUDIT_LINGER_MS) && self.gap < tenth * 4;
+        (pays || self.pending > 1).then_some(if pays { tenth } else { Duration::ZERO })
+    }
+}
+
+/// Appends a node's events. Its worker ends when it is dropped.
+pub(super) struct Batcher {
+    home: Arc<Home>,
+    queue: mpsc::Sender<Waiting>,
+    load: Arc<Mutex<Load>>,
+    runtime: Handle,
+}
+
+/// An event that [`Load::pending`] counts.
+struct Pending(Arc<Mutex<Load>>);
+
+impl Drop for Pending {
+    fn drop(&mut self) {
+        lock(&self.0).pending -= 1;
+    }
+}
+
+fn lock(load: &Mutex<Load>) -> MutexGuard<'_, Load> {
+    load.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Batcher {
+    pub fn start(home: Home, queued: IntGauge) -> Self {
+        let (home, (queue, waiting)) = (Arc::new(home), mpsc::channel(AUDIT_QUEUE_MAX));
+        tokio::spawn(worker(home.clone(), waiting, queued));
+        let load = Arc::new(Mutex::new(Load { pending: 0, last: Instant::now(), gap: GAP_MAX }));
+        Self { home, queue, load, runtime: Handle::current() }
+    }
+
+    /// Makes an event durable, even if the caller stops waiting.
+    pub async fn append(&self, draft: EventDraft, steps: &Steps) -> Result<Kept, AuditError> {
+        let took = Duration::from_micros(draft.header.circumstances.as_ref().map_or(0, |it| it.micros));
+        let patience = lock(&self.load).arrive(Instant::now(), took);
+        let pending = Pending(self.load.clone());
+        let Some(patience) = patience else {
+            let (home, drafts) = (self.home.clone(), vec![draft]);
+            let append = async move {
+                // It counts until it ends, so at most one such append outlives its request.
+                let _pending = pending;
+                home.append(drafts).await
+            };
+            let append = Persistent { future: Some(append.boxed()), runtime: &self.runtime };
+            steps.reached(Step::Queued);
+            return kept(&append.await, 0);
+        };
+        let (bytes, (done, result)) = (draft.weight(), oneshot::channel());
+        self.queue.try_send(Waiting { draft, bytes, patience, done }).map_err(|_| AuditError::Full)?;
+        steps.reached(Step::Queued);
+        result.await.unwrap_or_else(|_| Err(AuditError::Unavailable("the node is stopping".into())))
+    }
+}
+
+/// A future that goes on as a task if it is dropped before it is done.
+struct Persistent<'a, T: Send + 'static> {
+    future: Option<BoxFuture<'static, T>>,
+    runtime: &'a Handle,
+}
+
+impl<T: Send + 'static> Future for Persistent<'_, T> {
+    type Output = T;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<T> {
+        // Taken out meanwhile, so that a future which panics is not resumed.
+        let Some(mut future) = self.future.take() else { return Poll::Pending };
+        let polled = future.as_mut().poll(context);
+        self.future = polled.is_pending().then_some(future);
+        polled
+    }
+}
+
+impl<T: Send + 'static> Drop for Persistent<'_, T> {
+    fn drop(&mut self) {
+        if let Some(future) = self.future.take() {
+            self.runtime.spawn(future);
+        }
+    }
+}
+
+/// The result for one event of an entry.
+fn kept(appended: &Appended, at: usize) -> Result<Kept, AuditError> {
+    let (group, leaves) = appended.as_ref().map_err(AuditError::clone)?;
+    let too_few = || AuditError::Unavailable("the audit log answered with too few leaves".into());
+    Ok(Kept { receipt: Receipt(*leaves.get(at).ok_or_else(too_few)?), by: ReleasedBy::Quorum, group: *group })
+}
+
+/// Waits for the previous entry, up to its time limit. Returns whether it was still in flight.
+async fn after(entry: Option<JoinHandle<()>>) -> bool {
+    let Some(entry) = entry.filter(|entry| !entry.is_finished()) else { return false };
+    // Its own waiters get its result.
+    drop(tokio::time::timeout(ALONE_MAX, entry).await);
+    true
+}
+
+/// Adds queued events to a batch until it is full. Returns whether it is; an event that did not fit is left in `held`.
+fn fill(batch: &mut Vec<Waiting>, waiting: &mut mpsc::Receiver<Waiting>, held: &mut Option<Waiting>) -> bool {
+    let mut bytes: usize = batch.iter().map(|one| one.bytes).sum();
+    while batch.len() < AUDIT_BATCH_MAX {
+        let Ok(next) = waiting.try_recv() else { return false };
+        bytes += next.bytes;
+        if bytes > COMMAND_BYTES_MAX / 2 {
+            *held = Some(next);
+            break;
+        }
+        batch.push(next);
+    }
+    true
+}
+
+/// Gathers a batch. It sleeps through the delay, so that the events that arrive meanwhile wake no task.
+async fn gather(
+    first: Waiting,
+    delay: Duration,
+    waiting: &mut mpsc::Receiver<Waiting>,
+    held: &mut Option<Waiting>,
+) -> Vec<Waiting> {
+    let mut batch = Vec::with_capacity(1 + waiting.len().min(AUDIT_BATCH_MAX));
+    batch.push(first);
+    if !fill(&mut batch, waiting, held) && !delay.is_zero() {
+        tokio::time::sleep(delay).await;
+        fill(&mut batch, waiting, held);
+    }
+    batch
+}
+
+async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: IntGauge) {
+    // One entry is in flight at a time; events that arrive meanwhile form the next batch.
+    let mut under_way: Option<JoinHandle<()>> = None;
+    let mut held: Option<Waiting> = None;
+    loop {
+        let first = match held.take() {
+            Some(first) => first,
+            None => match waiting.recv().await {
+                Some(first) => first,
+                None => return,
+            },
+        };
+        // One event that happens to overlap another is no sign that more will come.
+        let busy = after(under_way.take()).await && !waiting.is_empty();
+        let delay = first.patience.max(Duration::from_millis(if busy { AUDIT_LINGER_MS } else { 0 }));
+        let batch = gather(first, delay, &mut waiting, &mut held).await;
+        queued.set(waiting.len() as i64);
+        under_way = Some(tokio::spawn(write(home.clone(), batch).boxed()));
+    }
+}
+
+async fn write(home: Arc<Home>, batch: Vec<Waiting>) {
+    let (drafts, callers): (Vec<_>, Vec<_>) = batch.into_iter().map(|one| (one.draft, one.done)).unzip();
+    let mut appended = home.append(drafts).await;
+    if planted(KnownBug::ReceiptsMixedUp)
+        && let Ok((_, leaves)) = &mut appended
+    {
+        leaves.reverse();
+    }
+    for (at, done) in callers.into_iter().enumerate() {
+        // The caller may be gone; the event is kept anyway.
+        drop(done.send(kept(&appended, at)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::audit::event::{EventHeader, EventKind};
+    use model::base::caller::Caller;
+    use model::base::ids::{AgencyId, NodeId, PortId, Purpose, RequestId, UserId};
+    use model::base::time::UnixMillis;
+    use model::keys::seal::Sealed;
+
+    use super::*;
+
+    fn waiting(bytes: usize) -> Waiting {
+        let caller = Caller {
+            user: UserId::new("officer").expect("code"),
+            agency: AgencyId::new("CBP").expect("code"),
+            port: PortId::new("2404").expect("code"),
+            purpose: Purpose::new("primary").expect("code"),
+            node: NodeId(1),
+        };
+        let header = EventHeader::new(EventKind::Query, RequestId([1; 16]), &caller, UnixMillis(1));
+        let payload = Sealed { algorithm: 1, key: 1, nonce: [0; 12], ciphertext: Vec::new() };
+        let draft = EventDraft { header, payload, tokens: Vec::new() };
+        Waiting { draft, bytes, patience: Duration::ZERO, done: oneshot::channel().0 }
+    }
+
+    #[test]
+    fn only_frequent_events_are_delayed_and_only_overlapping_ones_are_queued() {
+        let ms = Duration::from_millis;
+        let settled = |gap: Duration, took: Duration, others: usize| {
+            let mut load = Load { pending: 0, last: Instant::now(), gap: GAP_MAX };
+            let arrivals = (0..100).map(|_| {
+                load.pending = others;
+                load.arrive(load.last + gap, took)
+            });
+            arrivals.collect::<Vec<_>>()[99]
+        };
+        assert_eq!([settled(ms(20), ms(3), 0), settled(ms(20), ms(40), 0), settled(ms(1), ms(3), 0)], [None; 3]);
+        assert_eq!(settled(ms(20), ms(40), 1), Some(Duration::ZERO));
+        assert_eq!([settled(ms(1), ms(40), 0), settled(ms(1), ms(900), 5)], [Some(ms(4)), Some(LINGER_MAX)]);
+    }
+
+    #[tokio::test]
+    async fn an_append_whose_caller_has_gone_still_ends() {
+        let ((go, gone), (end, ended)) = (oneshot::channel::<()>(), oneshot::channel());
+        let future = async move { end.send(gone.await.is_ok()).is_ok() }.boxed();
+        assert_eq!(Persistent { future: Some(future), runtime: &Handle::current() }.now_or_never(), None);
+        go.send(()).expect("it still waits");
+        assert_eq!(ended.await, Ok(true));
+    }
+
+    #[tokio::test]
+    async fn an_entry_that_hangs_holds_up_the_next_one_for_a_moment_alone() {
+        assert!(!after(None).await);
+        let hangs = after(Some(tokio::spawn(std::future::pending())));
+        assert!(tokio::time::timeout(Duration::from_secs(60), hangs).await.expect("the next one goes on"));
+        let done = tokio::spawn(async {});
+        while !done.is_finished() {
+            tokio::task::yield_now().await;
+        }
+        assert!(!after(Some(done)).await);
+    }
+
+    #[tokio::test]
+    async fn a_batch_waits_for_a_timer_only_if_it_has_a_delay_and_room() {
+        let ((queue, mut queued), mut held) = (mpsc::channel(2), None);
+        let send = |bytes| assert!(queue.try_send(waiting(bytes)).is_ok());
+        send(1);
+        let at_once = gather(waiting(1), Duration::ZERO, &mut queued, &mut held).now_or_never();
+        assert_eq!(at_once.map(|batch| batch.len()), Some(2));
+        let delayed = gather(waiting(1), Duration::from_millis(20), &mut queued, &mut held);
+        let (batch, ()) = tokio::join!(delayed, async { send(1) });
+        assert_eq!(batch.len(), 2);
+        send(COMMAND_BYTES_MAX / 2);
+        let full = gather(waiting(1), Duration::from_secs(60), &mut queued, &mut held).now_or_never();
+        assert_eq!((full.map(|batch| batch.len()), held.is_some()), (Some(1), true));
+    }
+}

@@ -1,0 +1,177 @@
+//! Moves the leadership of an audit log to a voter that answers requests, which then forwards no events (decision 115).
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use model::audit::leaf::Leaf;
+use model::base::ids::{GroupId, NodeId};
+use model::storage::tables::NODES;
+use raft::error::GroupError;
+use raft::group::{Group, Step};
+use raft::groups::Groups;
+use tokio_util::sync::CancellationToken;
+
+const LOOK: Duration = Duration::from_secs(10);
+/// Consecutive looks that must choose the same successor.
+const LOOKS_AGREEING: u32 = 3;
+/// For this many looks, an hour, leadership does not return to the previous leader: an operator may have moved it.
+const LOOKS_BARRED: u32 = 360;
+/// The newest leaves that a look reads.
+const SAMPLE_MAX: u64 = 256;
+/// With fewer answers between two looks, leadership stays.
+const ANSWERS_MIN: usize = 50;
+
+type Counts = BTreeMap<NodeId, usize>;
+
+/// What this node has seen of a log's leadership.
+#[derive(Default)]
+struct Tenure {
+    leader: Option<NodeId>,
+    /// The leader before it, and the looks for which it is still barred.
+    barred: Option<(NodeId, u32)>,
+    /// The log's size at the last look, if this node led then.
+    size: Option<u64>,
+    /// The successor of the last look, and how many looks have chosen it.
+    chosen: Option<(NodeId, u32)>,
+}
+
+impl Tenure {
+    /// Starts a look.
+    fn see(&mut self, leader: Option<NodeId>) {
+        self.barred = self.barred.and_then(|(node, looks)| Some((node, looks.checked_sub(1)?)));
+        if leader.is_some() && leader != self.leader {
+            *self = Self { leader, barred: self.leader.map(|node| (node, LOOKS_BARRED)), size: None, chosen: None };
+        }
+    }
+
+    fn is_barred(&self, node: NodeId) -> bool {
+        self.barred.is_some_and(|(barred, _)| barred == node)
+    }
+
+    /// Ends a look. Returns its successor once enough looks agree.
+    fn choose(&mut self, successor: Option<NodeId>) -> Option<NodeId> {
+        let before = self.chosen.filter(|(node, _)| Some(*node) == successor).map_or(0, |(_, looks)| looks);
+        self.chosen = successor.map(|node| (node, before + 1));
+        self.chosen.take_if(|(_, looks)| *looks >= LOOKS_AGREEING).map(|(node, _)| node)
+    }
+}
+
+/// The candidate that gives two thirds of a log's answers, or else one that uses the log and leads at least two logs
+/// fewer than the leader. Neither move makes the numbers of logs that nodes lead less even.
+fn successor(leader: NodeId, candidates: &[NodeId], answers: &Counts, led: &Counts) -> Option<NodeId> {
+    let count = |counts: &Counts, node: NodeId| counts.get(&node).copied().unwrap_or(0);
+    let total: usize = answers.values().sum();
+    let rank = |&node: &NodeId| {
+        let (is_busiest, leads) = (3 * count(answers, node) >= 2 * total, count(led, node));
+        let is_due = count(answers, node) > 0 && leads + usize::from(!is_busiest) < count(led, leader);
+        is_due.then_some((Reverse(is_busiest), leads, node))
+    };
+    candidates.iter().filter_map(rank).min().filter(|_| total >= ANSWERS_MIN).map(|(_, _, node)| node)
+}
+
+/// Runs until the node stops, and acts on the logs that it leads.
+pub async fn keep(groups: Groups, stopping: CancellationToken) {
+    let mut tenures = BTreeMap::<GroupId, Tenure>::new();
+    while stopping.run_until_cancelled(groups.pause(LOOK)).await.is_some() {
+        let logs: Vec<Group> = groups.audit().cloned().collect();
+        for log in logs {
+            let step = Box::pin(step(&groups, &log, tenures.entry(log.id()).or_default()));
+            if let Some(Err(error)) = stopping.run_until_cancelled(step).await {
+                tracing::info!(group = %log.id(), %error, "leadership did not follow the load");
+            }
+        }
+    }
+}
+
+async fn step(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<(), GroupError> {
+    tenure.see(log.leader());
+    if !log.leads() {
+        return Ok(());
+    }
+    let successor = look(groups, log, tenure)?;
+    if let Some(to) = tenure.choose(successor) {
+        tracing::info!(group = %log.id(), %to, "handing leadership to a node that answers requests");
+        log.change_here(&Step::Transfer(to)).await?;
+    }
+    Ok(())
+}
+
+/// The successor, by the answers since the last look.
+fn look(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<Option<NodeId>, GroupError> {
+    let size = log.read(|state| state.shards())?.size();
+    let sample = tenure.size.replace(size).map_or(0, |before| size.saturating_sub(before)).min(SAMPLE_MAX) as usize;
+    let mut candidates = log.fit_voters();
+    candidates.retain(|node| !tenure.is_barred(*node));
+    if sample < ANSWERS_MIN || candidates.is_empty() {
+        return Ok(None);
+    }
+    let (mut answers, mut led) = (Counts::new(), Counts::new());
+    for (_, stored) in log.read(|state| state.newest_leaves(sample))? {
+        // Changes and the events of islands keep no answer waiting.
+        let answer = Leaf::read(&stored.bytes).ok().filter(|it| it.header.answer.is_some() && it.spooled.is_none());
+        if let Some(leaf) = answer {
+            *answers.entry(NodeId(leaf.header.node)).or_default() += 1;
+        }
+    }
+    groups.audit().filter_map(Group::leader).for_each(|leader| *led.entry(leader).or_default() += 1);
+    let candidates = in_its_region(groups, log.id(), candidates)?;
+    Ok(successor(groups.router().me(), &candidates, &answers, &led))
+}
+
+/// A regional log may have voters elsewhere, which use it while their own log is down. They must not lead it.
+fn in_its_region(groups: &Groups, log: GroupId, nodes: Vec<NodeId>) -> Result<Vec<NodeId>, GroupError> {
+    groups.get(GroupId::Directory)?.read(|state| {
+        let (logs, mut kept) = (state.audit_groups()?, Vec::new());
+        let region = logs.regions().find(|(group, _)| *group == log).map_or("", |(_, region)| region);
+        for node in nodes {
+            if region.is_empty() || NODES.get(state.0, &node)?.is_some_and(|info| info.region == region) {
+                kept.push(node);
+            }
+        }
+        Ok(kept)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn leadership_goes_to_the_busiest_voter_or_evens_out_and_otherwise_stays() {
+        let counts = |of: [usize; 4]| Counts::from_iter((1..).map(NodeId).zip(of));
+        let cases = [
+            ([10, 80, 10, 0], [1, 0, 0, 0], Some(2)),
+            ([40, 60, 0, 0], [1, 0, 0, 0], None),
+            // Too few answers.
+            ([0, 40, 0, 0], [1, 0, 0, 0], None),
+            // Node 4 is a port.
+            ([0, 10, 0, 90], [1, 0, 0, 0], None),
+            // The busiest node leads another log.
+            ([10, 80, 10, 0], [1, 1, 0, 0], None),
+            ([30, 30, 30, 0], [3, 1, 0, 0], Some(3)),
+            ([30, 30, 30, 0], [2, 1, 1, 0], None),
+            ([60, 0, 0, 0], [3, 0, 0, 0], None),
+            ([0, 80, 20, 0], [3, 1, 0, 0], Some(2)),
+        ];
+        for (answers, led, expected) in cases {
+            let chosen = successor(NodeId(1), &[NodeId(2), NodeId(3)], &counts(answers), &counts(led));
+            assert_eq!(chosen, expected.map(NodeId), "{answers:?} {led:?}");
+        }
+    }
+
+    #[test]
+    fn three_looks_must_agree_and_the_previous_leader_waits_an_hour() {
+        let mut tenure = Tenure::default();
+        let looks = [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
+        assert_eq!(looks, [false, false, false, false, false, false, false, true, false]);
+        for leader in [Some(NodeId(2)), None, Some(NodeId(1))] {
+            tenure.see(leader);
+        }
+        for _ in 0..=LOOKS_BARRED {
+            assert!(tenure.is_barred(NodeId(2)) && !tenure.is_barred(NodeId(3)));
+            tenure.see(Some(NodeId(1)));
+        }
+        assert!(!tenure.is_barred(NodeId(2)));
+    }
+}

@@ -93,6 +93,21 @@ async fn a_log_that_was_cut_stays_cut() {
     assert_eq!(last_index(&mut open(&engine)).await, Some(1), "entries of another leader do not come back");
 }
 
+#[tokio::test]
+async fn an_audit_log_writes_its_commit_index_with_the_next_entries_and_any_other_at_once() {
+    for (group, at_once) in [(GROUP, Some(1)), (GroupId::Audit(0), None)] {
+        let store = MemoryEngine::default().log().expect("opens");
+        let logs = Logs::start(store, LogMetrics::new(&Registry::default()).expect("registers"));
+        let (mut log, mut stored) = (logs.group(group), logs.group(group));
+        append(&mut log, &[1]).await.await;
+        log.save_committed(Some(entry(1).log_id)).await.expect("saves");
+        assert_eq!(log.read_committed().await.expect("reads"), Some(entry(1).log_id));
+        assert_eq!(stored.read_committed().await.expect("reads").map(|id| id.index), at_once);
+        append(&mut log, &[2]).await.await;
+        assert_eq!(stored.read_committed().await.expect("reads"), Some(entry(1).log_id));
+    }
+}
+
 /// A store whose syncs begin at once and end one by one, as somebody lets them.
 struct Gated {
     store: Arc<dyn Store>,

@@ -75,7 +75,7 @@ impl Logs {
 
     /// The log of one group.
     pub fn group(&self, group: GroupId) -> LogStore {
-        LogStore { group, logs: self.clone(), recent: Arc::default() }
+        LogStore { group, logs: self.clone(), recent: Arc::default(), unwritten: None }
     }
 
     /// Returns when all that was written before is durable.
@@ -126,6 +126,8 @@ pub struct LogStore {
     group: GroupId,
     logs: Logs,
     recent: Arc<Mutex<Recent>>,
+    /// A commit index that is written with the next entries.
+    unwritten: Option<LogId>,
 }
 
 /// The newest entries, so that replication and apply do not read back what was just written.
@@ -138,7 +140,9 @@ struct Recent {
 impl Recent {
     fn push(&mut self, entry: Entry, bytes: usize) {
         let index = entry.log_id.index;
-        self.cut_from(index);
+        if self.entries.last_key_value().is_some_and(|(last, _)| *last >= index) {
+            self.cut_from(index);
+        }
         self.bytes += bytes;
         self.entries.insert(index, (bytes, entry));
         while self.entries.len() > RECENT_ENTRIES_MAX || self.bytes > RECENT_BYTES_MAX {
@@ -191,6 +195,11 @@ impl LogStore {
 
     fn write(&self, ops: Vec<Op>) -> io::Result<()> {
         self.logs.store.write(ops).map_err(io::Error::other)
+    }
+
+    fn committed_row(&self, committed: LogId) -> io::Result<Op> {
+        let stored = codec::encode(&StoredLogId::from(committed)).map_err(io::Error::other)?;
+        Ok(Op::Put(keys::committed(self.group), stored))
     }
 
     /// Entries of `from..to`, as many as fit `READ_BYTES_MAX`, at least one.
@@ -348,12 +357,16 @@ impl RaftLogStorage<Config> for LogStore {
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
         // Not synced: it only bounds the work after a restart, and whatever it says was committed.
         let Some(committed) = committed else { return Ok(()) };
-        let stored = codec::encode(&StoredLogId::from(committed)).map_err(io::Error::other)?;
-        self.write(vec![Op::Put(keys::committed(self.group), stored)])
+        if matches!(self.group, GroupId::Audit(_)) {
+            // An island decides from the other groups after a restart. An audit replica can wait for its leader.
+            self.unwritten = Some(committed);
+            return Ok(());
+        }
+        self.write(vec![self.committed_row(committed)?])
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, io::Error> {
-        Ok(self.read::<StoredLogId>(&keys::committed(self.group))?.map(LogId::from))
+        Ok(self.unwritten.or(self.read::<StoredLogId>(&keys::committed(self.group))?.map(LogId::from)))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Config>) -> Result<(), io::Error>
@@ -365,8 +378,12 @@ impl RaftLogStorage<Config> for LogStore {
         let mut fresh = Vec::new();
         for entry in entries {
             let bytes = encode_entry(&entry).map_err(io::Error::other)?;
-            fresh.push((entry.clone(), bytes.len()));
-            ops.push(Op::Put(keys::entry(self.group, entry.log_id.index), bytes));
+            let key = keys::entry(self.group, entry.log_id.index);
+            fresh.push((entry, bytes.len()));
+            ops.push(Op::Put(key, bytes));
+        }
+        if let Some(committed) = self.unwritten.take() {
+            ops.push(self.committed_row(committed)?);
         }
         self.write(ops)?;
         {

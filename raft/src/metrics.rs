@@ -10,7 +10,7 @@ use prometheus::{
     GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
 };
 
-use crate::group::{Group, Role};
+use crate::group::{Group, Role, Status};
 
 /// Seconds: from a memory write to a stalled disk, with the bounds that are promised of a lane.
 pub const SECONDS: &[f64] =
@@ -119,8 +119,8 @@ const OUTBOX_COUNTED: u64 = 10_000;
 /// What each group does.
 #[derive(Clone)]
 pub struct GroupMetrics {
-    pub(crate) apply_seconds: HistogramVec,
-    pub(crate) applied_entries: IntCounterVec,
+    apply_seconds: HistogramVec,
+    applied_entries: IntCounterVec,
     pub(crate) delivered: IntCounterVec,
     pub(crate) undelivered: IntCounterVec,
     pub(crate) snapshots: IntCounterVec,
@@ -222,13 +222,27 @@ impl GroupMetrics {
         Ok(metrics)
     }
 
+    /// The series of a group's applied entries and of their time.
+    pub(crate) fn of_applying(&self, group: model::base::ids::GroupId) -> (IntCounter, Histogram) {
+        let name = group.to_string();
+        let labels = &[name.as_str()];
+        (self.applied_entries.with_label_values(labels), self.apply_seconds.with_label_values(labels))
+    }
+
     pub(crate) fn count_repair(&self, group: model::base::ids::GroupId, store: &str) {
         self.repairs.with_label_values(&[group.to_string().as_str(), store]).inc();
     }
 
     /// Takes over how a group stands.
     pub fn observe(&self, group: &Group) {
-        let (status, name) = (group.status(), group.id().to_string());
+        let status = group.status();
+        self.observe_position(group, &status);
+        self.observe_waits(group, &status);
+    }
+
+    /// The gauges that follow the group's status, and its size.
+    pub(crate) fn observe_position(&self, group: &Group, status: &Status) {
+        let name = group.id().to_string();
         let labels = &[name.as_str()];
         let leads = status.role == Role::Leader;
         self.leader.with_label_values(labels).set(i64::from(leads));
@@ -242,6 +256,12 @@ impl GroupMetrics {
         for (copy, bytes) in [("replica", group.machine().store().live_bytes()), ("mirror", mirror)] {
             self.stored.with_label_values(&[name.as_str(), copy]).set(bytes as i64);
         }
+    }
+
+    /// The gauges that change without the status.
+    pub(crate) fn observe_waits(&self, group: &Group, status: &Status) {
+        let (name, leads) = (group.id().to_string(), status.role == Role::Leader);
+        let labels = &[name.as_str()];
         let age = group.staleness();
         let heard = status.leader.is_some() && age.is_some_and(|age| age < HEARD_LATELY);
         self.has_replica.with_label_values(labels).set(i64::from(!group.is_mirror()));

@@ -22,7 +22,7 @@ const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
 /// Scrubs whenever a purge that deleted something has ended, or a key was destroyed.
 pub(crate) async fn keep(group: Group, node: NodeId, engine: Arc<dyn Engine>, log: Arc<dyn Store>) {
     loop {
-        sleep(INTERVAL).await;
+        group.pause(INTERVAL).await;
         if let Err(error) = scrub(&group, node, &*engine, &*log).await {
             tracing::warn!(group = %group.id(), %error, "removing purged data from disk failed and will be retried");
         }

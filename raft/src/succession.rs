@@ -33,15 +33,17 @@ pub async fn keep(groups: Groups, timings: Timings) {
     loop {
         let (mut wait, mut suspects) = (overdue, BTreeMap::<NodeId, Suspect>::new());
         for group in groups.iter() {
-            let vote = group.raft().metrics().borrow_watched().vote;
-            let status = group.status();
-            let votes = status.voters.contains(&router.me()) && group.may_stand();
-            let Some(leader) = status.leader.filter(|leader| votes && *leader != router.me()) else { continue };
+            let vote = group.with_metrics(|metrics| metrics.vote);
+            let Some(leader) = group.leader().filter(|leader| *leader != router.me()) else { continue };
             let Some(pulse) = router.pulse(leader).filter(|it| given_up.get(&leader) != Some(&it.last)) else {
                 continue;
             };
             if let Some(left) = overdue.checked_sub(pulse.last.elapsed()) {
                 wait = wait.min(left);
+                continue;
+            }
+            let status = group.status();
+            if !status.voters.contains(&router.me()) || !group.may_stand() {
                 continue;
             }
             let address = status.addresses.get(&leader).cloned().unwrap_or_default();

@@ -119,6 +119,7 @@ pub(super) async fn serve(
         select(unsorted, poll_fn(move |cx| sorted.poll_recv(cx))).map(move |(stream, remote): Connection| {
             Ok::<_, std::io::Error>(Accepted::new(brakes.on(stream, &remote), remote))
         });
+    let incoming = incoming.boxed();
     let pipes = PipeServer::from_arc(pipes)
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);

@@ -8,12 +8,11 @@ use model::base::ids::NodeId;
 use model::base::known_bugs::{KnownBug, planted};
 use openraft::Instant as _;
 use openraft::ServerState;
-use openraft::async_runtime::WatchReceiver;
 use proto::peer;
 use tokio::time::Instant;
 
-use super::{Group, Inner};
-use crate::types::LogId;
+use super::{Group, Inner, Status};
+use crate::types::{LogId, Metrics};
 
 /// Messages of a leader that wait until their commit is applied here.
 const HEARD_MAX: usize = 256;
@@ -45,10 +44,24 @@ impl WeakGroup {
     /// Whether a member has acknowledged a committed entry to this leader.
     pub fn has_acknowledged(&self, member: NodeId, index: u64) -> bool {
         let Some(group) = self.upgrade() else { return false };
-        let metrics = group.raft().metrics();
-        let metrics = metrics.borrow_watched();
-        let matched = metrics.replication.as_ref().and_then(|all| *all.get(&member.0)?);
-        matched.min(metrics.local_committed).is_some_and(|id| id.index >= index)
+        group.with_metrics(|metrics| {
+            let matched = metrics.replication.as_ref().and_then(|all| *all.get(&member.0)?);
+            matched.min(metrics.local_committed).is_some_and(|id| id.index >= index)
+        })
+    }
+
+    /// Whether this leader expects a quorum without a member. Never while the voters change.
+    pub fn is_spare(&self, member: NodeId) -> bool {
+        let Some(group) = self.upgrade() else { return false };
+        let members = group.with_metrics(|metrics| metrics.membership_config.clone());
+        let [voters] = members.membership().get_joint_config().as_slice() else { return false };
+        group.0.machine.pace().is_spare(member, group.0.router.me(), voters.iter().copied().map(NodeId))
+    }
+
+    /// Whether proposals wait for the next batch.
+    pub fn has_queued_proposals(&self) -> bool {
+        let running = self.upgrade().map(|group| group.running());
+        running.is_some_and(|running| running.proposer.capacity() < running.proposer.max_capacity())
     }
 
     /// Whether the group has members that do not vote.
@@ -97,7 +110,7 @@ fn silence((fresh_at, round_trip): (Instant, Duration)) -> Duration {
 
 impl Group {
     pub(crate) fn applied_now(&self) -> u64 {
-        self.0.machine.progress().borrow().applied
+        self.0.machine.progress_now().applied
     }
 
     /// A leader's message was taken. After the moment that it gives back a quorum confirmed the leader: a message that waited on
@@ -124,8 +137,10 @@ impl Group {
 
     /// Leading: when it sent what a quorum has confirmed, and up to where all lies that was committed until then.
     fn led(&self) -> Option<(Instant, u64)> {
-        let metrics = self.raft().metrics();
-        let metrics = metrics.borrow_watched();
+        self.with_metrics(|metrics| self.led_by(metrics))
+    }
+
+    fn led_by(&self, metrics: &Metrics) -> Option<(Instant, u64)> {
         // A new leader knows all that was committed once an entry of its own is applied. Its term alone does not tell: one
         // term may see two leaders, of which the second takes the place of the first.
         let me = self.0.router.me().0;
@@ -219,12 +234,11 @@ impl Group {
 
     /// What a member was seen to have of the committed log while this replica led; it must never have less again.
     pub fn acknowledged_by(&self, node: NodeId) -> u64 {
-        self.note_acknowledged();
+        self.note_acknowledged(&self.status());
         self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner).get(&node).copied().unwrap_or(0)
     }
 
-    pub(crate) fn note_acknowledged(&self) {
-        let status = self.status();
+    pub(crate) fn note_acknowledged(&self, status: &Status) {
         let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
         // A node that has left may come back empty.
         acknowledged.retain(|node, _| status.addresses.contains_key(node));

@@ -19,6 +19,9 @@ use super::{ATTEMPT, BARRIERS_MAX, Group};
 use crate::error::GroupError;
 use crate::types::{Membership, Raft, Vote, vote_to};
 
+/// How long after a follower's read nothing is held back from followers. It covers a commit that was just being sent.
+const PROMPT_FOR: Duration = Duration::from_millis(10);
+
 /// A read that waits at the leader.
 pub(super) type Waiting = oneshot::Sender<Result<u64, GroupError>>;
 
@@ -46,6 +49,11 @@ impl Requests {
 impl Group {
     /// Waits until this replica has applied everything that was acknowledged before the call (Linearizable).
     pub async fn linearize(&self, deadline: Duration) -> Result<u64, GroupError> {
+        // Boxed, so that every caller's future stays small.
+        Box::pin(self.pass_barrier(deadline)).await
+    }
+
+    async fn pass_barrier(&self, deadline: Duration) -> Result<u64, GroupError> {
         if planted(KnownBug::FollowerServesLinearizable) {
             return Ok(self.status().applied);
         }
@@ -106,6 +114,7 @@ impl Group {
     /// The read index for a follower that held `vote` after its read began. If that is this leader's vote and the two are a
     /// quorum, no other leader was elected before the read began, and no heartbeat round is needed.
     pub(crate) async fn read_index_for(&self, follower: NodeId, vote: Option<Vote>) -> Result<u64, GroupError> {
+        self.send_held_back();
         let Some(vote) = vote else { return self.read_index_here().await };
         let pair = [self.0.router.me().0, follower.0];
         let raft = self.raft();
@@ -120,6 +129,13 @@ impl Group {
         match confirmed.await {
             Ok(Some(index)) => Ok(index),
             _ => self.read_index_here().await,
+        }
+    }
+
+    /// Sends followers the entries and the commit index that they would get in the next batch: a reader waits for them.
+    pub(super) fn send_held_back(&self) {
+        if matches!(self.0.id, GroupId::Audit(_)) {
+            self.0.machine.pace().be_prompt(PROMPT_FOR);
         }
     }
 

@@ -1,103 +1,75 @@
 //! Batches audit events at the leader. Events that arrive while an entry is in flight share the next entry, and with it
 //! the messages, syncs and wakeups on three nodes. An event that arrives at an idle leader does not wait.
 
-use std::time::Duration;
-
 use model::audit::event::EventDraft;
-use model::base::codec::{self, CodecError};
+use model::base::ids::GroupId;
 use model::base::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
+use model::base::time::UnixMillis;
 use model::command::append::AppendEvents;
+use model::command::envelope::Envelope;
 use model::command::{Appended, Command, Outcome};
-use tokio::sync::{mpsc, oneshot};
 
-use super::proposer::Written;
-use super::{Group, Places, WeakGroup};
-use crate::error::GroupError;
+use super::proposer::{Caller, Written, encoded};
 use crate::outbox::of_the_cluster;
+use crate::types::Proposal;
 
-/// The longest that a batch waits for the previous entry, so that a distant follower does not cost two round trips.
-const IN_FLIGHT_MAX: Duration = Duration::from_millis(20);
-
-/// Events that wait for the next entry.
-pub(super) struct Waiting {
+/// The events of one entry.
+#[derive(Default)]
+pub(super) struct EventBatch {
     events: Vec<EventDraft>,
     bytes: usize,
-    /// Counts against the limit on waiting proposals until the entry takes its own permits.
-    places: Places,
-    done: oneshot::Sender<Written>,
+    /// The latest time that any of them was stamped with. None while it has no caller.
+    time: Option<UnixMillis>,
+    /// Each with the number of its events.
+    callers: Vec<(usize, Caller)>,
 }
 
-impl Group {
-    /// Adds events to the next batch. This node must be the leader.
-    pub(super) async fn append_here(&self, events: Vec<EventDraft>) -> Written {
-        let refused = |error: CodecError| self.refused(error.to_string());
-        let sizes = events.iter().map(|event| codec::encode(event).map(|bytes| bytes.len()));
-        let bytes = sizes.sum::<Result<usize, _>>().map_err(refused)?;
-        let (places, (done, written)) = (self.places(bytes)?, oneshot::channel());
-        let waiting = Waiting { events, bytes, places, done };
-        self.0.event_batch.try_send(waiting).map_err(|_| GroupError::Busy { group: self.0.id })?;
-        // The entry may or may not have been committed.
-        let stopped = || GroupError::Unknown { group: self.0.id, reason: "the replica has stopped".into() };
-        written.await.unwrap_or_else(|_| Err(stopped()))
+impl EventBatch {
+    pub fn has_room(&self, events: usize, bytes: usize) -> bool {
+        self.events.len() + events <= AUDIT_BATCH_MAX && self.bytes + bytes <= COMMAND_BYTES_MAX / 2
     }
-}
 
-/// Turns waiting events into log entries until the group stops.
-pub(super) async fn worker(group: WeakGroup, mut waiting: mpsc::Receiver<Waiting>) {
-    let mut next = None;
-    loop {
-        let first = match next.take() {
-            Some(first) => first,
-            None => match waiting.recv().await {
-                Some(first) => first,
-                None => return,
-            },
-        };
-        let (mut events, mut bytes) = (first.events.len(), first.bytes);
-        let mut batch = vec![first];
-        while let Ok(one) = waiting.try_recv() {
-            (events, bytes) = (events + one.events.len(), bytes + one.bytes);
-            if events > AUDIT_BATCH_MAX || bytes > COMMAND_BYTES_MAX / 2 {
-                next = Some(one);
-                break;
+    pub fn add(&mut self, mut events: Vec<EventDraft>, (bytes, time): (usize, UnixMillis), caller: Caller) {
+        self.callers.push((events.len(), caller));
+        self.events.append(&mut events);
+        self.bytes += bytes;
+        self.time = self.time.max(Some(time));
+    }
+
+    /// Makes the entry. None if the batch is empty, or is refused, which its callers are told.
+    pub fn close(mut self, group: GroupId) -> Option<(Proposal, Self)> {
+        let (time, events) = (self.time?, std::mem::take(&mut self.events));
+        match encoded(group, &Envelope { time, ..of_the_cluster(Command::AppendEvents(AppendEvents { events })) }) {
+            Ok(proposal) => Some((proposal, self)),
+            Err(error) => {
+                self.answer(&Err(error));
+                None
             }
-            batch.push(one);
         }
-        let Some(group) = group.upgrade() else { return };
-        let written = tokio::spawn(async move { write(&group, batch).await });
-        // The task reports its outcome to the callers, also after this timeout.
-        drop(tokio::time::timeout(IN_FLIGHT_MAX, written).await);
     }
-}
 
-/// Writes one entry and sends each caller its part of the outcome.
-async fn write(group: &Group, batch: Vec<Waiting>) {
-    let (mut events, mut parts) = (Vec::new(), Vec::with_capacity(batch.len()));
-    for Waiting { events: of_one, places, done, .. } in batch {
-        drop(places);
-        parts.push((of_one.len(), done));
-        events.extend(of_one);
-    }
-    group.machine().metrics().event_entries.inc();
-    let written = group.enter(of_the_cluster(Command::AppendEvents(AppendEvents { events }))).await;
-    let mut from = 0;
-    for (length, done) in parts {
-        let part = written.clone().map(|(outcome, index)| (part_of(outcome, from, length), index));
-        from += length;
-        // The caller may have disconnected.
-        drop(done.send(part));
+    /// Sends each caller its part of the entry's outcome.
+    pub fn answer(self, written: &Written) {
+        let mut from = 0;
+        for (length, caller) in self.callers {
+            caller.answer(match written {
+                Ok((outcome, index)) => Ok((part_of(outcome, from, length), *index)),
+                Err(error) => Err(error.clone()),
+            });
+            from += length;
+        }
     }
 }
 
 /// The outcome for some of an entry's events.
-fn part_of(outcome: Outcome, from: usize, length: usize) -> Outcome {
+fn part_of(outcome: &Outcome, from: usize, length: usize) -> Outcome {
     match outcome {
         Outcome::Appended(all) => Outcome::Appended(Appended {
-            leaves: all.leaves.into_iter().skip(from).take(length).collect(),
+            leaves: all.leaves.iter().skip(from).take(length).copied().collect(),
             first: all.first + from as u64,
-            ..all
+            ..*all
         }),
-        other => other,
+        other => other.clone(),
     }
 }
 
@@ -106,12 +78,13 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
     use std::pin::pin;
     use std::sync::Arc;
+    use std::time::Duration;
 
     use futures_util::FutureExt;
     use futures_util::future::join_all;
     use model::audit::event::{EventHeader, EventKind};
-    use model::base::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, Token, UserId};
-    use model::base::time::{Clock, UnixMillis};
+    use model::base::ids::{AgencyId, ClusterId, NodeId, PortId, Purpose, RequestId, Token, UserId};
+    use model::base::time::Clock;
     use model::command::envelope::Caller;
     use model::keys::seal::Sealed;
     use proto::transport::Tcp;
@@ -183,12 +156,28 @@ mod tests {
         assert_eq!((group.machine().metrics().event_entries.get(), group.waiting().0), (entries + 1, 0));
     }
 
+    #[tokio::test]
+    async fn events_that_do_not_fit_get_the_next_entry_and_too_large_ones_are_refused_alone() {
+        let groups = alone().await;
+        let group = groups.get(AUDIT).expect("a replica");
+        let append = |events| of_the_cluster(Command::AppendEvents(AppendEvents { events }));
+        group.propose(&append(vec![event()]), Duration::from_secs(60)).await.expect("appended");
+        let mut huge = event();
+        huge.payload.ciphertext = vec![0; COMMAND_BYTES_MAX];
+        let parts = [vec![event(); AUDIT_BATCH_MAX], vec![event()], vec![event()], vec![huge], vec![event()]];
+        let written = join_all(parts.map(|events| group.propose_here(append(events)))).await;
+        let indexes = Vec::from_iter(written.iter().map(|written| written.as_ref().ok().map(|(_, index)| *index)));
+        let first = indexes[0].expect("appended");
+        assert_eq!(indexes, [Some(first), Some(first + 1), Some(first + 1), None, Some(first + 2)]);
+        assert!(matches!(written[3], Err(crate::error::GroupError::Refused { .. })));
+    }
+
     #[test]
     fn each_caller_gets_the_outcome_of_its_own_events() {
         let leaves: Vec<[u8; 32]> = (0..5).map(|leaf| [leaf; 32]).collect();
         let all = Outcome::Appended(Appended { leaves: leaves.clone(), first: 40, size: 45, root: [9; 32] });
-        let Outcome::Appended(part) = part_of(all, 2, 2) else { panic!("appended") };
+        let Outcome::Appended(part) = part_of(&all, 2, 2) else { panic!("appended") };
         assert_eq!((part.leaves, part.first, part.size), (leaves[2..4].to_vec(), 42, 45));
-        assert_eq!(part_of(Outcome::Done(()), 1, 1), Outcome::Done(()));
+        assert_eq!(part_of(&Outcome::Done(()), 1, 1), Outcome::Done(()));
     }
 }

@@ -224,6 +224,8 @@ impl Group {
     }
 
     async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {
+        // The successor needs every entry.
+        self.0.machine.pace().be_prompt(HAND_OVER);
         self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(error.to_string()))?;
         let mut metrics = self.raft().metrics();
         let changed = async {

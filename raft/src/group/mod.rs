@@ -30,7 +30,8 @@ use model::base::codec;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
-use model::base::limits::{CLOCK_AHEAD_MAX_MS, COMMAND_BYTES_MAX};
+use model::base::limits::CLOCK_AHEAD_MAX_MS;
+use model::base::time::UnixMillis;
 use model::cluster::ailment::Ailment;
 use model::cluster::level::Level;
 use model::command::envelope::Envelope;
@@ -40,7 +41,7 @@ use model::command::{Command, Outcome};
 use openraft::async_runtime::WatchReceiver;
 use proto::peer::{self, call, fault, reply};
 use proto::transport::BoxFuture;
-use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
 use crate::error::GroupError;
@@ -49,7 +50,7 @@ use crate::mirror::{Marking, Upstream};
 use crate::network::{PIPED_BYTES_MAX, Router};
 use crate::remote::Shared;
 use crate::storage::{self, StorageError};
-use crate::types::{Proposal, Raft};
+use crate::types::Raft;
 
 /// Proposals of a group that wait for their outcome on its leader.
 pub const PROPOSALS_MAX: usize = 4_096;
@@ -82,7 +83,6 @@ struct Inner {
     proposals: Arc<Semaphore>,
     proposals_kib: Arc<Semaphore>,
     read_requests: std::sync::Mutex<BTreeMap<NodeId, Arc<barrier::Requests>>>,
-    event_batch: mpsc::Sender<event_batch::Waiting>,
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
@@ -100,10 +100,9 @@ struct Inner {
 impl Group {
     pub(crate) fn new(raft: Raft, machine: Machine, router: Router, shared: Arc<Shared>) -> Self {
         let id = machine.group();
-        let (event_batch, events) = mpsc::channel(PROPOSALS_MAX);
-        let group = Self(Arc::new(Inner {
+        Self(Arc::new(Inner {
             id,
-            running: RwLock::new(running::Running::start(id, raft)),
+            running: RwLock::new(running::Running::start(&machine, raft)),
             shared,
             upstream: Upstream::default(),
             marking: Marking::default(),
@@ -113,7 +112,6 @@ impl Group {
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),
             proposals_kib: Arc::new(Semaphore::new(PROPOSALS_KIB_MAX)),
             read_requests: std::sync::Mutex::default(),
-            event_batch,
             transfer: Arc::default(),
             changes: Mutex::default(),
             heard: std::sync::Mutex::default(),
@@ -122,11 +120,7 @@ impl Group {
             backup_end: Default::default(),
             keeps_backups: Default::default(),
             acknowledged: std::sync::Mutex::default(),
-        }));
-        if matches!(id, GroupId::Audit(_)) {
-            tokio::spawn(event_batch::worker(group.downgrade(), events));
-        }
-        group
+        }))
     }
 
     /// The group.
@@ -214,7 +208,7 @@ impl Group {
     pub fn status(&self) -> Status {
         match self.mirrored() {
             Some(position) => status::of_mirror(&position, self.0.upstream.leader()),
-            None => status::status(&self.raft().metrics().borrow_watched()),
+            None => self.with_metrics(status::status),
         }
     }
 
@@ -227,14 +221,14 @@ impl Group {
 
     /// Whether this replica may lead and knows so.
     pub fn leads(&self) -> bool {
-        self.raft().metrics().borrow_watched().state.is_leader()
+        self.with_metrics(|metrics| metrics.state.is_leader())
     }
 
     /// The leader, if one is known. Unlike [`Self::status`], this allocates nothing.
     pub fn leader(&self) -> Option<NodeId> {
         match self.mirrored() {
             Some(_) => self.0.upstream.leader(),
-            None => self.raft().metrics().borrow_watched().current_leader.map(NodeId),
+            None => self.with_metrics(|metrics| metrics.current_leader.map(NodeId)),
         }
     }
 
@@ -243,19 +237,25 @@ impl Group {
         if let Some(position) = self.mirrored() {
             return position.members.as_ref()?.addresses.get(&node.0).cloned();
         }
-        self.raft()
-            .metrics()
-            .borrow_watched()
-            .membership_config
-            .membership()
-            .get_node(&node.0)
-            .map(|it| it.address.clone())
+        self.with_metrics(|metrics| Some(metrics.membership_config.membership().get_node(&node.0)?.address.clone()))
+    }
+
+    pub(crate) fn has_member(&self, node: NodeId) -> bool {
+        match self.mirrored() {
+            Some(position) => position.has_member(node),
+            None => self.with_metrics(|metrics| metrics.membership_config.membership().get_node(&node.0).is_some()),
+        }
+    }
+
+    /// Sleeps until the node's next beat of this period, as [`Groups::pause`](crate::groups::Groups::pause) does.
+    #[doc(hidden)]
+    pub fn pause(&self, period: Duration) -> tokio::time::Sleep {
+        tokio::time::sleep_until(self.0.shared.next_beat(period))
     }
 
     /// Whether the group has reached this replica at all: until then it knows nobody to ask.
     pub fn knows_members(&self) -> bool {
-        self.is_mirror()
-            || self.raft().metrics().borrow_watched().membership_config.membership().nodes().next().is_some()
+        self.is_mirror() || self.with_metrics(|metrics| metrics.membership_config.membership().nodes().next().is_some())
     }
 
     /// Why the replica stopped, if it did: storage that failed, above all.
@@ -266,21 +266,23 @@ impl Group {
     }
 
     /// Proposes as the leader. Events of the audit may share an entry.
-    pub async fn propose_here(&self, envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
+    pub async fn propose_here(&self, mut envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
         if self.mirrored().is_some() {
             return Err(GroupError::NotLeader { group: self.0.id, leader: self.leader() });
         }
-        match (self.0.id, envelope) {
-            (GroupId::Audit(_), Envelope { command: Command::AppendEvents(append), .. }) => {
-                self.append_here(append.events).await
-            }
-            (GroupId::Records(_), envelope) if may_change_watch_set(&envelope.command) => {
-                self.require_open()?;
-                let written = self.enter(envelope).await?;
-                self.await_mark().await.map(|()| written)
-            }
-            (_, envelope) => self.enter(envelope).await,
+        let is_watched = self.0.id.is_records() && may_change_watch_set(&envelope.command);
+        if is_watched {
+            self.require_open()?;
         }
+        envelope.time = self.stamp(is_bulk(&envelope.command)).await?;
+        let written = self.enter(envelope)?;
+        let stopped = |_| GroupError::Unknown { group: self.0.id, reason: "the replica has stopped".into() };
+        let (outcome, index) = written.await.map_err(stopped)??;
+        self.acknowledge(index)?;
+        if is_watched {
+            Box::pin(self.await_mark()).await?;
+        }
+        Ok((outcome, index))
     }
 
     /// The refusal of a command that some member may not read. It is asked here and not by the leader, whose program may be older.
@@ -297,34 +299,30 @@ impl Group {
         Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
     }
 
-    /// Makes an entry of an envelope, which gets the time of this node's clock.
-    async fn enter(&self, mut envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
-        let group = self.0.id;
+    /// The time for an entry, by this node's clock, if this node may make one.
+    async fn stamp(&self, is_bulk: bool) -> Result<UnixMillis, GroupError> {
         self.require_current(self.0.machine.replica_position().index())?;
         let Some(ahead) = self.clock_ahead_ms() else {
             return Err(self.unavailable("the clocks of its quorum are not known yet"));
         };
         if ahead > CLOCK_AHEAD_MAX_MS {
-            self.step_down().await;
+            Box::pin(self.step_down()).await;
             return Err(self.unavailable(format!("the leader's clock is {ahead} ms ahead of its quorum's")));
         }
-        if let Some(node) = is_bulk(&envelope.command).then(|| self.voter_without_room()).flatten() {
+        if let Some(node) = is_bulk.then(|| self.voter_without_room()).flatten() {
             return Err(GroupError::NoRoom { node });
         }
-        envelope.time = self.0.router.clock().now();
-        let bytes =
-            codec::encode(&envelope).map_err(|error| GroupError::Refused { group, reason: error.to_string() })?;
-        if bytes.len() > COMMAND_BYTES_MAX {
-            let reason = format!("it has {} bytes, at most {COMMAND_BYTES_MAX} are allowed", bytes.len());
-            return Err(GroupError::Refused { group, reason });
-        }
-        let (places, (done, written)) = (self.places(bytes.len())?, oneshot::channel());
-        let (proposal, piggybacks) = (Proposal(bytes.into()), crate::outbox::piggybacks(&envelope.command));
-        let waiting = proposer::Waiting { proposal, piggybacks, places, done };
+        Ok(self.0.router.clock().now())
+    }
+
+    /// Queues an envelope for the next batch.
+    fn enter(&self, envelope: Envelope) -> Result<oneshot::Receiver<proposer::Written>, GroupError> {
+        let group = self.0.id;
+        let content = proposer::Content::of(group, envelope)?;
+        let (places, (done, written)) = (self.places(content.bytes())?, oneshot::channel());
+        let waiting = proposer::Waiting { content, places, done };
         self.running().proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
-        let stopped = |_| GroupError::Unknown { group, reason: "the replica has stopped".into() };
-        let (outcome, index) = written.await.map_err(stopped)??;
-        self.acknowledge(index).map(|()| (outcome, index))
+        Ok(written)
     }
 
     /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
@@ -333,9 +331,8 @@ impl Group {
     }
 
     fn clock_ahead_ms(&self) -> Option<u64> {
-        let metrics = self.raft().metrics();
-        let metrics = metrics.borrow_watched();
-        self.0.router.clock_ahead_ms(metrics.membership_config.membership().voter_ids().map(NodeId))
+        let members = self.with_metrics(|metrics| metrics.membership_config.clone());
+        self.0.router.clock_ahead_ms(members.membership().voter_ids().map(NodeId))
     }
 
     /// Places for one proposal of this size among those that wait.
@@ -349,6 +346,11 @@ impl Group {
     /// Proposes through whichever node leads, until the deadline. Attempts repeat the same request id, so the command takes
     /// place once; if the time ends after an attempt was sent, the outcome is unknown.
     pub async fn propose(&self, envelope: &Envelope, deadline: Duration) -> Result<Outcome, GroupError> {
+        // Boxed, so that every caller's future stays small.
+        Box::pin(self.propose_at_leader(envelope, deadline)).await
+    }
+
+    async fn propose_at_leader(&self, envelope: &Envelope, deadline: Duration) -> Result<Outcome, GroupError> {
         if let Some(refusal) = self.above_its_level(&envelope.command, deadline).await? {
             return Ok(Outcome::Refused(refusal));
         }

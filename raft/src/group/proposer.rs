@@ -4,18 +4,27 @@
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::stream::BoxStream;
+use model::audit::event::EventDraft;
+use model::base::codec;
 use model::base::ids::{GroupId, NodeId};
-use model::command::Outcome;
-use openraft::errors::ClientWriteError;
+use model::base::limits::COMMAND_BYTES_MAX;
+use model::base::time::UnixMillis;
+use model::command::envelope::Envelope;
+use model::command::{Command, Outcome};
+use openraft::errors::{ClientWriteError, Fatal};
 use openraft::raft::{WriteOption, WriteResult};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
+use super::event_batch::EventBatch;
 use super::{PROPOSALS_MAX, Places};
 use crate::error::GroupError;
+use crate::machine::Machine;
 use crate::types::{Config, Proposal, Raft};
 
-/// A batch holds up the next for this long at most, so that batches overlap on a long link.
+/// A batch holds up the next for this long at most, so that batches overlap on a long link. In an audit group it is then
+/// sent to the spare followers too, and holds up the next for as long again.
 const OVERLAP_AFTER: Duration = Duration::from_millis(10);
 /// How long a proposal that piggybacks waits for another.
 const PIGGYBACK_WAIT: Duration = Duration::from_millis(50);
@@ -23,32 +32,131 @@ const PIGGYBACK_WAIT: Duration = Duration::from_millis(50);
 /// A command's outcome and log index.
 pub(super) type Written = Result<(Outcome, u64), GroupError>;
 
+/// What is proposed.
+pub(super) enum Content {
+    /// An entry. If it piggybacks, it waits for a batch instead of causing one.
+    Entry { proposal: Proposal, piggybacks: bool },
+    /// Audit events, which share an entry with others.
+    Events { events: Vec<EventDraft>, bytes: usize, time: UnixMillis },
+}
+
+impl Content {
+    pub fn of(group: GroupId, envelope: Envelope) -> Result<Self, GroupError> {
+        Ok(match envelope {
+            Envelope { command: Command::AppendEvents(append), time, .. } if matches!(group, GroupId::Audit(_)) => {
+                let bytes = append.events.iter().map(EventDraft::weight).sum();
+                Self::Events { events: append.events, bytes, time }
+            }
+            envelope => {
+                let piggybacks = crate::outbox::piggybacks(&envelope.command);
+                Self::Entry { proposal: encoded(group, &envelope)?, piggybacks }
+            }
+        })
+    }
+
+    pub fn bytes(&self) -> usize {
+        match self {
+            Self::Entry { proposal, .. } => proposal.0.len(),
+            Self::Events { bytes, .. } => *bytes,
+        }
+    }
+}
+
+/// An envelope as the log takes it.
+pub(super) fn encoded(group: GroupId, envelope: &Envelope) -> Result<Proposal, GroupError> {
+    let bytes = codec::encode(envelope).map_err(|error| GroupError::Refused { group, reason: error.to_string() })?;
+    if bytes.len() > COMMAND_BYTES_MAX {
+        let reason = format!("it has {} bytes, at most {COMMAND_BYTES_MAX} are allowed", bytes.len());
+        return Err(GroupError::Refused { group, reason });
+    }
+    Ok(Proposal(bytes.into()))
+}
+
 /// A proposal that is not in the log yet.
 pub(super) struct Waiting {
-    pub proposal: Proposal,
-    /// Whether it should wait for a batch instead of causing one.
-    pub piggybacks: bool,
+    pub content: Content,
     /// Held until the entry has its outcome, even if the caller has gone.
     pub places: Places,
     /// Dropped if the replica stops.
     pub done: oneshot::Sender<Written>,
 }
 
+/// Who waits for an entry's outcome.
+pub(super) struct Caller {
+    pub places: Places,
+    pub done: oneshot::Sender<Written>,
+}
+
+impl Caller {
+    pub fn answer(self, written: Written) {
+        drop(self.places);
+        // The caller may have gone.
+        drop(self.done.send(written));
+    }
+}
+
+/// Who waits for one entry.
+enum Callers {
+    One(Caller),
+    Events(EventBatch),
+}
+
 /// Submits batches until the group is dropped.
-pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiver<Waiting>) {
+pub(super) async fn worker(machine: Machine, raft: Raft, mut waiting: mpsc::Receiver<Waiting>) {
+    let group = machine.group();
     while let Some(batch) = next_batch(&mut waiting).await {
-        let (proposals, callers): (Vec<_>, Vec<_>) =
-            batch.into_iter().map(|one| (one.proposal, (one.places, one.done))).unzip();
-        let Ok(mut results) = raft.client_write_many(proposals, WriteOption::default()).await else { continue };
-        let answered = tokio::spawn(async move {
-            for (places, done) in callers {
-                let Some(Ok(result)) = results.next().await else { return };
-                drop(places);
-                // The caller may have gone.
-                drop(done.send(written(group, result)));
+        let (proposals, callers): (Vec<_>, Vec<_>) = entries(group, batch).into_iter().unzip();
+        if proposals.is_empty() {
+            continue;
+        }
+        let of_events = callers.iter().filter(|callers| matches!(callers, Callers::Events(_))).count();
+        machine.metrics().event_entries.inc_by(of_events as u64);
+        let Ok(results) = raft.client_write_many(proposals, WriteOption::default()).await else { continue };
+        let mut answered = Box::pin(answer(group, results, callers));
+        if timeout(OVERLAP_AFTER, &mut answered).await.is_ok() {
+            continue;
+        }
+        if matches!(group, GroupId::Audit(_)) {
+            machine.pace().send_entries();
+            if timeout(OVERLAP_AFTER, &mut answered).await.is_ok() {
+                continue;
             }
-        });
-        drop(timeout(OVERLAP_AFTER, answered).await);
+        }
+        tokio::spawn(answered);
+    }
+}
+
+/// The entries of a batch.
+fn entries(group: GroupId, batch: Vec<Waiting>) -> Vec<(Proposal, Callers)> {
+    let (mut entries, mut open) = (Vec::with_capacity(batch.len()), EventBatch::default());
+    let close = |full: EventBatch| full.close(group).map(|(proposal, batch)| (proposal, Callers::Events(batch)));
+    for Waiting { content, places, done } in batch {
+        let caller = Caller { places, done };
+        match content {
+            Content::Entry { proposal, .. } => entries.push((proposal, Callers::One(caller))),
+            Content::Events { events, bytes, time } => {
+                if !open.has_room(events.len(), bytes) {
+                    entries.extend(close(std::mem::take(&mut open)));
+                }
+                open.add(events, (bytes, time), caller);
+            }
+        }
+    }
+    entries.extend(close(open));
+    entries
+}
+
+async fn answer(
+    group: GroupId,
+    mut results: BoxStream<'static, Result<WriteResult<Config>, Fatal<Config>>>,
+    callers: Vec<Callers>,
+) {
+    for callers in callers {
+        let Some(Ok(result)) = results.next().await else { return };
+        match callers {
+            Callers::One(caller) => caller.answer(written(group, result)),
+            Callers::Events(batch) => batch.answer(&written(group, result)),
+        }
     }
 }
 
@@ -57,7 +165,7 @@ async fn next_batch(waiting: &mut mpsc::Receiver<Waiting>) -> Option<Vec<Waiting
     if waiting.recv_many(&mut batch, PROPOSALS_MAX).await == 0 {
         return None;
     }
-    if batch.iter().all(|one| one.piggybacks) {
+    if batch.iter().all(|one| matches!(one.content, Content::Entry { piggybacks: true, .. })) {
         // If nothing comes, it goes alone.
         let _ = timeout(PIGGYBACK_WAIT, waiting.recv_many(&mut batch, PROPOSALS_MAX)).await;
     }
@@ -92,7 +200,8 @@ mod tests {
         let propose = |piggybacks| {
             let place = || Arc::new(Semaphore::new(1)).try_acquire_owned().expect("free");
             let (proposal, done) = (Proposal(Default::default()), oneshot::channel().0);
-            assert!(queue.try_send(Waiting { proposal, piggybacks, places: (place(), place()), done }).is_ok());
+            let content = Content::Entry { proposal, piggybacks };
+            assert!(queue.try_send(Waiting { content, places: (place(), place()), done }).is_ok());
         };
         let length = |batch: Option<Vec<Waiting>>| batch.expect("open").len();
         propose(false);

@@ -64,7 +64,7 @@ impl Group {
 
     fn recovery(&self) -> Option<(u64, bool)> {
         let directory = self.recovering_directory()?;
-        let powers = Some(directory.machine().progress().borrow().powers);
+        let powers = Some(directory.machine().progress_now().powers);
         let mut known = self.shared().recoveries.known.lock().unwrap_or_else(PoisonError::into_inner);
         // An unreadable directory stops the node.
         if known.0 != powers

@@ -35,6 +35,7 @@ impl Group {
 
     /// The roots that the voters have at a size, of those that answer, and how many voters there are.
     pub async fn roots(&self, size: u64) -> Result<(Vec<(NodeId, Hash)>, usize), GroupError> {
+        self.send_held_back();
         let status = self.status();
         let me = self.0.router.me();
         let others = status.voters.iter().filter(|voter| **voter != me);

@@ -3,14 +3,17 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError};
 
-use model::base::ids::GroupId;
+use openraft::async_runtime::WatchReceiver;
+use openraft::type_config::alias::WatchReceiverOf;
 use tokio::sync::mpsc;
 
 use super::{BARRIERS_MAX, Group, PROPOSALS_MAX, barrier, proposer};
-use crate::types::Raft;
+use crate::machine::Machine;
+use crate::types::{Config, Metrics, Raft};
 
 pub(super) struct Running {
     pub raft: Raft,
+    metrics: WatchReceiverOf<Config, Metrics>,
     pub proposer: mpsc::Sender<proposer::Waiting>,
     pub barrier: mpsc::Sender<barrier::Waiting>,
     /// Whether it was stopped on purpose while the node runs.
@@ -19,13 +22,20 @@ pub(super) struct Running {
 }
 
 impl Running {
-    pub fn start(id: GroupId, raft: Raft) -> Arc<Self> {
+    pub fn start(machine: &Machine, raft: Raft) -> Arc<Self> {
         let (barrier, waiting) = mpsc::channel(BARRIERS_MAX);
-        tokio::spawn(barrier::worker(id, raft.clone(), waiting));
+        tokio::spawn(barrier::worker(machine.group(), raft.clone(), waiting));
         let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
-        tokio::spawn(proposer::worker(id, raft.clone(), proposals));
+        tokio::spawn(proposer::worker(machine.clone(), raft.clone(), proposals));
         let may_stand = AtomicBool::new(raft.config().enable_elect);
-        Arc::new(Self { raft, proposer, barrier, is_dismissed: AtomicBool::new(false), may_stand })
+        Arc::new(Self {
+            metrics: raft.metrics(),
+            raft,
+            proposer,
+            barrier,
+            is_dismissed: AtomicBool::new(false),
+            may_stand,
+        })
     }
 }
 
@@ -36,6 +46,13 @@ impl Group {
 
     pub(crate) fn raft(&self) -> Raft {
         self.running().raft.clone()
+    }
+
+    /// Reads what Raft last reported. Raft waits meanwhile, so `read` must be short and not ask for this again.
+    pub(crate) fn with_metrics<T>(&self, read: impl FnOnce(&Metrics) -> T) -> T {
+        let running = self.running();
+        let metrics = running.metrics.borrow_watched();
+        read(&metrics)
     }
 
     /// Whether this node's data directory is confirmed, no repair keeps it out, and its log is past its floor.
@@ -69,6 +86,6 @@ impl Group {
     }
 
     pub(crate) fn replace_raft(&self, raft: Raft) {
-        *self.0.running.write().unwrap_or_else(PoisonError::into_inner) = Running::start(self.0.id, raft);
+        *self.0.running.write().unwrap_or_else(PoisonError::into_inner) = Running::start(&self.0.machine, raft);
     }
 }

@@ -39,7 +39,7 @@ use tokio_util::task::TaskTracker;
 use crate::backup::Replica;
 use crate::beat::Beat;
 use crate::error::GroupError;
-use crate::group::{Group, WeakGroup};
+use crate::group::{Group, Role, WeakGroup};
 use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
@@ -93,6 +93,8 @@ pub enum StartError {
 
 /// Between two looks at a group.
 const LOOK: Duration = Duration::from_secs(1);
+/// The gauges of a group whose status stays the same are set on every nth look. Only its size can have changed.
+const IDLE_LOOKS: u32 = 10;
 /// A snapshot may take this long.
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
 /// Entries that are purged at once at least.
@@ -337,7 +339,7 @@ impl Groups {
     /// The layout in this node's copy of the directory. None: every node has every group.
     pub fn layout(&self) -> Result<Option<Arc<Layout>>, GroupError> {
         let directory = self.get(GroupId::Directory)?;
-        let powers = directory.machine().progress().borrow().powers;
+        let powers = directory.machine().progress_now().powers;
         let mut known = self.0.layout.lock().unwrap_or_else(PoisonError::into_inner);
         match known.as_ref().filter(|(read_at, _)| *read_at == powers) {
             Some((_, layout)) => Ok(layout.clone()),
@@ -550,18 +552,17 @@ async fn refuse_log_that_went_back(
 
 /// Takes a snapshot whenever enough entries have been applied since the last one, and purges the log behind it.
 async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationToken) {
-    let mut tick = tokio::time::interval(LOOK);
     let kept = async {
         loop {
-            tick.tick().await;
-            let status = group.status();
+            group.pause(LOOK).await;
+            let mut status = group.status();
             if status.applied.saturating_sub(status.snapshot) >= timings.snapshot_entries {
                 match group.snapshot(SNAPSHOT_DEADLINE).await {
                     Ok(index) => tracing::info!(group = %group.id(), index, "snapshot taken"),
                     Err(error) => tracing::warn!(group = %group.id(), %error, "no snapshot was taken"),
                 }
+                status = group.status();
             }
-            let status = group.status();
             let upto = status.snapshot.saturating_sub(timings.keep_entries);
             if upto >= status.purged + PURGED_AT_ONCE
                 && let Err(error) = group.purge(upto).await
@@ -575,21 +576,24 @@ async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationTo
 
 /// Keeps the group's metrics, what its members have acknowledged, and half-done changes of members.
 async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics) {
-    let (mut tick, mut led_in) = (tokio::time::interval(LOOK), None);
-    loop {
-        tokio::select! {
-            () = stopping.cancelled() => return,
-            _ = tick.tick() => {}
+    let watched = async {
+        let (mut before, mut led_in) = (None, None);
+        for look in (0..IDLE_LOOKS).cycle() {
+            let status = group.status();
+            if look == 0 || before.as_ref() != Some(&status) {
+                metrics.observe_position(&group, &status);
+                group.note_acknowledged(&status);
+            }
+            metrics.observe_waits(&group, &status);
+            if status.role == Role::Leader && led_in.replace(status.term) != Some(status.term) {
+                tracing::info!(event = "election", group = %group.id(), term = status.term, "this node leads");
+            }
+            if status.joint {
+                group.settle_if_left_over().await;
+            }
+            before = Some(status);
+            group.pause(LOOK).await;
         }
-        metrics.observe(&group);
-        let term = group.status().term;
-        if group.leads() && led_in.replace(term) != Some(term) {
-            tracing::info!(event = "election", group = %group.id(), term, "this node leads");
-        }
-        group.note_acknowledged();
-        tokio::select! {
-            () = stopping.cancelled() => return,
-            () = group.settle_if_left_over() => {}
-        }
-    }
+    };
+    stopping.run_until_cancelled(watched).await;
 }

@@ -55,8 +55,8 @@ struct Current {
 }
 
 impl Current {
-    fn serving(self) -> Option<Arc<Mirror>> {
-        self.mirror.filter(|_| self.reads_mirror)
+    fn serving(&self) -> Option<Arc<Mirror>> {
+        self.mirror.as_ref().filter(|_| self.reads_mirror).cloned()
     }
 }
 
@@ -96,29 +96,34 @@ fn read_for_switch(store: &dyn Store) -> Result<()> {
 
 impl Machine {
     fn current(&self) -> Current {
-        self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.with_current(Current::clone)
+    }
+
+    /// `read` must take no lock.
+    fn with_current<T>(&self, read: impl FnOnce(&Current) -> T) -> T {
+        let current = self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner);
+        read(&current)
     }
 
     /// Changes whenever reads turn to another copy.
     #[doc(hidden)]
     pub fn copy_number(&self) -> u64 {
-        self.current().number
+        self.with_current(|current| current.number)
     }
 
     /// The complete mirror, whether or not it is read.
     pub(crate) fn mirror(&self) -> Option<Arc<Mirror>> {
-        self.current().mirror
+        self.with_current(|current| current.mirror.clone())
     }
 
     /// The mirror, if reads go to it.
     pub(crate) fn serving_mirror(&self) -> Option<Arc<Mirror>> {
-        self.current().serving()
+        self.with_current(Current::serving)
     }
 
     /// Whether reads go to the state that Raft applies entries to.
     pub(super) fn reads_replica(&self) -> bool {
-        let current = self.current();
-        current.replaced.is_none() && current.serving().is_none()
+        self.with_current(|current| current.replaced.is_none() && current.serving().is_none())
     }
 
     pub(super) fn serving_store(&self) -> Arc<dyn Store> {

@@ -35,11 +35,13 @@ use model::storage::tables::MIRRORED;
 use model::storage::view::{View, Write};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
+use prometheus::{Histogram, IntCounter};
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::metrics::GroupMetrics;
 use crate::mirror::Journal;
+use crate::network::Pace;
 use crate::outbox::Posts;
 use crate::storage::{CachedStore, Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{
@@ -91,6 +93,9 @@ struct Inner {
     /// The feature level of the stored state.
     level: AtomicU16,
     posts: Posts,
+    pace: Pace,
+    /// The group's series of applied entries and of their time, from the first batch on.
+    applying: OnceLock<(IntCounter, Histogram)>,
     /// One more before each change of what the group is to its slots is stored.
     moves: AtomicU64,
     /// What it is to them, and the count of changes that this is of.
@@ -128,6 +133,8 @@ impl Machine {
             known: OnceLock::new(),
             level,
             posts: Posts::default(),
+            pace: Pace::default(),
+            applying: OnceLock::new(),
             moves: AtomicU64::new(0),
             moved,
             writes: std::sync::Mutex::default(),
@@ -176,6 +183,10 @@ impl Machine {
         &self.0.posts
     }
 
+    pub(crate) fn pace(&self) -> &Pace {
+        &self.0.pace
+    }
+
     pub(crate) fn metrics(&self) -> &GroupMetrics {
         &self.0.metrics
     }
@@ -188,6 +199,12 @@ impl Machine {
     /// Follows how far the replica is.
     pub fn progress(&self) -> watch::Receiver<Progress> {
         self.0.progress.subscribe()
+    }
+
+    /// How far it is now.
+    #[doc(hidden)]
+    pub fn progress_now(&self) -> Progress {
+        *self.0.progress.borrow()
     }
 
     /// Reads the state at one moment. A mirror fails on any table that it does not have whole.
@@ -494,7 +511,6 @@ impl RaftStateMachine<Config> for Machine {
     where
         S: Stream<Item = io::Result<EntryResponder<Config>>> + Unpin + OptionalSend,
     {
-        let label = self.0.group.to_string();
         let mut position = self.0.position.lock().await;
         let mut more = true;
         while more {
@@ -566,8 +582,9 @@ impl RaftStateMachine<Config> for Machine {
             self.commit(overlay, &next).map_err(|error| self.state_failed(error))?;
             *position = next;
             answers.into_iter().for_each(|(responder, applied)| responder.send(applied));
-            self.0.metrics.applied_entries.with_label_values(&[&label]).inc_by(count);
-            self.0.metrics.apply_seconds.with_label_values(&[&label]).observe(begun.elapsed().as_secs_f64());
+            let (applied, seconds) = self.0.applying.get_or_init(|| self.0.metrics.of_applying(self.0.group));
+            applied.inc_by(count);
+            seconds.observe(begun.elapsed().as_secs_f64());
         }
         Ok(())
     }

@@ -132,7 +132,8 @@ mod tests {
     #[tokio::test]
     async fn a_failed_chunk_ends_the_transfer() {
         let ask = |_: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
-            let reply = if offset == 0 { Ok(vec![0; CHUNK as usize].into()) } else { Err(Status::not_found("gone")) };
+            let reply =
+                if offset == 0 { Ok(Bytes::from(vec![0; CHUNK as usize])) } else { Err(Status::not_found("gone")) };
             Box::pin(std::future::ready(reply))
         };
         let mut chunks = Chunks::new(vec![(0, 4 * CHUNK)], &ask);

@@ -23,7 +23,7 @@ use proto::transport::BoxFuture;
 use tokio::time::Instant;
 
 use super::window::{self, Answer, Append, Follower};
-use super::{PIPED_BYTES_MAX, Router};
+use super::{PIPED_BYTES_MAX, Pace, Router};
 use crate::group::WeakGroup;
 use crate::machine::Machine;
 use crate::types::{
@@ -38,9 +38,11 @@ const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
 /// How often a call that ran out of time is continued with the same snapshot. The log is kept meanwhile.
 const INSTALL_ROUNDS: usize = 36;
 
-/// No answer waits for an audit follower to apply an entry, so the commit index can wait for the next one. Lookouts and
-/// revocations must take effect on followers at once.
-const AUDIT_COMMIT_DELAY: Duration = Duration::from_millis(25);
+/// No answer waits for an audit follower to apply an entry, so it may lag by this much and work in batches.
+const AUDIT_LAG: Duration = Duration::from_millis(100);
+/// Lookouts and revocations must take effect on followers at once. Their commit index waits, for this long at most, only
+/// for proposals that are already queued.
+const BUSY_COMMIT_DELAY: Duration = Duration::from_millis(5);
 
 /// Duplicates of one heartbeat at most.
 const REPEATS_MAX: u128 = 4;
@@ -218,6 +220,13 @@ impl GroupNetwork {
         }
         let is_small = window::payload_bytes(&rpc) <= PIPED_BYTES_MAX;
         let reply = self.append(request, is_small, round_trip, deadline).await;
+        match (self.pace(), reply.as_ref().map(peer::AppendReply::kind), rpc.entries.last()) {
+            (Some(pace), Ok(peer::append_reply::Kind::Success), Some(last)) => {
+                pace.acknowledged(self.target, last.log_id.index);
+            }
+            (None, ..) | (_, Ok(peer::append_reply::Kind::Success), None) => {}
+            (Some(pace), ..) => pace.lost(self.target),
+        }
         if planted(KnownBug::LearnerCountedInQuorum)
             && reply.is_err()
             && self.group.get().is_some_and(WeakGroup::has_learners)
@@ -276,7 +285,19 @@ impl Follower for GroupNetwork {
     }
 
     fn commit_delay(&self) -> Duration {
-        if matches!(self.id(), GroupId::Audit(_)) { AUDIT_COMMIT_DELAY } else { Duration::ZERO }
+        match self.id() {
+            GroupId::Audit(_) => AUDIT_LAG,
+            _ if self.group.get().is_some_and(WeakGroup::has_queued_proposals) => BUSY_COMMIT_DELAY,
+            _ => Duration::ZERO,
+        }
+    }
+
+    fn pace(&self) -> Option<&Pace> {
+        matches!(self.id(), GroupId::Audit(_)).then(|| self.machine.pace())
+    }
+
+    fn is_spare(&self) -> bool {
+        self.group.get().is_some_and(|group| group.is_spare(self.target))
     }
 
     fn send(&self, append: Append, overlaps: bool) -> BoxFuture<'_, Answer> {

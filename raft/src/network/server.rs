@@ -207,7 +207,7 @@ fn is_certified(remote: Option<&Remote>) -> bool {
 }
 
 fn is_member(group: &Group, node: NodeId) -> bool {
-    group.address_of(node).is_some()
+    group.has_member(node)
 }
 
 fn required_vote(vote: Option<peer::Vote>) -> Result<Vote, Status> {

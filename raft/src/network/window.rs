@@ -1,20 +1,24 @@
 //! Pipelined replication to one follower: small appends are sent without waiting for the replies to earlier ones.
+//! What no answer waits for is held back, and merged with what follows.
 
 use std::time::Duration;
 
 use futures_util::stream::{BoxStream, FuturesOrdered, unfold};
-use futures_util::{Stream, StreamExt};
+use futures_util::{FutureExt, Stream, StreamExt};
 use openraft::EntryPayload;
 use openraft::errors::RPCError;
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
 use proto::transport::BoxFuture;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use super::PIPED_BYTES_MAX;
+use super::{PIPED_BYTES_MAX, Pace};
 use crate::types::{Config, Entry, LogId};
 
 /// Unanswered appends to one follower.
 const IN_FLIGHT_MAX: usize = 16;
+/// Entries that are held back are sent once they are this many, or have this many bytes.
+const HELD_MAX: (usize, usize) = (64, PIPED_BYTES_MAX / 2);
 
 pub(super) type Append = AppendEntriesRequest<Config>;
 pub(super) type Answer = Result<AppendResult<Config>, RPCError<Config>>;
@@ -25,6 +29,11 @@ pub(super) trait Follower: Send + Sync {
     fn is_piped(&self) -> bool;
     /// How long a new commit index may wait for entries to carry it.
     fn commit_delay(&self) -> Duration;
+    /// Of a group whose followers may lag by [`Self::commit_delay`]. They are told the commit index only that often, and
+    /// so apply entries in batches.
+    fn pace(&self) -> Option<&Pace>;
+    /// Whether a quorum is expected without it. In such a group its entries then wait as long as a commit index.
+    fn is_spare(&self) -> bool;
     /// `overlaps`: earlier appends are still unanswered.
     fn send(&self, append: Append, overlaps: bool) -> BoxFuture<'_, Answer>;
 }
@@ -49,14 +58,15 @@ pub(super) fn replicate<'a>(
         has_begun: false,
         has_ended: false,
         next: None,
-        delayed: None,
+        held: None,
+        told: None,
         in_flight: FuturesOrdered::new(),
         bytes: 0,
     };
-    unfold(Some(window), step).fuse().boxed()
+    unfold(Some(Box::new(window)), step).fuse().boxed()
 }
 
-async fn step(window: Option<Window<'_>>) -> Option<(Answer, Option<Window<'_>>)> {
+async fn step(window: Option<Box<Window<'_>>>) -> Option<(Answer, Option<Box<Window<'_>>>)> {
     let mut window = window?;
     let Sent { answer, last, overlaps, .. } = window.next_answer().await?;
     // After a reconnection it may have overtaken its predecessor. Reported, the conflict would mean that the follower has
@@ -75,14 +85,45 @@ struct Sent {
     overlaps: bool,
 }
 
+/// An append that waits for later ones.
+struct Held {
+    append: Append,
+    due: Instant,
+    /// Of a group with a pace.
+    calls: Option<watch::Receiver<Option<Instant>>>,
+}
+
+/// Returns when what is held is due or called for, and None at once if nothing is.
+async fn until_due(held: &mut Option<Held>, pace: Option<&Pace>) -> Option<()> {
+    let Held { append, due, calls } = held.as_mut()?;
+    let (has_entries, due) = (!append.entries.is_empty(), *due);
+    let called = async {
+        let (calls, pace) = calls.as_mut().zip(pace)?;
+        loop {
+            calls.changed().await.ok()?;
+            if has_entries || pace.is_prompt() {
+                return Some(());
+            }
+        }
+    };
+    tokio::select! {
+        biased;
+        Some(()) = called => {}
+        () = sleep_until(due) => {}
+    }
+    Some(())
+}
+
 struct Window<'a> {
     follower: &'a dyn Follower,
     input: BoxStream<'static, Append>,
     has_begun: bool,
     has_ended: bool,
     next: Option<Append>,
-    /// An append without entries, and when it is due. Any later append replaces it.
-    delayed: Option<(Append, Instant)>,
+    /// Never together with `next`.
+    held: Option<Held>,
+    /// The commit index that was last sent, and when.
+    told: Option<(Option<LogId>, Instant)>,
     in_flight: FuturesOrdered<BoxFuture<'a, Sent>>,
     bytes: usize,
 }
@@ -90,10 +131,13 @@ struct Window<'a> {
 impl Window<'_> {
     async fn next_answer(&mut self) -> Option<Sent> {
         loop {
+            // Its own reply may have put it ahead of the others.
+            if self.held.as_ref().is_some_and(|held| !held.append.entries.is_empty()) && !self.follower.is_spare() {
+                self.release();
+            }
             self.send_next();
             let has_room = self.in_flight.is_empty()
                 || (self.follower.is_piped() && self.in_flight.len() < IN_FLIGHT_MAX && self.bytes <= PIPED_BYTES_MAX);
-            let due = self.delayed.as_ref().map(|(_, due)| *due);
             tokio::select! {
                 biased;
                 Some(sent) = self.in_flight.next() => {
@@ -101,44 +145,88 @@ impl Window<'_> {
                     return Some(sent);
                 }
                 append = self.input.next(), if has_room && self.next.is_none() && !self.has_ended => self.accept(append),
-                Some(()) = async { sleep_until(due?).await; Some(()) } => {
-                    self.next = self.delayed.take().map(|(append, _)| append);
-                }
+                Some(()) = until_due(&mut self.held, self.follower.pace()) => self.release(),
                 else => return None,
             }
         }
     }
 
+    fn release(&mut self) {
+        self.next = self.held.take().map(|held| held.append);
+    }
+
     fn accept(&mut self, append: Option<Append>) {
-        let (delayed, delay) = (self.delayed.take(), self.follower.commit_delay());
-        match append {
-            // The first of a stream may be a heartbeat or a probe, which must not wait.
-            Some(append) if append.entries.is_empty() && self.has_begun && !delay.is_zero() => {
-                self.delayed = Some((append, delayed.map_or_else(|| Instant::now() + delay, |(_, due)| due)));
+        let Some(mut append) = append else {
+            self.has_ended = true;
+            return self.release();
+        };
+        let (mut due, mut calls) = (None, None);
+        if let Some(mut held) = self.held.take() {
+            // Each append of a stream begins where the one before it ends.
+            held.append.entries.append(&mut append.entries);
+            (append.prev_log_id, append.entries) = (held.append.prev_log_id, held.append.entries);
+            (due, calls) = (Some(held.due), held.calls);
+        }
+        // The first of a stream may be a heartbeat or a probe, which must not wait.
+        if !std::mem::replace(&mut self.has_begun, true) {
+            self.next = Some(append);
+            return;
+        }
+        // Taken before the pace is asked, so that no call falls in between.
+        let calls = calls.or_else(|| self.follower.pace().map(Pace::calls));
+        let delay = self.delay_of(&append);
+        match delay.is_zero() {
+            true => self.next = Some(append),
+            false => self.held = Some(Held { append, due: due.unwrap_or_else(|| Instant::now() + delay), calls }),
+        }
+    }
+
+    fn delay_of(&self, append: &Append) -> Duration {
+        let is_command = |entry: &Entry| matches!(entry.payload, EntryPayload::Normal(_));
+        let may_wait = match self.follower.pace() {
+            None => append.entries.is_empty(),
+            Some(pace) if pace.is_prompt() => false,
+            Some(_) if append.entries.is_empty() => true,
+            Some(_) => {
+                let has_room = append.entries.len() < HELD_MAX.0 && payload_bytes(append) < HELD_MAX.1;
+                has_room && append.entries.iter().all(is_command) && self.follower.is_spare()
             }
-            Some(append) => (self.next, self.has_begun) = (Some(append), true),
-            None => (self.next, self.has_ended) = (delayed.map(|(append, _)| append), true),
+        };
+        if may_wait { self.follower.commit_delay() } else { Duration::ZERO }
+    }
+
+    /// Leaves the last commit index in an append until the next is due. Only while the append's own entries are not all
+    /// committed: their commit brings another append, so the newest index is never left out for good.
+    fn ration_commit(&mut self, append: &mut Append) {
+        let Some(pace) = self.follower.pace() else { return };
+        let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();
+        match self.told {
+            Some((told, _)) if told == append.leader_commit => {}
+            Some((told, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => append.leader_commit = told,
+            _ => self.told = Some((append.leader_commit, Instant::now())),
         }
     }
 
     fn send_next(&mut self) {
         let overlaps = !self.in_flight.is_empty();
         // A large append travels outside the pipe, and so alone.
-        let Some(append) = self.next.take_if(|next| !overlaps || payload_bytes(next) <= PIPED_BYTES_MAX) else {
+        let Some(mut append) = self.next.take_if(|next| !overlaps || payload_bytes(next) <= PIPED_BYTES_MAX) else {
             return;
         };
+        self.ration_commit(&mut append);
         let (last, bytes) = (append.last_log_id(), payload_bytes(&append));
-        let answer = self.follower.send(append, overlaps);
         self.bytes += bytes;
-        self.in_flight.push_back(Box::pin(async move { Sent { answer: answer.await, last, bytes, overlaps } }));
+        let answer = self.follower.send(append, overlaps);
+        self.in_flight.push_back(Box::pin(answer.map(move |answer| Sent { answer, last, bytes, overlaps })));
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::sync::Mutex;
+    use std::sync::atomic::{AtomicBool, Ordering};
 
-    use futures_util::{FutureExt, stream};
+    use futures_util::stream;
     use tokio::sync::oneshot;
 
     use super::*;
@@ -150,6 +238,8 @@ mod tests {
     struct Scripted {
         is_released: bool,
         delay: Duration,
+        pace: Option<Pace>,
+        is_spare: AtomicBool,
         received: Mutex<Vec<Received>>,
     }
 
@@ -159,6 +249,12 @@ mod tests {
         }
         fn commit_delay(&self) -> Duration {
             self.delay
+        }
+        fn pace(&self) -> Option<&Pace> {
+            self.pace.as_ref()
+        }
+        fn is_spare(&self) -> bool {
+            self.is_spare.load(Ordering::Relaxed)
         }
         fn send(&self, append: Append, _: bool) -> BoxFuture<'_, Answer> {
             let (reply, answer) = oneshot::channel();
@@ -227,6 +323,69 @@ mod tests {
             }
         };
         tokio::time::timeout(Duration::from_secs(60), sent).await.expect("the commit index is sent");
+    }
+
+    const PERIOD: Duration = Duration::from_millis(100);
+
+    fn paced(is_spare: bool) -> Scripted {
+        Scripted { delay: PERIOD, pace: Some(Pace::default()), is_spare: is_spare.into(), ..Scripted::default() }
+    }
+
+    /// Lets the window run for a while. Returns of each append that it sent the index before it, the number of its
+    /// entries and its commit index.
+    async fn sent_within(answers: &mut BoxStream<'_, Answer>, to: &Scripted, span: Duration) -> Vec<(u64, usize, u64)> {
+        assert!(tokio::time::timeout(span, answers.by_ref().count()).await.is_err());
+        let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
+        let sent = to.take().into_iter().map(|(append, reply)| {
+            reply.send(Ok(append.last_log_id())).expect("awaited");
+            (index(append.prev_log_id), append.entries.len(), index(append.leader_commit))
+        });
+        sent.collect()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_needed_follower_gets_entries_at_once_and_the_commit_index_once_in_a_period() {
+        let follower = paced(false);
+        let mut answers = replicate(&follower, appends(&[1, 0, 1, 0, 1, 0]).chain(stream::pending()));
+        assert_eq!(sent_within(&mut answers, &follower, PERIOD / 2).await, [(0, 1, 0), (1, 1, 0), (2, 1, 0)]);
+        assert_eq!(sent_within(&mut answers, &follower, PERIOD).await, [(3, 0, 3)]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_spare_follower_gets_one_batch_when_it_is_due_called_for_or_needed() {
+        let calls: [fn(&Scripted, &Pace); 4] = [
+            |_, _| {},
+            |_, pace| pace.send_entries(),
+            |_, pace| pace.be_prompt(PERIOD),
+            |follower, _| follower.is_spare.store(false, Ordering::Relaxed),
+        ];
+        for (number, call) in calls.into_iter().enumerate() {
+            let follower = paced(true);
+            let mut answers = replicate(&follower, appends(&[1, 0, 1, 0, 1, 0]).chain(stream::pending()));
+            assert_eq!(sent_within(&mut answers, &follower, PERIOD / 4).await, [(0, 1, 0)]);
+            call(&follower, follower.pace().expect("paced"));
+            let soon = sent_within(&mut answers, &follower, PERIOD / 4).await;
+            assert_eq!(soon.is_empty(), number == 0);
+            assert_eq!([soon, sent_within(&mut answers, &follower, PERIOD * 3).await].concat(), [(1, 2, 3)]);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn neither_a_backlog_nor_a_new_leaders_entry_waits() {
+        let blank = appends(&[1, 1]).map(|mut append| {
+            append.entries[0].payload = EntryPayload::Blank;
+            append
+        });
+        let inputs = [
+            (appends(&[1; HELD_MAX.0 + 1]).boxed(), HELD_MAX.0),
+            (appends(&[1, HELD_MAX.1]).boxed(), 1),
+            (blank.boxed(), 1),
+        ];
+        for (input, entries) in inputs {
+            let follower = paced(true);
+            let mut answers = replicate(&follower, input.chain(stream::pending()));
+            assert_eq!(sent_within(&mut answers, &follower, PERIOD / 2).await, [(0, 1, 0), (1, entries, 0)]);
+        }
     }
 
     #[tokio::test]

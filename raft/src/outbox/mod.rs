@@ -55,7 +55,11 @@ pub async fn deliver(groups: Groups, group: Group, stopping: CancellationToken, 
                     back_off(&group, &metrics, error).await;
                 }
             }
-            let _ = timeout(PAUSE, posts.changed.notified()).await;
+            tokio::select! {
+                biased;
+                () = posts.changed.notified() => {}
+                () = group.pause(PAUSE) => {}
+            }
         }
     };
     stopping.run_until_cancelled(work).await;
@@ -109,7 +113,7 @@ impl Worker {
                     Err(error) => return Err(GroupError::Unknown { group: group.id(), reason: error.to_string() }),
                 },
                 () = posts.changed.notified() => sleep(LINGER).await,
-                () = sleep(PAUSE) => {}
+                () = group.pause(PAUSE) => {}
             }
         }
         Ok(())

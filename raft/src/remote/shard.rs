@@ -181,6 +181,10 @@ impl Group {
         if self.lacks_rows() {
             return Err(self.unavailable("its copy here is being rebuilt"));
         }
+        if matches!(id, GroupId::Audit(_)) && self.applied_now() < at_least {
+            // The leader holds entries back until a reader asks. Without a leader they may still arrive in time.
+            drop(self.linearize(CATCH_UP / 4).await);
+        }
         self.applied(at_least, CATCH_UP).await?;
         let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {

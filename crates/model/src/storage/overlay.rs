@@ -2,9 +2,10 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::ops::Bound::{Included, Unbounded};
 
 use super::history::Touched;
-use super::{Batch, Key, Op, Reader, Result, RowChange, Table, Tables, Value, Visit, after_prefix, tables};
+use super::{Batch, Key, Op, Reader, Result, RowChange, Table, Tables, Value, Visit, tables};
 use crate::cluster::scale::Moved;
 use crate::cluster::slots::SlotMap;
 use crate::storage::view::Read;
@@ -56,7 +57,8 @@ impl<'a> Overlay<'a> {
 
     /// Whether any of these rows is in a table that nodes cache.
     pub fn are_cached(changes: &super::watch::Changes) -> bool {
-        CACHED.iter().any(|tag| changes.range(tag.to_vec()..after_prefix(tag)).next().is_some())
+        let first_from = |tag: &[u8]| changes.range::<[u8], _>((Included(tag), Unbounded)).next().map(|(key, _)| key);
+        CACHED.iter().any(|tag| first_from(tag).is_some_and(|key| key.starts_with(tag)))
     }
 
     /// The changes to what the group keeps about slots.

@@ -1,0 +1,109 @@
+//! Which followers of an audit group its leader needs for a quorum. The others get entries in batches (decision 116).
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use model::base::ids::NodeId;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// The last index that a follower acknowledged, and the number of that reply among all. The greater is ahead.
+type Rank = (u64, Reverse<u64>);
+
+#[derive(Default)]
+struct Ranks {
+    replies: u64,
+    followers: BTreeMap<NodeId, Rank>,
+}
+
+/// What the senders of one group share.
+pub(crate) struct Pace {
+    ranks: Mutex<Ranks>,
+    /// Until when nothing may be held back. Any change also sends the entries that are.
+    prompt_until: watch::Sender<Option<Instant>>,
+}
+
+impl Default for Pace {
+    fn default() -> Self {
+        Self { ranks: Mutex::default(), prompt_until: watch::Sender::new(None) }
+    }
+}
+
+impl Pace {
+    fn ranks(&self) -> MutexGuard<'_, Ranks> {
+        self.ranks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn acknowledged(&self, follower: NodeId, index: u64) {
+        let mut ranks = self.ranks();
+        ranks.replies += 1;
+        let rank = (index, Reverse(ranks.replies));
+        ranks.followers.insert(follower, rank);
+    }
+
+    /// A call to a follower has failed, so another must stand in.
+    pub(super) fn lost(&self, follower: NodeId) {
+        if self.ranks().followers.remove(&follower).is_some() {
+            self.send_entries();
+        }
+    }
+
+    /// Whether the leader and the voters that are ahead of a follower are a quorum without it. The order is total, so
+    /// enough followers are always needed.
+    pub(crate) fn is_spare(&self, follower: NodeId, leader: NodeId, voters: impl Iterator<Item = NodeId>) -> bool {
+        let ranks = self.ranks();
+        let (own, mut all, mut counted) = (ranks.followers.get(&follower), 0, 0);
+        for voter in voters {
+            all += 1;
+            counted += usize::from(voter == leader || ranks.followers.get(&voter) > own);
+        }
+        counted * 2 > all
+    }
+
+    /// Sends the entries that are held back.
+    pub(crate) fn send_entries(&self) {
+        self.prompt_until.send_modify(|_| {});
+    }
+
+    /// Sends all that is held back, the commit index too, and holds nothing back for a while.
+    pub(crate) fn be_prompt(&self, span: Duration) {
+        self.prompt_until.send_modify(|until| *until = (*until).max(Some(Instant::now() + span)));
+    }
+
+    pub(super) fn is_prompt(&self) -> bool {
+        self.prompt_until.borrow().is_some_and(|until| Instant::now() < until)
+    }
+
+    /// Changes with each later call of [`Self::send_entries`] or [`Self::be_prompt`].
+    pub(super) fn calls(&self) -> watch::Receiver<Option<Instant>> {
+        self.prompt_until.subscribe()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The spare ones of nodes 2 to 6, when node 1 leads so many voters.
+    fn spare(pace: &Pace, voters: u64) -> Vec<u64> {
+        (2..=6).filter(|node| pace.is_spare(NodeId(*node), NodeId(1), (1..=voters).map(NodeId))).collect()
+    }
+
+    #[test]
+    fn the_first_to_acknowledge_the_newest_entry_are_needed_and_a_learner_is_no_help() {
+        let pace = Pace::default();
+        pace.acknowledged(NodeId(6), 99);
+        assert_eq!(spare(&pace, 3), [0; 0], "no voter has answered");
+        pace.acknowledged(NodeId(3), 7);
+        pace.acknowledged(NodeId(2), 7);
+        assert_eq!((spare(&pace, 3), spare(&pace, 5)), (vec![2, 4, 5], vec![4, 5]));
+        pace.acknowledged(NodeId(2), 8);
+        assert_eq!(spare(&pace, 3), [3, 4, 5], "the other was slow");
+        assert_eq!(spare(&pace, 4), [4, 5], "four voters need two followers");
+        let calls = pace.calls();
+        pace.lost(NodeId(2));
+        assert_eq!((spare(&pace, 3), calls.has_changed().ok()), (vec![2, 4, 5], Some(true)));
+    }
+}

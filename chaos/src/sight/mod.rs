@@ -1,6 +1,7 @@
 //! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
 //! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
 
+mod audit_index;
 mod members;
 mod mirrors;
 mod purges;
@@ -252,6 +253,13 @@ impl Sight {
             && let Err(what) = archive.check_batch(group, batch, state)
         {
             seen.violated(crate::topics::archive::PROMISE, now, format!("{group} on node {node} {what}"));
+        }
+        if let Some(leaf) = audit_index::lost_leaf(batch, state) {
+            seen.violated(
+                "AppendOnlyAudit",
+                now,
+                format!("{group} on node {node}: the index does not find leaf {leaf}"),
+            );
         }
         let mut replica = seen.replicas.get(&(node, group)).cloned().unwrap_or_default();
         let mut moved = false;

@@ -212,15 +212,29 @@ impl Group {
 
     /// The other voter that is fittest to lead, and whether it is there, up to date and well.
     fn successor(&self, status: &Status) -> Option<(bool, NodeId)> {
-        let router = &self.0.router;
-        let fitness = |voter: &NodeId| {
-            let (there, matched) = (router.heard_within(*voter, HEARD_LATELY), status.matched.get(voter).copied());
-            // A hand-over to one that is behind fails, and the group takes no writes until another is elected.
-            let has_caught_up = matched.is_some_and(|matched| matched + CATCH_UP_ENTRIES >= status.last_log);
-            (there, has_caught_up && router.ailments_of(*voter).is_well(), matched, std::cmp::Reverse(*voter))
+        let rank = |voter: &NodeId| {
+            (self.fitness(status, *voter), status.matched.get(voter).copied(), std::cmp::Reverse(*voter))
         };
-        let (there, well, _, to) = status.voters.iter().filter(|voter| **voter != router.me()).map(fitness).max()?;
+        let others = status.voters.iter().filter(|voter| **voter != self.0.router.me());
+        let ((there, well), _, to) = others.map(rank).max()?;
         Some((there && well, to.0))
+    }
+
+    /// The other voters that could take over now. Only a leader knows of any, and none while the voters change.
+    #[doc(hidden)]
+    pub fn fit_voters(&self) -> Vec<NodeId> {
+        let status = self.status();
+        let others = status.voters.iter().copied().filter(|voter| *voter != self.0.router.me());
+        others.filter(|voter| !status.joint && self.fitness(&status, *voter) == (true, true)).collect()
+    }
+
+    /// Whether a voter is there, and whether it is up to date and well.
+    fn fitness(&self, status: &Status, voter: NodeId) -> (bool, bool) {
+        let router = &self.0.router;
+        // A hand-over to one that is behind fails, and the group takes no writes until another is elected.
+        let has_caught_up =
+            status.matched.get(&voter).is_some_and(|matched| matched + CATCH_UP_ENTRIES >= status.last_log);
+        (router.heard_within(voter, HEARD_LATELY), has_caught_up && router.ailments_of(voter).is_well())
     }
 
     async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {

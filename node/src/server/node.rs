@@ -456,7 +456,7 @@ impl Node {
                 return error;
             }
             look = (look + 1) % STORED_EVERY;
-            tokio::time::sleep(Duration::from_millis(200)).await;
+            self.groups.pause(Duration::from_millis(250)).await;
         }
     }
 

@@ -139,6 +139,6 @@ pub async fn keep_peers(groups: &Groups, engine: &dyn Engine) -> Infallible {
                 }
             }
         }
-        tokio::time::sleep(PEERS_LOOK).await;
+        groups.pause(PEERS_LOOK).await;
     }
 }

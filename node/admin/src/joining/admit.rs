@@ -63,7 +63,8 @@ impl Admitter {
                         RETRY
                     }
                 };
-                tokio::time::sleep(pause).await;
+                let pause = if pause == LOOK { self.service.groups.pause(LOOK) } else { tokio::time::sleep(pause) };
+                pause.await;
             }
         };
         stopping.run_until_cancelled(rounds).await;

@@ -64,7 +64,7 @@ impl IslandService {
                     }
                 }
                 if cursors.is_empty() {
-                    tokio::time::sleep(PAUSE).await;
+                    self.groups.pause(PAUSE).await;
                 }
             }
         };

@@ -143,7 +143,7 @@ impl IslandService {
                     }
                 }
                 if is_idle {
-                    tokio::time::sleep(LOOK).await;
+                    self.groups.pause(LOOK).await;
                 }
             }
         };

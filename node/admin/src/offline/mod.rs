@@ -108,7 +108,7 @@ impl IslandService {
     /// Ends the sessions of the island whenever the directory is back, until the node stops.
     pub(crate) async fn keep_ending_sessions(self) {
         let Some((island, authority)) = self.island.as_ref().zip(self.gate.authority()) else { return };
-        while self.stopping.run_until_cancelled(tokio::time::sleep(ALONE)).await.is_some() {
+        while self.stopping.run_until_cancelled(self.groups.pause(ALONE)).await.is_some() {
             if !island.lacks_the_directory() {
                 authority.alone().rejoined();
             }

@@ -244,7 +244,7 @@ impl Publisher {
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = tokio::time::sleep(EVERY) => {}
+                () = self.group.pause(EVERY) => {}
             }
             if self.group.is_mirror() {
                 self.metrics.shows(&Published::default());

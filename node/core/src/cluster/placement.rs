@@ -158,7 +158,7 @@ impl Reconciler {
             loop {
                 let stepped = self.step().await;
                 if !stepped.inspect_err(|error| tracing::warn!(%error, "a placement step failed")).unwrap_or(false) {
-                    tokio::time::sleep(LOOK).await;
+                    self.groups.pause(LOOK).await;
                 }
             }
         };

@@ -55,7 +55,7 @@ impl Seen {
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = tokio::time::sleep(EVERY) => {}
+                () = directory.pause(EVERY) => {}
             }
             loop {
                 let seen = self.take();

@@ -38,7 +38,7 @@ impl Sweeper {
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = tokio::time::sleep(LOOK) => {}
+                () = group.pause(LOOK) => {}
             }
             let swept = tokio::select! {
                 () = stopping.cancelled() => return,

@@ -35,7 +35,7 @@ impl Records {
     pub async fn keep_tallied(self, groups: Groups, stopping: CancellationToken) {
         let work = async {
             loop {
-                tokio::time::sleep(INTERVAL).await;
+                groups.pause(INTERVAL).await;
                 let Ok(routing) = groups.routing() else { continue };
                 for share in routing.shares() {
                     if let Err(error) = self.tally_group(share).await {

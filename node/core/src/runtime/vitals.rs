@@ -148,7 +148,7 @@ impl Vitals {
                 if join_all(groups.iter().filter(|_| is_time).map(Group::make_way)).await.iter().any(Result::is_err) {
                     failed = Some(Instant::now());
                 }
-                tokio::time::sleep(LOOK).await;
+                groups.pause(LOOK).await;
             }
         };
         stopping.run_until_cancelled(examine).await;

@@ -91,7 +91,7 @@ impl ManifestScreening {
         let work = async {
             let (mut watch, mut current, mut is_failing) = (None, Instant::now(), false);
             loop {
-                sleep(PAUSE).await;
+                self.groups.pause(PAUSE).await;
                 let begun = Instant::now();
                 let round = Box::pin(self.watch_round(&node, &mut watch)).await;
                 match &round {

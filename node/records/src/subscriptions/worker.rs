@@ -120,7 +120,7 @@ impl SubscriptionService {
                 is_failing = round.is_err();
                 match round {
                     Ok(true) => tokio::task::yield_now().await,
-                    _ => tokio::time::sleep(INTERVAL).await,
+                    _ => self.groups.pause(INTERVAL).await,
                 }
             }
         };

@@ -25,7 +25,7 @@ impl Island {
         let work = async {
             let (started, mut done) = (clock.now(), None);
             loop {
-                sleep(LOOK).await;
+                groups.pause(LOOK).await;
                 let is_mine = |drill: &Drill| {
                     let is_new = drill.from > started && done != Some(drill.id);
                     is_new && drill.nodes.contains(&groups.router().me()) && drill.until > clock.now().max(drill.from)

@@ -153,7 +153,8 @@ impl Island {
                 self.show();
                 // A removed node gets no messages, so it must ask to learn of its removal.
                 let directory = self.0.ground.groups.get(GroupId::Directory).ok().filter(|_| !connected);
-                join(sleep(LOOK), OptionFuture::from(directory.map(|directory| directory.linearize(LOOK)))).await;
+                let pause = self.0.ground.groups.pause(LOOK);
+                join(pause, OptionFuture::from(directory.map(|directory| directory.linearize(LOOK)))).await;
             }
         };
         stopping.run_until_cancelled(work).await;

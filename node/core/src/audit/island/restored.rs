@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use model::base::ids::NodeId;
 use raft::restore::upload::Successor;
-use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::Island;
@@ -42,7 +41,7 @@ impl Island {
         let work = async {
             let (mut is_announced, mut last_refusal) = (false, None);
             loop {
-                sleep(LOOK).await;
+                self.0.ground.groups.pause(LOOK).await;
                 if !self.lacks_the_directory() {
                     self.set_successor(None);
                     self.set_restored_to(None);

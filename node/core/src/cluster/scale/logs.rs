@@ -67,7 +67,7 @@ impl LogKeeper {
             let stepped = self.step(&group).await;
             let failed =
                 |error: &ApiError| tracing::info!(group = %group.id(), %error, "the group is not prepared yet");
-            tokio::time::sleep(if stepped.inspect_err(failed).unwrap_or(false) { PAUSE } else { LOOK }).await;
+            group.pause(if stepped.inspect_err(failed).unwrap_or(false) { PAUSE } else { LOOK }).await;
         }
     }
 

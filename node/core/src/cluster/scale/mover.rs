@@ -119,7 +119,7 @@ impl Mover {
             loop {
                 let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a slot move step failed"));
                 if !stepped.unwrap_or(false) {
-                    tokio::time::sleep(LOOK).await;
+                    self.groups.pause(LOOK).await;
                 }
             }
         };

@@ -21,7 +21,7 @@ impl Entries {
     pub async fn keep_expiring(self, stopping: CancellationToken) {
         let work = async {
             loop {
-                tokio::time::sleep(INTERVAL).await;
+                self.groups.pause(INTERVAL).await;
                 let Ok(routing) = self.groups.routing() else { continue };
                 for share in Vec::from_iter(routing.shares()) {
                     if let Err(error) = self.expire(share).await {

@@ -41,7 +41,7 @@ pub struct Calibrator {
 impl Calibrator {
     /// Runs until the node stops; only the directory's leader acts.
     pub(crate) async fn keep_calibrated(self, node: Caller) {
-        while self.stopping.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
+        while self.stopping.run_until_cancelled(self.groups.pause(CHECK_INTERVAL)).await.is_some() {
             if let Some(Err(error)) = self.stopping.run_until_cancelled(self.calibrate(&node)).await {
                 tracing::debug!(%error, "calibration of the matching policy is postponed");
             }

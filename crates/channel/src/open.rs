@@ -3,18 +3,34 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use crate::files::Shown;
+
+/// Tells a connection that it is closed. Every read and write asks, so asking takes no lock.
+#[derive(Default)]
+struct Closing {
+    is_closed: AtomicBool,
+    /// Of the task that last used the connection.
+    waker: Mutex<Option<Waker>>,
+}
+
+impl Closing {
+    fn close(&self) {
+        self.is_closed.store(true, Ordering::SeqCst);
+        let waker = self.waker.lock().unwrap_or_else(PoisonError::into_inner).take();
+        waker.into_iter().for_each(Waker::wake);
+    }
+}
 
 #[derive(Default)]
 struct Kept {
     next: u64,
-    open: BTreeMap<u64, (Arc<Shown>, CancellationToken)>,
+    open: BTreeMap<u64, (Arc<Shown>, Arc<Closing>)>,
 }
 
 /// All open connections of a side.
@@ -24,13 +40,13 @@ pub(crate) struct Connections(Arc<Mutex<Kept>>);
 impl Connections {
     /// Keeps a connection until it is dropped.
     pub fn keep<S>(&self, stream: S, shown: Shown) -> Guarded<S> {
-        let closed = CancellationToken::new();
+        let closing = Arc::<Closing>::default();
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         kept.next += 1;
         let number = kept.next;
-        kept.open.insert(number, (Arc::new(shown), closed.clone()));
+        kept.open.insert(number, (Arc::new(shown), closing.clone()));
         drop(kept);
-        Guarded { stream, closed: Box::pin(closed.cancelled_owned()), number, connections: self.clone() }
+        Guarded { stream, closing, waker: None, number, connections: self.clone() }
     }
 
     /// Closes those whose other side is not good any more; says how many.
@@ -41,25 +57,31 @@ impl Connections {
             kept.open.values().cloned().collect()
         };
         let bad = all.into_iter().filter(|(shown, _)| !good(shown));
-        bad.map(|(_, closed)| closed.cancel()).count()
+        bad.map(|(_, closing)| closing.close()).count()
     }
 }
 
 /// A stream that ends when its other side is not good any more.
 pub(crate) struct Guarded<S> {
     stream: S,
-    closed: Pin<Box<WaitForCancellationFutureOwned>>,
+    closing: Arc<Closing>,
+    /// The one that `closing` has.
+    waker: Option<Waker>,
     number: u64,
     connections: Connections,
 }
 
 impl<S> Guarded<S> {
     fn check(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
-        match self.closed.as_mut().poll(cx) {
-            Poll::Ready(()) => {
+        if !self.waker.as_ref().is_some_and(|known| known.will_wake(cx.waker())) {
+            self.waker = Some(cx.waker().clone());
+            self.closing.waker.lock().unwrap_or_else(PoisonError::into_inner).clone_from(&self.waker);
+        }
+        match self.closing.is_closed.load(Ordering::SeqCst) {
+            true => {
                 Err(io::Error::new(io::ErrorKind::ConnectionAborted, "the certificate of the other side was revoked"))
             }
-            Poll::Pending => Ok(()),
+            false => Ok(()),
         }
     }
 }

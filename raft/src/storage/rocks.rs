@@ -26,7 +26,7 @@ use super::files::{
 };
 use super::{
     Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore, StorageError,
-    Store, Visit, after_prefix, origin,
+    Store, Visit, after_prefix, keys, origin,
 };
 
 /// Memory that all stores of a node share.
@@ -57,6 +57,9 @@ impl Default for Limits {
 
 /// A tag and a token. Nearly every token that a lane asks for is in no file, which their filters then say unread.
 const PREFIX_BYTES: usize = 17;
+
+/// The tag that a key begins with.
+const TABLE_BYTES: usize = 1;
 
 /// A store is flushed when so many ranges were deleted: what each costs its readers grows with the square of their number (decision 66).
 const UNFLUSHED_RANGES_MAX: u32 = 128;
@@ -97,6 +100,12 @@ impl RocksEngine {
     }
 
     fn options(&self, write_buffer: usize) -> Result<Options> {
+        self.options_with(write_buffer, TABLE_BYTES)
+    }
+
+    /// A write buffer remembers where the last key went of those that share their first `run_bytes`. Many tables grow at
+    /// their end or rewrite one row, and their next key then needs no search.
+    fn options_with(&self, write_buffer: usize, run_bytes: usize) -> Result<Options> {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
         table.set_bloom_filter(10.0, false);
@@ -107,13 +116,16 @@ impl RocksEngine {
         table.set_pin_top_level_index_and_filter(true);
         table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         table.set_format_version(5);
-        // The binding has no setter for it.
+        // The binding has no setters for these.
         let ranges = format!("memtable_max_range_deletions={UNFLUSHED_RANGES_MAX}");
-        let options = Options::default().get_options_from_string(ranges);
+        let hints = format!("memtable_insert_with_hint_prefix_extractor=rocksdb.FixedPrefix.{run_bytes}");
+        let options = Options::default().get_options_from_string(format!("{ranges};{hints}"));
         let mut options = options.map_err(|error| broken("setting options", &self.root, error))?;
         // The default depends on how RocksDB was built, and the bundled build cannot read compressed tables.
         options.set_compression_type(rocksdb::DBCompressionType::None);
         options.create_if_missing(true);
+        // Concurrent inserts do not use the hints.
+        options.set_allow_concurrent_memtable_write(false);
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.buffers);
         options.set_write_buffer_size(write_buffer);
@@ -194,7 +206,8 @@ impl Engine for RocksEngine {
             let reason = "its write-ahead log (*.log) is missing".into();
             return Err(StorageError::Damaged { place: path.display().to_string(), reason });
         }
-        let mut options = self.options(16 << 20)?;
+        // A run is the entries of one group.
+        let mut options = self.options_with(16 << 20, keys::entry(GroupId::Directory, 0).len() - size_of::<u64>())?;
         // A record cut off at the end of the WAL is taken for one that was never acknowledged, which a crash leaves; damage
         // before it is an error. A whole file cut short reads the same, so groups ask their peers what this node had.
         options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);

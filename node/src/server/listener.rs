@@ -144,7 +144,8 @@ pub(super) async fn serve(
         .http2_max_pending_accept_reset_streams(Some(CONNECTION_REQUESTS_MAX as usize))
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(4 << 20)
-        .http2_keepalive_interval(Some(Duration::from_secs(10)))
+        // It only frees what a vanished client holds. Thousands of idle users would otherwise cost more than their calls.
+        .http2_keepalive_interval(Some(Duration::from_secs(60)))
         .add_routes(routes)
         .serve_with_incoming_shutdown(incoming, stopping.clone().cancelled_owned())
         .await;

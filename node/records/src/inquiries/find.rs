@@ -1,6 +1,7 @@
 //! The subject query (F24): one query over lookouts, subject records, travel documents, crossings and primary queries.
 //! Each kind finds candidates in its own way, and all are scored alike.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -120,6 +121,14 @@ impl InquiryService {
         self.release_page((FIND, admitted), findings, page).await
     }
 
+    /// The search for lookouts has usually prepared the same query.
+    fn prepared<'a>(&self, question: &'a ScreeningQuery, query: &Query) -> Cow<'a, PreparedQuery> {
+        match question.searches.iter().find(|search| search.query == *query) {
+            Some(search) => Cow::Borrowed(&search.prepared),
+            None => Cow::Owned(PreparedQuery::new(query, &self.tables)),
+        }
+    }
+
     /// Subject records and travel documents.
     async fn find_records(
         &self,
@@ -129,13 +138,13 @@ impl InquiryService {
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         let (query, _) = question.beside(None);
-        let prepared = PreparedQuery::new(&query, &self.tables);
+        let prepared = self.prepared(question, &query);
         let alike = |record: &StoredRecord| {
             let whom = match record.header.kind {
                 RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
                 _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
             };
-            Ok::<_, ApiError>(Alike::of((&query, &prepared), &whom, &self.tables))
+            Ok::<_, ApiError>(Alike::of((&query, prepared.as_ref()), &whom, &self.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
         let (ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
@@ -204,8 +213,8 @@ impl InquiryService {
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         let (query, _) = question.beside(None);
-        let (prepared, whom) = (PreparedQuery::new(&query, &self.tables), question.query.likeness());
-        let alike = |who: &Query| Alike::of((&query, &prepared), &who.likeness(), &self.tables);
+        let (prepared, whom) = (self.prepared(question, &query), question.query.likeness());
+        let alike = |who: &Query| Alike::of((&query, prepared.as_ref()), &who.likeness(), &self.tables);
         let reader = self.gate.also_as(admitted, Function::QueryHistory);
         for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
             let Some(reader) = &reader else {

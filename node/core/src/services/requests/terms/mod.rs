@@ -44,7 +44,8 @@ pub trait AuditTerms {
 /// The non-empty fields, each truncated to the limit of an event.
 pub fn stated<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> Vec<Term> {
     let stated = fields.into_iter().filter(|(_, value)| !value.is_empty());
-    stated.map(|(field, value)| Term { field: field.to_string(), value: cut(&value) }).collect()
+    let fitted = |value: String| if value.len() <= TERM_CHARS_MAX { value } else { cut(&value) };
+    stated.map(|(field, value)| Term { field: field.to_string(), value: fitted(value) }).collect()
 }
 
 /// Truncates a value to fit an event, and marks it as truncated.

@@ -2,7 +2,7 @@
 //! it RocksDB.
 //!
 //! A write goes `Group::propose` -> `LogStore::append` (one fsync for many) -> quorum -> `Machine::apply`
-//! (`model::command::decide`, one batch, then the answer). `Groups` holds all replicas of a node over one connection per peer.
+//! (`model::command::decide`, one batch, then the answer). `Groups` holds all replicas of a node over shared connections.
 
 pub mod backup;
 mod beat;

@@ -2,14 +2,19 @@
 
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::level::Level;
+use model::command::Command;
 use model::crypto::certificate::CertificateName;
+use prost::Message;
 use proto::peer::pipe_client::PipeClient;
 use proto::peer::{self, call, reply};
+use proto::transport::{Network, Stream};
 use proto::v1::lookouts_client::LookoutsClient;
 use raft::group::Step;
+use raft::outbox::of_the_cluster;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tonic::Code;
 
-use crate::cluster::certified::certificate_of;
+use crate::cluster::certified::{Certified, certificate_of};
 use crate::cluster::people::route_to;
 use crate::cluster::{Cluster, DEADLINE, asked, create, steps, until};
 
@@ -53,6 +58,66 @@ fn every_call_on_an_open_pipe_is_authorised() {
         until("all nodes are registered", async || directory.read(|state| state.nodes()).unwrap().len() == 3).await;
         directory.change(&Step::Remove(NodeId(3)), DEADLINE).await.unwrap();
         until("it is refused", async || ask(3, GroupId::Directory, None).await == Err(Code::PermissionDenied)).await;
+    });
+}
+
+/// Asks for the directory's read index on a direct pipe, as a node. None if no frame comes back.
+async fn ask_directly(pipe: &mut Box<dyn Stream>, from: u64) -> Option<reply::Body> {
+    let route = Some(peer::Route { from, group: GroupId::Directory.number(), ..route_to(NodeId(1)) });
+    let call = peer::Call { id: 7, body: Some(call::Body::ReadIndex(peer::FollowerRead { route, vote: None })) };
+    let frame = [(call.encoded_len() as u32).to_be_bytes().to_vec(), call.encode_to_vec()].concat();
+    pipe.write_all(&frame).await.ok()?;
+    let mut bytes = vec![0; pipe.read_u32().await.ok().filter(|length| *length < 1_000)? as usize];
+    pipe.read_exact(&mut bytes).await.ok()?;
+    peer::Reply::decode(&bytes[..]).ok().filter(|reply| reply.id == 7)?.body
+}
+
+#[test]
+fn a_direct_pipe_serves_only_nodes_and_checks_each_call() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |_| {
+        let router = cluster.node(1).groups().router();
+        let node = CertificateName::node(router.cluster(), NodeId(3)).to_string();
+        let open = async |name: String, opening: [u8; 2]| {
+            let mut pipe = Certified(Some(name)).connect(cluster.address(1)).await.unwrap();
+            pipe.write_all(&opening).await.unwrap();
+            pipe
+        };
+        let refusal = |reply: Option<reply::Body>| match reply {
+            Some(reply::Body::Failure(failure)) => Code::from(failure.code),
+            other => panic!("{other:?}"),
+        };
+        let mut pipe = open(node.clone(), [0, 1]).await;
+        assert!(matches!(ask_directly(&mut pipe, 3).await, Some(reply::Body::ReadIndex(_))));
+        assert_eq!(refusal(ask_directly(&mut pipe, 2).await), Code::PermissionDenied, "another node's id");
+        router.cut_off(true);
+        assert_eq!(refusal(ask_directly(&mut pipe, 3).await), Code::Unavailable);
+        router.cut_off(false);
+        let misprinted = node.replace("node/3", "node/03");
+        for (name, opening) in [(certificate_of("CBP", "gateway"), [0, 1]), (misprinted, [0, 1]), (node, [0, 2])] {
+            assert_eq!(ask_directly(&mut open(name, opening).await, 3).await, None);
+        }
+    });
+}
+
+#[test]
+fn audit_entries_commit_whichever_follower_is_away_and_reach_both() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |_| {
+        let audit = |node: usize| cluster.node(node).groups().get(GroupId::Audit(0)).unwrap();
+        let tick = of_the_cluster(Command::Tick(()));
+        audit(1).change(&Step::Transfer(NodeId(1)), DEADLINE).await.unwrap();
+        for away in [2, 3] {
+            cluster.node(away).groups().router().cut_off(true);
+            for _ in 0..3 {
+                audit(1).propose(&tick, DEADLINE).await.unwrap();
+            }
+            cluster.node(away).groups().router().cut_off(false);
+            let written = audit(1).linearize(DEADLINE).await.unwrap();
+            for node in [2, 3] {
+                audit(node).applied(written, DEADLINE).await.unwrap();
+            }
+        }
     });
 }
 

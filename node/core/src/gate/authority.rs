@@ -134,7 +134,7 @@ impl Authority {
     /// The current policies. A node that cannot parse them, because they are for another software version, refuses
     /// everything: it cannot know what they forbid.
     fn policies(&self) -> Result<(u64, Arc<Bundle>), ApiError> {
-        let powers = self.directory.machine().progress().borrow().powers;
+        let powers = self.directory.machine().progress_now().powers;
         let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
         let stays = planted(KnownBug::FirstPoliciesStay) && in_force.version > 0;
         if in_force.powers != Some(powers) && !stays {
@@ -179,7 +179,7 @@ impl Authority {
     /// The time for expiry checks: the clock's, unless the directory's log proves a later one. Setting the clock back
     /// must not revive expired access.
     pub fn time(&self, clock: UnixMillis) -> UnixMillis {
-        latest(clock, self.directory.machine().progress().borrow().reached.least(Instant::now()))
+        latest(clock, self.directory.machine().progress_now().reached.least(Instant::now()))
     }
 
     /// Authorises a request, or returns the rule that refuses it. Fills `circumstances` for the audit event in both

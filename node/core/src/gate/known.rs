@@ -123,7 +123,7 @@ impl Callers {
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         // Read it before the state, so that any later change shows as a new number.
-        let powers = directory.machine().progress().borrow().powers;
+        let powers = directory.machine().progress_now().powers;
         let kept = self.kept(agency, user);
         let found = directory.read(|state| {
             let key = PROFILES.key(user);
@@ -162,7 +162,7 @@ impl Callers {
         (agency, system, certificate): (&AgencyId, &UserId, &str),
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
-        let powers = directory.machine().progress().borrow().powers;
+        let powers = directory.machine().progress_now().powers;
         // Version 0 marks a system: an account of the same name must not lend it its rights.
         let same =
             |known: &Arc<Known>| known.version == 0 && known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS;

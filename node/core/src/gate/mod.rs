@@ -58,6 +58,7 @@ pub use spending::{Charged, Spending, SpendingMetrics};
 
 use crate::gate::cut::{Cuts, Visibility};
 use crate::runtime::error::ApiError;
+use crate::runtime::nonces::Nonces;
 use crate::runtime::topology::NO_PORT;
 
 /// The part of a deadline reserved for sending the response.
@@ -70,6 +71,8 @@ pub struct Gate {
     node: NodeId,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
+    /// For the ids of requests.
+    nonces: Arc<Nonces>,
     /// None without TLS.
     authority: Option<Arc<Authority>>,
     cuts: Cuts,
@@ -131,7 +134,8 @@ impl Gate {
         entropy: Arc<dyn Entropy>,
         authority: Option<Arc<Authority>>,
     ) -> Self {
-        Self { cluster, node, clock, entropy, authority, cuts: Cuts::default(), card_policies: Arc::default() }
+        let nonces = Arc::new(Nonces::new(entropy.clone()));
+        Self { cluster, node, clock, entropy, nonces, authority, cuts: Cuts::default(), card_policies: Arc::default() }
     }
 
     /// Sets the callers' visibility filters.
@@ -209,7 +213,7 @@ impl Gate {
         let longest = Duration::from_millis(DEADLINE_MAX_MS);
         let deadline = wanted.unwrap_or(Duration::from_millis(DEADLINE_DEFAULT_MS)).min(longest);
         let at = self.now();
-        let request = RequestId::new(at, self.entropy.sixteen());
+        let request = RequestId::new(at, self.nonces.draw());
         Ok(Admitted {
             visibility: self.cuts.of(&caller),
             caller,

@@ -25,7 +25,7 @@ impl<T> Cached<T> {
     ) -> Result<Arc<T>, GroupError> {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Taken before the state is read. Read barriers, replies to writes and staleness all follow this position.
-        let applied = group.machine().progress().borrow().applied;
+        let applied = group.machine().progress_now().applied;
         if let Some((_, value)) = kept.as_ref().filter(|(at, _)| *at == applied) {
             return Ok(value.clone());
         }

@@ -85,7 +85,7 @@ impl Consultations {
 
     fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
-        let position = directory.machine().progress().borrow().applied;
+        let position = directory.machine().progress_now().applied;
         let mut kept = self.federation.declared.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.0 != position {
             let mut coverage = message::PartnerCoverage::default();

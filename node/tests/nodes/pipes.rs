@@ -94,7 +94,7 @@ fn a_direct_pipe_serves_only_nodes_and_checks_each_call() {
         assert_eq!(refusal(ask_directly(&mut pipe, 3).await), Code::Unavailable);
         router.cut_off(false);
         let misprinted = node.replace("node/3", "node/03");
-        for (name, opening) in [(certificate_of("CBP", "gateway"), [0, 1]), (misprinted, [0, 1]), (node, [0, 2])] {
+        for (name, opening) in [(certificate_of("CBP", "gateway"), [0, 1]), (misprinted, [0, 1]), (node, [0, 9])] {
             assert_eq!(ask_directly(&mut open(name, opening).await, 3).await, None);
         }
     });

@@ -26,6 +26,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             let as_of = if has("as_of", ".AsOf") { "self.as_of = _as_of;" } else { "" };
             writeln!(code, "impl crate::audit::Answer for proto::v1::{} {{", message.name())?;
             writeln!(code, "fn use_plain_wording(&mut self) {{ proto::wording::Reword::reword(self) }}")?;
+            writeln!(code, "fn empty() -> Option<Self> {{ Some(Self::default()) }}")?;
             writeln!(code, "fn attach(&mut self, _as_of: Option<proto::v1::AsOf>, audit: proto::v1::AuditRef) {{")?;
             writeln!(code, "{as_of} self.audit = Some(audit); }} }}")?;
         }

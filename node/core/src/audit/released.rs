@@ -89,24 +89,33 @@ impl<T: Answer> Unreleased<T> {
             _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
         });
         // Two encoded messages in a row read as one, so only what is attached has to be encoded now.
-        if let Some(encoded) = &mut self.encoded {
-            let mut attached = T::default();
+        let encoded = self.encoded.zip(T::empty()).map(|(mut encoded, mut attached)| {
             attached.attach(as_of.clone(), audit.clone());
             encoded.extend_from_slice(&attached.encode_to_vec());
-        }
+            encoded
+        });
         self.body.attach(as_of, audit);
-        Released(self.body, self.encoded)
+        Released(self.body, encoded)
     }
 }
 
 /// An answer that can carry its positions and the reference to its evidence. The build script implements it for every
 /// message with an `audit` field.
-pub trait Answer: Message + Default {
+pub trait Answer: Message {
     /// Sets what the digest does not cover.
     fn attach(&mut self, as_of: Option<v1::AsOf>, audit: v1::AuditRef);
 
     /// Replaces stored wording with plain wording, before the digest is taken.
     fn use_plain_wording(&mut self) {}
+
+    /// The message without any field set. None: a released answer is encoded again as a whole.
+    #[doc(hidden)]
+    fn empty() -> Option<Self>
+    where
+        Self: Sized,
+    {
+        None
+    }
 }
 
 mod sealed {

@@ -172,7 +172,10 @@ impl DocumentLookup {
             let (group, had_all) = (share.group(), share.group().has_all_documents());
             let remote = fetched.get(&share.id()).filter(|it| it.0 == share.slots()).and_then(|it| it.1.get(&token));
             let age = fresh_for.map(|admitted| self.shards.copy_age(admitted, group)).transpose();
-            let local = || share.read_watch(|state| documents_in(state, token));
+            let local = || match share.lacks_token(token) {
+                true => Ok(Vec::new()),
+                false => share.read_watch(|state| documents_in(state, token)),
+            };
             match age.and_then(|_| remote.cloned().map_or_else(local, Ok)) {
                 Ok(records) => known.records.extend(records),
                 Err(error @ (GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {

@@ -21,6 +21,8 @@ const QUERIES: &[&[Handler]] = &[
     node_core::services::audit_log::reads::QUERIES,
     node_core::cluster::scale::MOVE_QUERIES,
     node_core::cluster::scale::REMOVAL_QUERIES,
+    node_core::cluster::scale::removed_changes::QUERIES,
+    node_core::gate::sign_ins::QUERIES,
     node_core::records::lane_queries::QUERIES,
     node_core::backup::recovery::QUERIES,
     node_core::backup::shards::QUERIES,

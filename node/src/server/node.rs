@@ -191,6 +191,9 @@ impl Node {
             }
         };
         tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
+        if let Some(authority) = authority.clone().filter(|_| !config.port.is_empty()) {
+            tasks.spawn(authority.keep_guests(stopping.clone()).boxed());
+        }
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
         let home = (groups.clone(), config.region.clone());
         let pipeline = Pipeline::start(home, keys.clone(), (entropy, steps), metrics.audit.clone());

@@ -21,7 +21,7 @@ use tonic::Status;
 use super::beat::{Fit, Rows};
 use super::pull::{Checked, PULL, Pull, STATION_PULL};
 use super::push::Audience;
-use super::sources::preference;
+use super::sources::{UNUSED, preference};
 use super::subscription::{News, Subscription};
 use crate::network::Router;
 use crate::outbox::of_the_cluster;
@@ -29,7 +29,7 @@ use crate::remote::{Peer, decode, encode};
 use crate::types::StoredLogId;
 
 const DEADLINE: Duration = Duration::from_secs(5);
-/// The pause before the next source is tried.
+/// The pause after a failure.
 const RETRY: Duration = Duration::from_secs(1);
 
 /// What a [`MirrorClient`] has received since its start.
@@ -159,6 +159,7 @@ impl MirrorClient {
                         }
                     }
                     received.followed.messages += 1;
+                    self.router.close_unused(UNUSED, |_| true);
                     received.followed.bytes += subscription.bytes - bytes;
                 }
                 () = sleep_until(overdue) => {
@@ -180,8 +181,10 @@ impl MirrorClient {
             {
                 let client = self.clone();
                 calls.push(Box::pin(async move {
-                    let is_registered = client.register(&leader).await.is_some();
-                    client.received().followed.is_registered = is_registered;
+                    match client.register(&leader).await {
+                        Some(()) => client.received().followed.is_registered = true,
+                        None => sleep(RETRY).await,
+                    }
                     None
                 }));
             }

@@ -101,6 +101,12 @@ impl Upstream {
 }
 
 impl Group {
+    /// The station whose sessions and quotas this node mirrors, if it is a port.
+    #[doc(hidden)]
+    pub fn station(&self) -> Station {
+        Station::new(&self.router().presence().site.port.unwrap_or_default())
+    }
+
     /// The read index, from a pull that is sent after this call. None once a replica has taken over.
     pub(crate) async fn pulled_read_index(&self) -> Option<u64> {
         let (number, mut confirmed) = (self.upstream().hurry(), self.upstream().confirmed.subscribe());
@@ -164,10 +170,22 @@ struct Follower {
 /// Runs until it is dropped, or storage fails.
 pub(crate) async fn follow(groups: Groups, group: Group) {
     let (paused, pulls, took, is_port, hold, has_only_own_station) = Default::default();
-    let station = (group.id() == GroupId::Directory).then(|| group.router().station());
+    let station = (group.id() == GroupId::Directory).then(|| group.station());
     let (building, due) = (group.machine().staged_mirror().map(|mirror| Building::new(mirror, None)), Instant::now());
-    let mut follower =
-        Follower { groups, group, building, paused, pulls, took, due, deadline: DEADLINE, is_port, hold, station, has_only_own_station };
+    let mut follower = Follower {
+        groups,
+        group,
+        building,
+        paused,
+        pulls,
+        took,
+        due,
+        deadline: DEADLINE,
+        is_port,
+        hold,
+        station,
+        has_only_own_station,
+    };
     loop {
         match follower.step().await {
             Ok(()) => {}

@@ -39,7 +39,7 @@ const PORTS_TOGETHER: u64 = 32;
 
 /// Connections between a port and the core are closed after this long without a call. A port where somebody is signed in
 /// keeps its own for longer, so that no lane waits for a new one.
-const UNUSED: Duration = Duration::from_secs(10);
+pub(super) const UNUSED: Duration = Duration::from_secs(10);
 const UNUSED_WHILE_STAFFED: Duration = Duration::from_secs(60 * 60);
 
 /// The least round trip of the last stream from each source.
@@ -75,7 +75,8 @@ pub(super) fn preference(port: NodeId, source: NodeId) -> u64 {
 pub(crate) async fn keep_subscribed(groups: Groups, directory: Group) {
     let (followed, streams, distances, failed_at, failures) = Default::default();
     let (paused_until, swept_at) = (Instant::now(), Instant::now());
-    let mut sources = Sources { groups, directory, followed, streams, distances, failed_at, failures, paused_until, swept_at };
+    let mut sources =
+        Sources { groups, directory, followed, streams, distances, failed_at, failures, paused_until, swept_at };
     loop {
         sources.adjust();
         let next = sources.directory.shared().next_beat(LOOK);
@@ -121,7 +122,8 @@ impl Sources {
         self.swept_at = Instant::now();
         let router = self.groups.router();
         if is_port {
-            let is_staffed = self.directory.read(|state| router.station().is_staffed(state.0, router.clock().now()));
+            let (station, now) = (self.directory.station(), router.clock().now());
+            let is_staffed = self.directory.read(|state| station.is_staffed(state.0, now));
             router.close_unused(if is_staffed.unwrap_or(true) { UNUSED_WHILE_STAFFED } else { UNUSED }, |_| true);
         } else {
             let ports = BTreeSet::from_iter(layout.ports.values().map(String::as_str));
@@ -144,7 +146,8 @@ impl Sources {
         let rank = |peer: &Peer| {
             let followed = self.followed.get(&peer.0);
             let is_on_trial = followed.is_some_and(|followed| followed.since.elapsed() < SETTLED);
-            let has_failed = followed.is_none() && self.failed_at.get(&peer.0).is_some_and(|at| at.elapsed() < AVOID_FOR);
+            let has_failed =
+                followed.is_none() && self.failed_at.get(&peer.0).is_some_and(|at| at.elapsed() < AVOID_FOR);
             let distance = distances.get(&peer.0).copied().unwrap_or_else(|| router.round_trip(peer));
             let steps = distance.as_millis() / DISTANCE_STEP_MS;
             (!is_on_trial, has_failed, steps, followed.is_none(), preference(router.me(), peer.0))
@@ -157,7 +160,8 @@ impl Sources {
 
     fn open(&mut self, peer: Peer, audience: Audience) {
         let (source, stop) = (peer.0, CancellationToken::new());
-        let stream = receive(self.groups.clone(), self.directory.shared().heartbeat, peer, audience, self.distances.clone());
+        let stream =
+            receive(self.groups.clone(), self.directory.shared().heartbeat, peer, audience, self.distances.clone());
         let stream = stop.clone().run_until_cancelled_owned(stream);
         self.streams.push(Box::pin(async move {
             let Err(status) = stream.await?;

@@ -240,12 +240,6 @@ impl Router {
         self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The station whose sessions and quotas this node mirrors, if it is a port.
-    #[doc(hidden)]
-    pub fn station(&self) -> model::storage::station::Station {
-        model::storage::station::Station::new(&self.presence().site.port.unwrap_or_default())
-    }
-
     /// The highest feature level that this node knows.
     pub fn level(&self) -> Level {
         self.presence().level.unwrap_or(Level::NEWEST)

@@ -13,6 +13,7 @@ use model::command::people::user::{ChangeUser, SealedPersonal, UserChange};
 use model::identity::ssn;
 use model::identity::ssn::Ssn;
 use node_core::audit::Released;
+use node_core::gate::sign_ins::refresh_activity;
 use node_core::gate::{Admitted, Gate};
 use node_core::records::Records;
 use node_core::rpcs;
@@ -153,7 +154,8 @@ impl UserService {
         };
         let found = self.shards.directory(admitted, read).await?;
         let found = found.filter(|(profile, ..)| reader.viewer().sees_account(profile));
-        let (profile, principal, key) = found.ok_or(ApiError::NoRecord)?;
+        let (mut profile, principal, key) = found.ok_or(ApiError::NoRecord)?;
+        refresh_activity(self.groups.get(GroupId::Directory)?, std::slice::from_mut(&mut profile)).await?;
         let personal = self.records.open_personal(&profile)?;
         let key = key.and_then(|key| key.verifier(self.gate.cluster()));
         let signing_key = key.map(|key| key.to_string()).unwrap_or_default();
@@ -174,13 +176,14 @@ impl UserService {
         let shows = |profile: &Profile| {
             agency.as_ref().is_none_or(|agency| profile.agency == *agency) && reader.viewer().sees_account(profile)
         };
-        let (profiles, next) = self.people.seen_rows(
+        let (mut profiles, next) = self.people.seen_rows(
             admitted,
             (after, size),
             |state, after, limit| state.profiles(after, limit),
             |profile| profile.user.clone(),
             shows,
         )?;
+        refresh_activity(self.groups.get(GroupId::Directory)?, &mut profiles).await?;
         let brief = |profile: &Profile| {
             // A control officer's assignable functions are long, so only the full account shows them.
             let (assign, proposed_assign) = (Vec::new(), Vec::new());

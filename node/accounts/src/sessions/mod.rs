@@ -387,7 +387,7 @@ impl SessionService {
         }
         let directory = self.groups.get(GroupId::Directory)?;
         directory.linearize(admitted.left()?).await?;
-        let rows = directory.read(|state| state.sessions_of(&user))?;
+        let rows = node_core::gate::sign_ins::sessions_of(directory, &user).await?;
         let payload = EventPayload { ..admitted.payload() };
         let sessions = rows.iter().map(|session| row(session, admitted.at)).collect();
         let body = message::ListSessionsResponse { sessions, audit: None };

@@ -1,13 +1,13 @@
 //! The feature level, as an operator reads and raises it. `node_core::cluster::level` carries it from the directory to
 //! all groups.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::GroupId;
+use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::level::Level;
 use model::command::Command;
@@ -19,6 +19,7 @@ use node_core::runtime::error::ApiError;
 use node_core::services::requests::Call;
 use node_core::services::requests::terms::number;
 use proto::v1 as message;
+use raft::error::GroupError;
 use raft::outbox::of_the_cluster;
 
 use crate::cluster::ClusterService;
@@ -49,7 +50,14 @@ impl ClusterService {
         Ok((levels.first().copied().unwrap_or_default(), levels.last().copied().unwrap_or_default()))
     }
 
+    /// Remembers the levels of the ports that answered, and returns what each port last told this node.
+    fn port_levels(&self, survey: &Survey) -> Result<BTreeMap<NodeId, Level>, GroupError> {
+        let told = survey.programs.iter().filter(|(node, _)| is_port(survey, **node));
+        Ok(self.groups.note_port_levels(told.map(|(node, (level, _))| (*node, *level)).collect())?)
+    }
+
     fn programs(&self, survey: &Survey) -> Result<Released<message::UpgradeResponse>, ApiError> {
+        self.port_levels(survey)?;
         let nodes = survey.cluster.nodes.iter().map(|(node, found)| {
             let (level, version) = survey.programs.get(node).map_or((0, ""), |(level, version)| (level.0, version));
             message::NodeProgram {
@@ -79,7 +87,9 @@ impl ClusterService {
             if level <= self.levels()?.0 {
                 return Ok(());
             }
-            if let Some(why) = hindrance(&survey, level).filter(|_| !planted(KnownBug::RaisedWithoutAsking)) {
+            if let Some(why) = hindrance(&survey, &self.port_levels(&survey)?, level)
+                .filter(|_| !planted(KnownBug::RaisedWithoutAsking))
+            {
                 return Err(Refusal::new(RefusalCode::WrongState, why).into());
             }
             // The directory goes first, because the cluster can then finish the upgrade by itself.
@@ -94,12 +104,20 @@ impl ClusterService {
     }
 }
 
-/// Why the cluster must not go to a level now.
-fn hindrance(survey: &Survey, level: Level) -> Option<String> {
+/// Whether a node is a port that no group needs.
+fn is_port(survey: &Survey, node: NodeId) -> bool {
+    survey.cluster.nodes.get(&node).is_some_and(|found| found.site.port.is_some())
+        && survey.cluster.groups.values().all(|members| !members.voters.contains(&node))
+}
+
+/// Why the cluster must not go to a level now. A silent port counts with the level that it last told. If it has gone back
+/// to an older program since, it stops when it hears of the raise.
+fn hindrance(survey: &Survey, ports: &BTreeMap<NodeId, Level>, level: Level) -> Option<String> {
     if let Some((group, _)) = survey.cluster.groups.iter().find(|(_, members)| members.leader.is_none()) {
         return Some(format!("the membership of {group} is currently unknown; try again"));
     }
     survey.cluster.nodes.keys().find_map(|node| match survey.programs.get(node) {
+        None if is_port(survey, *node) && ports.get(node).is_some_and(|known| *known >= level) => None,
         None => Some(format!(
             "node {node} does not answer, so its support for level {level} is unknown; start it, or remove it"
         )),

@@ -23,6 +23,7 @@ use model::command::notices::{Met, TellOwners};
 use model::command::{Command, Outcome};
 use model::records::life::NoticeKind;
 use model::screening::primary::{Priority, priority};
+use model::screening::screen::Hit;
 use model::storage::tables::{RESTORED_ANSWERS, UNJUDGED};
 use node_core::gate::PRIMARY;
 use node_core::gate::cut::Visibility;
@@ -50,7 +51,7 @@ pub(super) const TOGETHER: usize = 64;
 /// The deadline of a call to a group.
 pub(super) const DEADLINE: Duration = Duration::from_secs(3);
 /// The time limit for searching one group for one batch.
-const SEARCH_MAX: Duration = Duration::from_secs(30);
+pub(super) const SEARCH_MAX: Duration = Duration::from_secs(30);
 /// The code of a late hit's event if the officer has lost access since the island's replica was current.
 pub(super) const REVOKED: &str = "revoked";
 
@@ -65,7 +66,7 @@ pub(super) enum Versions {
 /// An answer that is being rescreened.
 pub(super) struct Case {
     pub index: u64,
-    header: EventHeader,
+    pub header: EventHeader,
     pub payload: EventPayload,
     /// Whether it lacked a group.
     partial: bool,
@@ -74,7 +75,7 @@ pub(super) struct Case {
     /// Whether its officer has lost access since.
     pub revoked: bool,
     /// The range of its queries in the batch. None if they are not run again.
-    questions: Option<std::ops::Range<usize>>,
+    pub questions: Option<std::ops::Range<usize>>,
     /// By lookout: the query that would have matched it, and the newest matching version.
     pub late: BTreeMap<RecordId, Missed>,
     /// The travellers whose document has a finding that the lane was not told.
@@ -89,6 +90,16 @@ pub(super) struct Missed {
     priority: Priority,
 }
 
+impl Missed {
+    pub fn of(query: u16, hit: &Hit) -> impl Iterator<Item = Self> {
+        results(std::slice::from_ref(hit)).into_iter().map(move |result| Self {
+            query,
+            result,
+            priority: priority(hit),
+        })
+    }
+}
+
 /// The late hits that an event lists, most severe first and at most [`HITS_MAX`] per query; and the queries that had
 /// more.
 fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>) {
@@ -100,10 +111,24 @@ fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>)
 }
 
 impl Case {
+    /// The replica's applied index in a group that the answer names.
+    pub fn position(&self, group: GroupId) -> Option<u64> {
+        self.payload.as_of.iter().find(|position| position.group == group.to_string()).map(|position| position.applied)
+    }
+
+    /// Keeps the newest version of each lookout.
+    pub fn note(&mut self, missed: Missed) {
+        let known = self.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
+        // An override may clear one traveller of a party and not another.
+        let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
+        if known.result.version < missed.result.version || is_more_severe {
+            *known = missed;
+        }
+    }
+
     /// The replica's applied index in a group: zero if the group had no slot yet, None if the answer lacked the group.
     fn copied(&self, group: GroupId) -> Option<u64> {
-        let position = self.payload.as_of.iter().find(|position| position.group == group.to_string());
-        position.map(|position| position.applied).or((!self.partial).then_some(0))
+        self.position(group).or((!self.partial).then_some(0))
     }
 
     /// The same, but no later than the start of the epoch of `now` if the position is of another log.
@@ -191,6 +216,9 @@ impl IslandService {
         // A failure to load the keys must not make an answer look unreadable.
         self.records.keys().unwrapped()?;
         let routing = self.groups.linearize(DEADLINE).await?;
+        // After the routing, so that a group which that lacks is among them.
+        let removed = self.removed_with_changes().await?;
+        let is_lost = |id| self.groups.is_removed(id) && !removed.contains_key(&id);
         let (mut cases, mut questions, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
         for (index, was_offline) in answers {
             let stored = stored_leaf(audit, index).await?;
@@ -214,9 +242,9 @@ impl IslandService {
                 index,
                 revoked: self.lost_access_since(&header, payload.epoch)?,
                 header,
-                // The change rows of a removed group are gone, so it counts as one that the answer lacked.
+                // A removed group whose changes were not saved counts as one that the answer lacked.
                 partial: self.shards.was_partial(&payload)?
-                    || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(|id| self.groups.is_removed(id))),
+                    || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(is_lost)),
                 is_earlier,
                 payload,
                 questions: range,
@@ -227,6 +255,11 @@ impl IslandService {
         let questions = Arc::new(questions);
         for share in routing.shares() {
             self.judge_in((&routing, share), &mut cases, &questions, versions).await?;
+        }
+        if versions == Versions::SinceTheCopy {
+            for (group, emptied_at) in &removed {
+                self.judge_removed(&routing, (*group, *emptied_at), &mut cases, &questions).await?;
+            }
         }
         let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_documents(case)));
         try_join_all(checks).await?;
@@ -302,12 +335,7 @@ impl IslandService {
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
             for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
-                let known = case.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
-                // An override may clear one traveller of a party and not another.
-                let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
-                if known.result.version < missed.result.version || is_more_severe {
-                    *known = missed;
-                }
+                case.note(missed);
             }
         }
         Ok(())
@@ -352,8 +380,7 @@ impl IslandService {
             let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
             let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
             for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
-                let missed = |result| Missed { query: question, result, priority: priority(hit) };
-                late.extend(results(std::slice::from_ref(hit)).into_iter().map(missed));
+                late.extend(Missed::of(question, hit));
             }
         }
         Ok(late)
@@ -361,7 +388,7 @@ impl IslandService {
 
     /// Whether the version of a lookout that was shown has the content of another. A later approval alone is not a late
     /// hit.
-    fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
+    pub(super) fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.store.watched(id, Some(version));
         // A restored cluster gives the numbers of lost versions to others.
         let one = read(shown)?.filter(|it| !case.is_earlier || it.header.updated.at.0 <= case.header.at_ms);

@@ -4,6 +4,7 @@
 pub(crate) mod delivery;
 pub(crate) mod judge;
 pub(crate) mod late_hits;
+mod removed;
 mod restored;
 
 use std::collections::BTreeSet;

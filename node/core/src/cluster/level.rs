@@ -4,9 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use model::base::ids::GroupId;
 use model::cluster::level::Level;
 use model::command::Command;
+use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
 use raft::storage::Engine;
@@ -16,6 +18,8 @@ use crate::runtime::error::ApiError;
 use crate::runtime::identity::Identity;
 
 const LOOK: Duration = Duration::from_millis(200);
+/// The time between two probes of a port that was not yet upgraded.
+const ASK_PORTS: Duration = Duration::from_secs(60);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 /// Runs until everything is at the highest level that the node supports, or the node stops.
@@ -30,7 +34,38 @@ pub async fn keep(groups: Groups, (mut identity, engine): (Identity, Arc<dyn Eng
             tokio::time::sleep(LOOK).await;
         }
     };
-    stopping.run_until_cancelled(work).await;
+    tokio::select! {
+        _ = stopping.run_until_cancelled(work) => {}
+        () = keep_asking_ports(&groups) => {}
+    }
+}
+
+/// While an upgrade is under way, a core node learns which ports have the new program. They need not answer at the raise.
+async fn keep_asking_ports(groups: &Groups) {
+    while groups.router().presence().site.port.is_none() {
+        groups.pause(ASK_PORTS).await;
+        if let Err(error) = ask_ports(groups).await {
+            tracing::warn!(%error, "the feature levels of the ports were not noted");
+        }
+    }
+    std::future::pending().await
+}
+
+async fn ask_ports(groups: &Groups) -> Result<(), GroupError> {
+    let (router, members, known) = (groups.router(), groups.members()?, groups.port_levels()?);
+    let mut asked = Vec::new();
+    for info in groups.get(GroupId::Directory)?.read(|state| state.nodes())? {
+        let is_behind = !info.port.is_empty() && known.get(&info.node).is_none_or(|level| *level < router.level());
+        if let Some(address) = members.get(&info.node).filter(|_| is_behind) {
+            asked.push(async move {
+                let said = router.describe(address, DEADLINE).await.ok()?;
+                (said.node == info.node.0 && router.is_of_this_cluster(&said))
+                    .then(|| (info.node, Level::told(said.level)))
+            });
+        }
+    }
+    let told = join_all(asked).await.into_iter().flatten().collect();
+    Ok(groups.note_port_levels(told).map(drop)?)
 }
 
 /// The lowest level that a group was found at.

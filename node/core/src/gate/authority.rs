@@ -28,6 +28,7 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::metrics::Registry;
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 use super::alone::OfflineSessions;
 use super::known::{Callers, Known, Unknown};
@@ -35,6 +36,7 @@ use super::need::Need;
 use super::remedy::{Attempt, not_approved};
 use super::second::{Second, SecondLooks};
 use super::seen::Seen;
+use super::sessions::Sessions;
 use crate::runtime::error::ApiError;
 
 /// A staler directory replica makes no decisions, because it may have missed revocations.
@@ -105,6 +107,7 @@ pub struct Authority {
     built_in: Arc<Bundle>,
     in_force: Mutex<InForce>,
     seen: Seen,
+    sessions: Sessions,
     alone: OfflineSessions,
     metrics: AccessMetrics,
 }
@@ -120,6 +123,7 @@ impl Authority {
         let built_in = library.built_in()?;
         let in_force = Mutex::new(InForce { powers: None, version: 0, bundle: Some(built_in.clone()) });
         Ok(Self {
+            sessions: Sessions::new(directory.clone()),
             directory,
             callers: Callers::default(),
             library,
@@ -423,7 +427,12 @@ impl Authority {
         })
     }
 
-    /// The session of a handle. One that this replica lacks may have just begun on another node.
+    /// Keeps a port's copies of other stations' sessions current, until the node stops.
+    pub async fn keep_guests(self: Arc<Self>, stopping: CancellationToken) {
+        stopping.run_until_cancelled(self.sessions.keep_guests()).await;
+    }
+
+    /// The caller's session with this handle.
     async fn session(
         &self,
         caller: &Caller,
@@ -431,15 +440,13 @@ impl Authority {
         (on_island, left): (bool, Duration),
     ) -> Result<Session, ApiError> {
         let digest = digest_of(handle.ok_or(ApiError::NoSession)?);
-        let mut found = self.directory.read(|state| state.session(&digest))?;
-        if on_island {
-            found = self.alone.session(&digest, found);
+        let found = if on_island {
+            self.alone.session(&digest, self.sessions.find_offline(&digest)?)
         } else if self.alone.was_ended(&digest) {
-            found = None;
-        } else if found.is_none() {
-            Box::pin(self.directory.linearize(left)).await?;
-            found = self.directory.read(|state| state.session(&digest))?;
-        }
+            None
+        } else {
+            self.sessions.find(&digest, left).await?
+        };
         // Another user's session is treated as absent.
         let own = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
         own.ok_or(ApiError::NoSession)

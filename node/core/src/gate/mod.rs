@@ -12,10 +12,13 @@ mod denials;
 mod known;
 mod need;
 mod permits;
+mod port_quotas;
 mod portal;
 pub mod remedy;
 mod second;
 mod seen;
+mod sessions;
+pub mod sign_ins;
 mod spending;
 mod status_refusals;
 

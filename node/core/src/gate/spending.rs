@@ -35,6 +35,8 @@ use tokio_util::sync::CancellationToken;
 use super::Admitted;
 use super::admission::{lock, nanos};
 use super::authority::Proof;
+use super::port_quotas::PortQuotas;
+use super::sign_ins::is_partial;
 use crate::runtime::cached::Cached;
 use crate::runtime::error::{ApiError, BUSY};
 
@@ -53,6 +55,8 @@ const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
 /// Holders in the cache. Beyond this, all are reloaded, as they soon would be anyway.
 const KNOWN_MAX: usize = 1_024;
+/// How long a lane at a port waits for the quota of a user of another station.
+const GUEST_WAIT: Duration = Duration::from_secs(1);
 /// Large pages leave one part in this many of a quota for other work.
 const RESERVED_SHARE: u32 = 5;
 
@@ -102,6 +106,7 @@ struct Inner {
     queue: mpsc::Sender<Waiting>,
     told: Mutex<BTreeMap<(Holder, Way), UnreportedUsage>>,
     known: Mutex<Known>,
+    at_port: PortQuotas,
     budgets: Cached<Budgets>,
     agencies: Mutex<BTreeMap<AgencyId, (Instant, u32)>>,
     /// Paces holders who may continue over their quota.
@@ -182,6 +187,7 @@ impl Spending {
     pub fn new(directory: Group, times: u32, metrics: SpendingMetrics) -> (Self, mpsc::Receiver<Waiting>) {
         let (queue, waiting) = mpsc::channel(SHOWN_QUEUE_MAX);
         let inner = Inner {
+            at_port: PortQuotas::new(directory.clone()),
             directory,
             times,
             began: Instant::now(),
@@ -194,6 +200,26 @@ impl Spending {
             metrics,
         };
         (Self(Arc::new(inner)), waiting)
+    }
+
+    /// At a port, fetches the caller's quotas that it does not mirror. Call it before anything that reads them.
+    pub async fn load(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        if admitted.on_island || !is_partial(&self.0.directory) {
+            return Ok(());
+        }
+        Box::pin(self.load_at_port(admitted)).await
+    }
+
+    async fn load_at_port(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        let Some(Charged { holder, way, agency, .. }) = Charged::of(admitted) else { return Ok(()) };
+        let (mut holders, left) = (vec![holder], admitted.left()?);
+        holders.extend((way == Way::Desk).then(|| Holder::Agency(agency.id.clone())));
+        let within = if way == Way::Lane { GUEST_WAIT.min(left / 3) } else { left };
+        match self.0.at_port.load(holders, way, within).await {
+            // Its hits are shown in minimal form.
+            Err(_) if way == Way::Lane => Ok(()),
+            loaded => Ok(loaded?),
+        }
     }
 
     /// Refuses a caller whose quota is spent before searching, since even the existence of a match is a disclosure.
@@ -240,6 +266,7 @@ impl Spending {
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
         admitted: &Admitted,
     ) -> Result<(), ApiError> {
+        self.load(admitted).await?;
         let (now, left) = (admitted.at, admitted.left()?);
         let stands = self.stands(charged, now)?;
         let news = stands.news(marks.iter().copied(), now);
@@ -286,7 +313,13 @@ impl Spending {
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
         now: UnixMillis,
     ) -> Result<BTreeSet<Mark>, ApiError> {
-        let stands = self.stands(charged, now)?;
+        let stands = match self.stands(charged, now) {
+            // A port that could not load the quota must not stop the lane.
+            Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
+                return Ok(marks.clone());
+            }
+            stands => stands?,
+        };
         // Include those that would not be counted, or they would always be shown in full.
         let mut new: Vec<Mark> = marks.iter().copied().filter(|mark| !stands.shown.has(*mark, now)).collect();
         if new.is_empty() {
@@ -374,6 +407,10 @@ impl Spending {
 
     /// What a holder was shown, and how many records that is.
     fn shown_to(&self, key: (Holder, Way), now: UnixMillis) -> Result<(Arc<Shown>, u32), ApiError> {
+        if is_partial(&self.0.directory) {
+            let shown = self.0.at_port.read(&key)?;
+            return Ok((shown.clone(), shown.count(now)));
+        }
         if let Some((_, shown, count)) = lock(&self.0.known).get(&key).filter(|(at, ..)| at.elapsed() < LOOK_AGAIN) {
             return Ok((shown.clone(), *count));
         }
@@ -471,6 +508,7 @@ impl Spending {
                 );
             }
             lock(&self.0.known).remove(&key);
+            self.0.at_port.outdate(&key);
             if let Some(own) = lately.get_mut(&key) {
                 own.ahead = own.ahead.saturating_sub(many);
                 (own.counted, own.at) = (counted.own, now);

@@ -10,9 +10,10 @@ use model::access::governance::{Control, UserNotice};
 use model::access::people::{Credential, Party, Profile, Role};
 use model::access::proposal::Bundle;
 use model::audit::event::EventKind;
-use model::base::ids::{RecordId, UserId};
+use model::base::ids::{GroupId, RecordId, UserId};
 use model::base::time::UnixMillis;
 use model::storage::tables::PROPOSALS;
+use node_core::gate::sign_ins::{refresh_activity, sessions_of};
 use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -43,6 +44,7 @@ struct Account {
     facts: Facts,
     roles: Vec<Role>,
     credential: Option<Credential>,
+    /// Set after the read, because a port must ask a replica.
     has_session: bool,
     has_signing_key: bool,
     /// An open proposal of a signing key.
@@ -75,7 +77,7 @@ impl Account {
             facts,
             roles,
             credential: state.credential(user)?,
-            has_session: !state.sessions_of(user)?.is_empty(),
+            has_session: false,
             has_signing_key: state.signing_key(user)?.is_some(),
             must_sign: state.signatures()?.is_some(),
             now,
@@ -157,7 +159,10 @@ impl UserService {
         };
         let reader = self.people.reader(OF_ANOTHER, admitted).await?;
         let found = self.shards.directory(admitted, |state| Account::read(state, &name, admitted.at)).await?;
-        let account = found.filter(|it| reader.viewer().sees_account(&it.profile)).ok_or(ApiError::NoRecord)?;
+        let mut account = found.filter(|it| reader.viewer().sees_account(&it.profile)).ok_or(ApiError::NoRecord)?;
+        let directory = self.groups.get(GroupId::Directory)?;
+        account.has_session = !sessions_of(directory, &name).await?.is_empty();
+        refresh_activity(directory, std::slice::from_mut(&mut account.profile)).await?;
         let result = audit_reference(Party::User(name).object(), account.profile.version);
         self.people.release_powers(call, admitted, account.readiness(), vec![result]).await
     }

@@ -9,6 +9,7 @@ mod pace;
 mod parts;
 mod prepare;
 mod removal;
+pub mod removed_changes;
 mod replicas;
 mod split;
 

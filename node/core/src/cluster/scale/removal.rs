@@ -7,6 +7,7 @@ use model::base::codec;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::GroupId;
 use model::base::known_bugs::injected;
+use model::cluster::level::Level;
 use model::command::Command;
 use model::command::growth::{CarryLedger, RemoveGroup};
 use model::records::retention::Tally;
@@ -20,12 +21,11 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::mover::{DEADLINE, propose};
+use super::removed_changes::{self, HEIR};
 use crate::cluster::placement::Survey;
 use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
-/// The group that lists the imports, and takes over the ledgers of removed groups.
-const HEIR: GroupId = GroupId::Records(0);
 /// The ledger bytes of one command, unless a single entry has more.
 const CARRIED_BYTES: usize = 256 * 1024;
 
@@ -104,15 +104,32 @@ pub async fn remove_group(
     if unread_notices > 0 && !discards_notices {
         return refuse(id, &format!("it has {unread_notices} unread notices; wait, or pass --discard-notices"));
     }
-    if routing.share(id).is_some() {
+    let heir = groups.get(HEIR)?;
+    if routing.share(id).is_some() && heir.machine().level() < Level::NATIONAL {
         refuse_islands(groups, id).await?;
+    } else if routing.share(id).is_some() {
+        refuse_silent_cores(groups, id).await?;
+        // After the slots have left, so that a port whose directory is this new has heard of the group.
+        let emptied_at = directory.linearize(DEADLINE).await?;
+        if !removed_changes::carry(group, heir, emptied_at, end).await? {
+            return refuse(id, "a part of its lookout changes is saved so far; run this again");
+        }
     }
-    carry_ledger(group, groups.get(HEIR)?, end).await?;
+    carry_ledger(group, heir, end).await?;
     let follows = scale.order.map(|order| order.id);
     propose(directory, Command::RemoveGroup(RemoveGroup { group: id, follows, tallies })).await
 }
 
-/// An island's answers are rescreened against the lookout changes that each group has logged.
+/// Ports need not answer: they delete the group when they return.
+async fn refuse_silent_cores(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
+    let Survey { cluster, .. } = Survey::of(groups, &Vec::from_iter(groups.members()?), DEADLINE).await?;
+    match cluster.nodes.iter().find(|(_, found)| !found.alive && found.site.port.is_none()) {
+        Some((node, _)) => refuse(id, &format!("node {node} is unreachable")),
+        None => Ok(()),
+    }
+}
+
+/// Below feature level 14 the group's lookout changes go with it, and an island's answers are rescreened against them.
 async fn refuse_islands(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
     let members = Vec::from_iter(groups.members()?);
     let survey = Survey::of(groups, &members, DEADLINE).await?;

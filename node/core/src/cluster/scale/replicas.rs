@@ -10,6 +10,7 @@ use model::base::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
+use raft::routing::Share;
 use search::{Compartments, Place, Tables, Vocabularies};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -123,8 +124,11 @@ impl Starter {
         let work = async {
             loop {
                 let powers = progress.borrow_and_update().powers;
-                if let Err(error) = self.start_added(&directory).await {
+                let is_done = self.start_added(&directory).await.unwrap_or_else(|error| {
                     tracing::error!(%error, "starting or deleting a group failed and will be retried");
+                    false
+                });
+                if !is_done {
                     tokio::time::sleep(PAUSE).await;
                 } else if progress.wait_for(|progress| progress.powers != powers).await.is_err() {
                     return;
@@ -155,7 +159,15 @@ impl Starter {
         }
     }
 
-    async fn start_added(&mut self, directory: &Group) -> Result<(), NodeError> {
+    /// Whether a removed group's mirror still answers for slots. A port that was away then goes on as an island, with
+    /// complete answers, until it has them from the groups that took them.
+    fn still_answers(&self, id: GroupId) -> bool {
+        let has_slots = |share: &Share| share.group().is_mirror() && !share.slots().is_empty();
+        self.groups.routing().is_ok_and(|routing| routing.share(id).is_some_and(has_slots))
+    }
+
+    /// Returns false if a removal must wait.
+    async fn start_added(&mut self, directory: &Group) -> Result<bool, NodeError> {
         let unread = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
         for (id, founders) in directory.read(|state| state.added()).map_err(unread)? {
             if self.groups.get(id).is_err() {
@@ -172,9 +184,14 @@ impl Starter {
                 Groups::found(group, &founders).await.map_err(NodeError::Groups)?;
             }
         }
+        let mut is_done = true;
         for id in directory.read(|state| state.removed_groups()).map_err(unread)? {
-            self.remove(directory, id).await?;
+            if self.still_answers(id) {
+                is_done = false;
+            } else {
+                self.remove(directory, id).await?;
+            }
         }
-        Ok(())
+        Ok(is_done)
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::base::ids::RecordId;
+use model::command::carry_changes::LookoutChange;
 use model::records::feed::Change;
 use model::records::record::RecordState;
 use model::screening::screen::Hit;
@@ -77,5 +78,36 @@ impl Replica {
             }
         }
         Ok((met, applied))
+    }
+
+    /// Each query's hits among the versions that these entries of a removed group made, wherever they are now.
+    pub fn met_among(
+        &self,
+        routing: &Routing,
+        questions: &[ScreeningQuery],
+        changes: &[LookoutChange],
+        until: Instant,
+    ) -> Result<Vec<Vec<Lasted>>, ApiError> {
+        let mut met: Vec<Vec<Lasted>> = Vec::from_iter(questions.iter().map(|_| Vec::new()));
+        let mut changes = changes.iter().peekable();
+        while changes.peek().is_some() {
+            // A judge takes one version of a record at a time.
+            let (mut made_at, mut records) = (BTreeMap::<RecordId, u64>::new(), BTreeMap::new());
+            while let Some(&(index, id, version)) =
+                changes.next_if(|(_, id, _)| made_at.len() < AT_A_TIME && !made_at.contains_key(id))
+            {
+                let record = routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, id, version))?;
+                records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (id, it)));
+                made_at.insert(id, index);
+            }
+            let ids: Vec<RecordId> = records.keys().copied().collect();
+            let then = Then::of(records);
+            for (question, met) in questions.iter().zip(&mut met) {
+                let hits = self.0.judge.hits(&then, question, until, Vec::new(), &ids)??;
+                let lasted = |hit: Hit| Some(Lasted { from: *made_at.get(&hit.id)?, hit, until: None });
+                met.extend(hits.into_iter().filter_map(lasted));
+            }
+        }
+        Ok(met)
     }
 }

@@ -95,6 +95,7 @@ impl RecordReader {
         page_token: &str,
     ) -> Result<(Vec<Visible<StoredRecord>>, String), ApiError> {
         let after = self.page_position(page_token)?;
+        self.requests.spending.load(admitted).await?;
         let size = self.requests.spending.page_size(admitted, walk.size)?;
         let parked = admitted.park();
         self.store.catch_up(None, admitted.left()?).await?;

@@ -125,6 +125,7 @@ impl Requests {
         let checks = async {
             self.authorise(call, admitted).await?;
             self.admission.within_agency_rate(call.need, admitted)?;
+            self.spending.load(admitted).await?;
             self.spending.before(admitted)
         };
         match timeout_at(deadline, checks).await.unwrap_or(Err(ApiError::Deadline)) {

@@ -1,0 +1,77 @@
+//! Saves a group's lookout changes in `records-0` before the group is removed, so that the answers of a port that is
+//! offline can still be screened again (decision 121). From feature level 14.
+
+use std::collections::BTreeMap;
+
+use model::base::ids::{GroupId, RecordId};
+use model::command::carry_changes::{CARRIED_CHANGES_MAX, CarryChanges, LookoutChange};
+use model::command::later::Later;
+use model::storage::tables::{LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES, REMOVED_AT, REMOVED_CHANGES};
+use raft::group::Group;
+use raft::machine::State;
+use raft::storage;
+use tokio::time::Instant;
+
+use super::mover::{DEADLINE, propose};
+use crate::runtime::error::ApiError;
+use crate::runtime::queries::queries;
+
+/// The group that lists the imports, and takes over what must outlive a removed group.
+pub const HEIR: GroupId = GroupId::Records(0);
+/// Entries with many changes that one query reads.
+const LISTS_MAX: usize = 16;
+const LAST_ID: RecordId = RecordId([u8::MAX; 16]);
+
+queries! {
+    /// All changes of a group's next entries, in order.
+    heavy RemovalChanges { after: u64 } -> Vec<LookoutChange> = |state, _| changes_after(state, *after);
+    /// The last entry of which a change was saved.
+    light RemovalSaved { from: GroupId } -> Option<u64>
+        = |state, _| Ok(REMOVED_CHANGES.under(state.0, &(*from,)).reversed().keys(1, |key| key.1)?.pop());
+    /// The groups whose changes were saved, each with an index of the directory at which it was empty.
+    light RemovedWithChanges {} -> BTreeMap<GroupId, u64>
+        = |state, _| Ok(REMOVED_AT.scan(state.0).rows(usize::MAX, |group, at| (group, at))?.into_iter().collect());
+    /// The next saved changes after an entry, or after one lookout of it.
+    heavy RemovedChanges { from: GroupId, index: u64, id: Option<RecordId> } -> Vec<LookoutChange> = |state, _| {
+        let rows = REMOVED_CHANGES.under(state.0, &(*from,)).after(Some((*from, *index, id.unwrap_or(LAST_ID))));
+        rows.rows(CARRIED_CHANGES_MAX, |(_, index, id), version| (index, id, version))
+    };
+}
+
+fn changes_after(state: State<'_>, after: u64) -> storage::Result<Vec<LookoutChange>> {
+    let singles = LOOKOUT_CHANGES.scan(state.0).after(Some((after, LAST_ID))).keys(CARRIED_CHANGES_MAX, |key| key.0)?;
+    let lists = LOOKOUT_CHANGE_LISTS.scan(state.0).after(Some(after)).keys(LISTS_MAX, |index| index)?;
+    let cuts = [singles.get(CARRIED_CHANGES_MAX - 1), lists.get(LISTS_MAX - 1)];
+    let Some(upto) = cuts.into_iter().flatten().min().or(singles.last().max(lists.last())) else {
+        return Ok(Vec::new());
+    };
+    let mut changes = Vec::new();
+    for (id, versions) in state.lookout_changes(after, *upto)? {
+        changes.extend(versions.into_iter().map(|(index, version)| (index, id, version)));
+    }
+    changes.sort_unstable();
+    Ok(changes)
+}
+
+/// Returns false if the time ran out. Another call continues.
+pub(super) async fn carry(group: &Group, heir: &Group, emptied_at: u64, end: Instant) -> Result<bool, ApiError> {
+    let from = group.id();
+    let save =
+        |changes| propose(heir, Later::CarryChanges(Box::new(CarryChanges { from, emptied_at, changes })).into());
+    heir.linearize(DEADLINE).await?;
+    // An earlier call may have stopped within that entry.
+    let mut after = heir.query(&RemovalSaved { from }).await?.unwrap_or(0).saturating_sub(1);
+    loop {
+        let changes = group.query(&RemovalChanges { after }).await?;
+        let Some((last, ..)) = changes.last() else { break };
+        after = *last;
+        for part in changes.chunks(CARRIED_CHANGES_MAX) {
+            save(part.to_vec()).await?;
+        }
+        if Instant::now() >= end {
+            return Ok(false);
+        }
+    }
+    // A group without any change counts as saved too.
+    save(Vec::new()).await.map(|()| true)
+}

@@ -1,0 +1,153 @@
+//! Finds a request's session. A port mirrors those of its own station. Any other session that is used there is a *guest*:
+//! the port asks a replica for it, and keeps its copy current while it is in use, so that it goes on if the link fails.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use model::access::session::{IDLE_MAX_MS, Session};
+use model::audit::merkle::Hash;
+use model::base::known_bugs::injected;
+use model::base::limits::{ISLAND_SESSIONS_MAX, SEEN_MAX};
+use model::storage::station::Station;
+use raft::error::GroupError;
+use raft::group::Group;
+use tokio::time::{Instant, timeout};
+
+use super::admission::lock;
+use super::sign_ins::{DirectorySessions, is_partial};
+
+/// An island may have missed the end of a guest by this much more than that of its own sessions.
+const REFRESH: Duration = Duration::from_millis(250);
+/// A guest that is not used here for this long is forgotten.
+const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
+/// If the link has just failed, the caller does better to try again: the port is then an island.
+const FETCH_MAX: Duration = Duration::from_secs(2);
+
+struct Guest {
+    session: Session,
+    /// The copy is at least as new as this entry of the directory.
+    index: u64,
+    used: Instant,
+}
+
+pub(super) struct Sessions {
+    directory: Group,
+    station: Station,
+    guests: Mutex<BTreeMap<Hash, Guest>>,
+}
+
+impl Sessions {
+    pub fn new(directory: Group) -> Self {
+        Self { station: directory.station(), directory, guests: Mutex::default() }
+    }
+
+    fn applied(&self) -> u64 {
+        self.directory.machine().progress_now().applied
+    }
+
+    /// The session in this node's copy of the directory.
+    fn stored(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
+        if !is_partial(&self.directory) {
+            match self.directory.read(|state| state.session(handle)) {
+                // The level was raised just now.
+                Err(GroupError::NoReplica { .. }) => {}
+                found => return found,
+            }
+        }
+        let found = self.directory.read(|state| self.station.session(state.0, handle))?;
+        if found.is_some() {
+            lock(&self.guests).remove(handle);
+        }
+        Ok(found)
+    }
+
+    /// A guest's copy and its index. This counts as a use.
+    fn guest(&self, handle: &Hash) -> Option<(Session, u64)> {
+        let mut guests = lock(&self.guests);
+        let guest = guests.get_mut(handle).filter(|guest| guest.used.elapsed() < UNUSED)?;
+        guest.used = Instant::now();
+        Some((guest.session.clone(), guest.index))
+    }
+
+    /// What this node last knew of a session.
+    pub fn find_offline(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
+        let guest = || self.guest(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
+        Ok(self.stored(handle)?.or_else(guest))
+    }
+
+    /// A session, no older than this node's copy of the directory.
+    pub async fn find(&self, handle: &Hash, left: Duration) -> Result<Option<Session>, GroupError> {
+        match self.stored(handle)? {
+            Some(session) => Ok(Some(session)),
+            None => Box::pin(self.find_elsewhere(handle, left)).await,
+        }
+    }
+
+    async fn find_elsewhere(&self, handle: &Hash, left: Duration) -> Result<Option<Session>, GroupError> {
+        let end = Instant::now() + left;
+        match self.guest(handle).filter(|_| is_partial(&self.directory)) {
+            Some((session, index)) if index >= self.applied() || injected("guest-session-never-ends") => {
+                return Ok(Some(session));
+            }
+            Some(_) => {}
+            None => {
+                // It may have just begun on another node. Its account must then be here too.
+                self.directory.linearize(left).await?;
+                let found = self.stored(handle)?;
+                if found.is_some() || !is_partial(&self.directory) {
+                    return Ok(found);
+                }
+            }
+        }
+        let fetched =
+            timeout(FETCH_MAX.min(end.saturating_duration_since(Instant::now())), self.fetch(vec![*handle])).await;
+        let late = |_| GroupError::Unavailable { group: self.directory.id(), reason: "no replica answered".into() };
+        Ok(fetched.map_err(late)??.pop().flatten())
+    }
+
+    /// Asks a replica, and keeps or forgets the guests accordingly.
+    async fn fetch(&self, handles: Vec<Hash>) -> Result<Vec<Option<Session>>, GroupError> {
+        let (index, query) = (self.applied(), DirectorySessions { handles });
+        let found = self.directory.query(&query).await?;
+        let mut guests = lock(&self.guests);
+        for (handle, session) in query.handles.iter().zip(found.iter().cloned()) {
+            let known = guests.get(handle).map(|guest| (guest.index, guest.used));
+            match (session, known) {
+                (None, _) => drop(guests.remove(handle)),
+                (Some(_), Some((newer, _))) if newer > index => {}
+                (Some(session), Some((_, used))) => drop(guests.insert(*handle, Guest { session, index, used })),
+                (Some(session), None) if guests.len() < ISLAND_SESSIONS_MAX => {
+                    guests.insert(*handle, Guest { session, index, used: Instant::now() });
+                }
+                // It is asked for at each request, and ends here with the link.
+                (Some(_), None) => {}
+            }
+        }
+        Ok(found)
+    }
+
+    /// Keeps the guests as current as the mirror, until it is dropped. It sends nothing while there are none.
+    pub async fn keep_guests(&self) {
+        loop {
+            self.directory.pause(REFRESH).await;
+            let outdated = self.outdated_guests();
+            for handles in outdated.chunks(SEEN_MAX) {
+                if let Err(error) = self.fetch(handles.to_vec()).await {
+                    tracing::debug!(%error, "the sessions of other stations were not refreshed");
+                    break;
+                }
+            }
+        }
+    }
+
+    fn outdated_guests(&self) -> Vec<Hash> {
+        let mut guests = lock(&self.guests);
+        if guests.is_empty() || injected("guest-session-never-ends") {
+            return Vec::new();
+        }
+        let (is_partial, applied) = (is_partial(&self.directory), self.applied());
+        guests.retain(|_, guest| is_partial && guest.used.elapsed() < UNUSED);
+        guests.iter().filter(|(_, guest)| guest.index < applied).map(|(handle, _)| *handle).collect()
+    }
+}

@@ -44,7 +44,7 @@ use node_core::records::notices::Notices;
 use node_core::records::sharded::ShardedStore;
 use node_core::runtime::env::{BoxFuture, Env};
 use node_core::runtime::node_error::NodeError;
-use node_core::runtime::topology::{of_the_node, site};
+use node_core::runtime::topology::{NO_PORT, of_the_node, site};
 use node_core::runtime::vault::Vault;
 use node_core::services::Parts;
 use node_core::services::monitoring::Metrics;
@@ -191,7 +191,7 @@ impl Node {
             }
         };
         tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
-        if let Some(authority) = authority.clone().filter(|_| !config.port.is_empty()) {
+        if let Some(authority) = authority.clone().filter(|_| config.port != NO_PORT || !env.spools.is_empty()) {
             tasks.spawn(authority.keep_guests(stopping.clone()).boxed());
         }
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());

@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::runtime::error::ApiError;
 use crate::runtime::identity::Identity;
+use crate::runtime::topology::NO_PORT;
 
 const LOOK: Duration = Duration::from_millis(200);
 /// The time between two probes of a port that was not yet upgraded.
@@ -55,7 +56,7 @@ async fn ask_ports(groups: &Groups) -> Result<(), GroupError> {
     let (router, members, known) = (groups.router(), groups.members()?, groups.port_levels()?);
     let mut asked = Vec::new();
     for info in groups.get(GroupId::Directory)?.read(|state| state.nodes())? {
-        let is_behind = !info.port.is_empty() && known.get(&info.node).is_none_or(|level| *level < router.level());
+        let is_behind = info.port != NO_PORT && known.get(&info.node).is_none_or(|level| *level < router.level());
         if let Some(address) = members.get(&info.node).filter(|_| is_behind) {
             asked.push(async move {
                 let said = router.describe(address, DEADLINE).await.ok()?;

@@ -23,6 +23,7 @@ const QUERIES: &[&[Handler]] = &[
     node_core::cluster::scale::REMOVAL_QUERIES,
     node_core::cluster::scale::removed_changes::QUERIES,
     node_core::gate::sign_ins::QUERIES,
+    node_core::records::lane_lists::QUERIES,
     node_core::records::lane_queries::QUERIES,
     node_core::backup::recovery::QUERIES,
     node_core::backup::shards::QUERIES,

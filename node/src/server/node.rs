@@ -48,6 +48,8 @@ use node_core::runtime::topology::{NO_PORT, of_the_node, site};
 use node_core::runtime::vault::Vault;
 use node_core::services::Parts;
 use node_core::services::monitoring::Metrics;
+use node_core::services::pointers::Pointers;
+use node_core::services::pointers::keeper::PointerKeeper;
 use node_core::services::shards::health::Health;
 
 /// How long calls under way may take when the node stops.
@@ -179,6 +181,13 @@ impl Node {
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
         tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
+        let pointers = PointerKeeper {
+            pointers: Pointers::new(groups.clone(), records.clone()),
+            work: env.work,
+            above_groups: options.groups_without_pointers,
+            missing_groups: metrics.without_pointers.clone(),
+        };
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(pointers.keep()).boxed());
         let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
         tasks.spawn(entries.clone().keep_expiring(stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));

@@ -8,6 +8,7 @@ use model::access::id_token::TokenVerifier;
 use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
+use node_core::services::pointers::keeper::GROUPS_WITHOUT_POINTERS;
 
 /// A balance waits for stable membership at most this long, unless [`Options::balance_after`] says otherwise.
 const BALANCE_AFTER_MAX: Duration = Duration::from_secs(60);
@@ -44,6 +45,9 @@ pub struct Options {
     pub split_above: u64,
     /// The most bytes of recent changes that a core node keeps on disk per group, for mirrors that were away.
     pub journal_bytes: u64,
+    /// For tests: the most records groups with which a cluster starts no pointers.
+    #[doc(hidden)]
+    pub groups_without_pointers: usize,
 }
 
 impl Options {
@@ -67,6 +71,7 @@ impl Default for Options {
             balance_after: None,
             split_above: 64 << 30,
             journal_bytes: 256 << 20,
+            groups_without_pointers: GROUPS_WITHOUT_POINTERS,
         }
     }
 }

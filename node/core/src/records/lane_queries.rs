@@ -44,7 +44,7 @@ pub(crate) fn documents_in(state: State<'_>, number: Token) -> Result<Vec<Stored
 }
 
 queries! {
-    /// All that an inspection needs from one group.
+    /// The documents with some numbers. Below feature level 14 also a party's history rows.
     light PartyRows { histories: Vec<Vec<Token>>, numbers: Vec<Token> } -> (Vec<Recent>, ByNumber) = |state, slots| {
         let (mut recent, mut documents) = (Vec::new(), ByNumber::new());
         for tokens in histories {

@@ -4,6 +4,7 @@ pub mod batches;
 pub mod changes;
 pub mod deadlines;
 pub mod entries;
+pub mod lane_lists;
 pub mod lane_queries;
 pub mod marks;
 pub mod near;

@@ -11,6 +11,7 @@ pub mod offline;
 pub mod overrides;
 pub mod partners;
 mod parts;
+pub mod pointers;
 pub mod primary;
 pub mod reading;
 pub mod reference;

@@ -19,6 +19,7 @@ use crate::services::offline::OfflineDecisions;
 use crate::services::overrides::OverrideService;
 use crate::services::partners::consult::Consultations;
 use crate::services::partners::link::PartnerLinks;
+use crate::services::pointers::Pointers;
 use crate::services::primary::PrimaryService;
 use crate::services::primary::dispose::Dispositions;
 use crate::services::primary::inspect::Inspector;
@@ -242,6 +243,7 @@ impl Core {
             pending: pending.clone(),
             advice: Arc::default(),
             parties: Arc::default(),
+            pointers: Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone())),
         });
         let dispositions = Arc::new(Dispositions {
             gate: parts.gate.clone(),

@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::audit::event::EventKind;
+use model::cluster::level::Level;
 use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::later::Later;
 use model::command::retention::account::{PurgeAccounts, expired};
 use model::command::retention::order::Finished;
 use model::command::retention::progress::{ClosePurge, EnterPass};
+use model::records::record::Dataset;
 use model::records::retention::{Class, Purge};
+use model::storage::pointers::DATASETS;
 use model::storage::purges::{Pass, PurgeProgress, Track};
 use model::storage::tables::{PROFILES, PURGE_PROGRESS};
 
@@ -23,6 +26,8 @@ const ACCOUNTS: usize = 32;
 queries! {
     light GroupPurgeProgress { track: Track } -> Option<PurgeProgress> = |state, _|
         PURGE_PROGRESS.get(state.0, &track.number());
+    heavy HasPointersToRemove { datasets: Vec<Dataset>, generation: u32 } -> bool = |state, slots|
+        state.has_pointers_to_remove(datasets, (*slots, *generation));
 }
 
 impl RetentionWorker {
@@ -48,9 +53,23 @@ impl RetentionWorker {
         // Even a stopped purge leaves no orphans. Manifests have no attachments or links.
         let is_first = stage.pass == Pass::Records;
         stage.pass = if is_first && track == Track::Ordered { Pass::Dependents } else { Pass::Closed };
+        if stage.pass == Pass::Closed && self.has_pointers_to_remove(track).await? {
+            return Ok(POLL);
+        }
         propose(&self.directory, Later::EnterPass(EnterPass { purge: number, stage }).into()).await?;
         tracing::info!(event = "retention", purge = number, pass = %stage.pass, "a purge has entered its next pass");
         Ok(Duration::ZERO)
+    }
+
+    /// Whether a pointer to a purged record may remain. It must be gone before the groups rewrite their files.
+    async fn has_pointers_to_remove(&self, track: Track) -> Result<bool> {
+        if self.level() < Level::NATIONAL {
+            return Ok(false);
+        }
+        let Some(generation) = self.directory.read(|state| state.pointer_generation())? else { return Ok(true) };
+        let datasets = if track == Track::Ordered { DATASETS.to_vec() } else { vec![Dataset::Apis] };
+        let (routing, query) = (self.groups.linearize(DEADLINE).await?, HasPointersToRemove { datasets, generation });
+        Ok(routing.query_all(&query).await?.contains(&true))
     }
 
     /// Purges the accounts, sends every records group the command that ends the purge there, and issues the certificate.

@@ -1,6 +1,6 @@
 //! The status of a document that a traveller presents.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use access::Object;
@@ -36,8 +36,26 @@ struct Held {
 /// Whether the caller may be told of an enhanced document.
 type Opens<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
 
-/// The documents that other nodes returned, with the slots that each group was asked for.
-pub type IssuerRecords = BTreeMap<GroupId, (SlotSet, ByNumber)>;
+/// The documents that other nodes returned.
+#[derive(Default)]
+pub struct IssuerRecords {
+    /// The groups whose documents they are, each with the slots that it was read for.
+    pub(super) groups: Vec<(GroupId, SlotSet)>,
+    /// It has an entry for each number that was asked for.
+    pub(super) by_number: ByNumber,
+    /// Whether they may lack a document of the last seconds. The watch set still has it if it is reported.
+    pub(super) may_lag: bool,
+}
+
+impl IssuerRecords {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    pub(super) fn into_records(self) -> impl Iterator<Item = StoredRecord> {
+        self.by_number.into_values().flatten()
+    }
+}
 
 /// The documents with one number.
 #[derive(Default)]
@@ -139,21 +157,47 @@ impl DocumentLookup {
         self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
     }
 
+    /// The same for one of the numbers that [`Self::issuer_records`] has fetched.
+    pub fn document_standing_among(
+        &self,
+        (visibility, with_enhanced): (&Visibility, bool),
+        shown: &ShownDocument,
+        at: UnixMillis,
+        fetched: &IssuerRecords,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        let known = self.known_documents(&shown.number, None, fetched)?.strict();
+        self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
+    }
+
     /// None for what cannot be the number of a document.
     pub(super) fn document_number_token(&self, number: &str) -> Option<Token> {
         key_of(number).ok().map(|key| self.records.keys().ring().token(&key))
     }
 
-    /// The documents with a number, asking in parallel the groups whose documents are not all here.
-    async fn fetch_documents(&self, number: &str, fresh_for: Option<&Admitted>) -> Result<Documents, ApiError> {
-        let query = PartyRows { histories: Vec::new(), numbers: Vec::from_iter(self.document_number_token(number)) };
+    /// The documents with some numbers, from one parallel round to the groups whose documents are not all here.
+    pub async fn issuer_records(&self, numbers: &[&str]) -> Result<IssuerRecords, ApiError> {
         let (routing, mut fetched) = (self.shards.routing()?, IssuerRecords::new());
         let remote = Vec::from_iter(routing.shares().filter(|it| !it.group().has_all_documents() && is_up(it.group())));
+        if remote.is_empty() {
+            return Ok(fetched);
+        }
+        let numbers = numbers.iter().filter_map(|number| self.document_number_token(number)).collect();
+        let query = PartyRows { histories: Vec::new(), numbers };
         let calls = Vec::from_iter(remote.iter().map(|share| share.query(&query)));
         let answers = join_all(calls).await;
         for (share, answer) in remote.iter().zip(answers) {
-            fetched.extend(answer.ok().map(|(_, documents)| (share.id(), (share.slots(), documents))));
+            let Ok((_, documents)) = answer else { continue };
+            fetched.groups.push((share.id(), share.slots()));
+            for (number, records) in documents {
+                fetched.by_number.entry(number).or_default().extend(records);
+            }
         }
+        Ok(fetched)
+    }
+
+    /// The documents with a number. A group that does not answer is an error.
+    async fn fetch_documents(&self, number: &str, fresh_for: Option<&Admitted>) -> Result<Documents, ApiError> {
+        let fetched = self.issuer_records(&[number]).await?;
         Ok(self.known_documents(number, fresh_for, &fetched)?.strict())
     }
 
@@ -168,16 +212,23 @@ impl DocumentLookup {
         let Some(token) = self.document_number_token(number) else { return Ok(Documents::default()) };
         let routing = self.shards.routing()?;
         let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
+        let remote = fetched.by_number.get(&token);
         for share in routing.shares() {
-            let (group, had_all) = (share.group(), share.group().has_all_documents());
-            let remote = fetched.get(&share.id()).filter(|it| it.0 == share.slots()).and_then(|it| it.1.get(&token));
+            let (group, had_all, slots) = (share.group(), share.group().has_all_documents(), share.slots());
+            let remote = remote.filter(|_| fetched.groups.iter().any(|(id, of)| *id == share.id() && *of == slots));
             let age = fresh_for.map(|admitted| self.shards.copy_age(admitted, group)).transpose();
-            let local = || match share.lacks_token(token) {
+            let local = || match (remote.is_some() && !fetched.may_lag) || share.lacks_token(token) {
                 true => Ok(Vec::new()),
                 false => share.read_watch(|state| documents_in(state, token)),
             };
-            match age.and_then(|_| remote.cloned().map_or_else(local, Ok)) {
-                Ok(records) => known.records.extend(records),
+            match age.and_then(|_| local()) {
+                Ok(mut records) => {
+                    records
+                        .extend(remote.into_iter().flatten().filter(|it| slots.contains(it.header.id.slot())).cloned());
+                    records.sort_by_key(|it| (it.header.id, Reverse(it.header.version)));
+                    records.dedup_by_key(|it| it.header.id);
+                    known.records.extend(records);
+                }
                 Err(error @ (GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
                     known.silent = Some(error.into());
                 }

@@ -1,21 +1,38 @@
 //! Finds the manifest entry of a traveller at a lane, or of a crossing (F57).
 
 use model::access::function::Function;
+use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 use model::records::case::{CaseKey, Day, Person};
 use model::records::crossing::{Crossing, DocumentUsed, Mode};
 use model::records::record::StoredRecord;
 use model::screening::manifest::{Boarding, Listing, Passenger, Status};
+use model::storage::view::Timed;
 use proto::v1;
 use search::presented::Presented;
 
 use crate::gate::Admitted;
-use crate::runtime::error::{ApiError, Result};
+use crate::records::lane_lists::List;
+use crate::runtime::error::Result;
 use crate::services::manifests::{APIS, ManifestReader, Opened, sees_results};
-use crate::services::shards::reach::Reach;
 
 /// The newest entries of a person that are looked at.
 const LOOKED_AT_MAX: usize = 32;
+
+fn person_of(presented: &Presented) -> Person {
+    let query = &presented.main.query;
+    Person {
+        name: query.name.clone().unwrap_or_default(),
+        birth_date: query.birth_date,
+        nationality: query.nationality.clone(),
+        document: presented.documents.first().map(|it| DocumentUsed {
+            number: it.number.clone(),
+            kind: None,
+            country: it.country.clone(),
+        }),
+        address: String::new(),
+    }
+}
 
 impl ManifestReader {
     /// The keys that find the entries that may be a person's.
@@ -23,21 +40,36 @@ impl ManifestReader {
         person.ways().iter().map(|way| Listing::Person(CaseKey::traveller(way)).key()).collect()
     }
 
-    /// The person's entry that best fits a time, a mode and a conveyance.
-    async fn entry_of(
+    /// The entries that may be a person's at a time.
+    fn list_of(&self, person: &Person, at: UnixMillis) -> List {
+        let tokens = Self::manifest_keys(person).iter().map(|key| self.records.case_token(key)).collect();
+        // A manifest may arrive after its travellers.
+        let after = Timed { at: Day::of(at).plus(2).start(), dataset: APIS, id: RecordId([u8::MAX; 16]) };
+        List { dataset: APIS, tokens, after: Some(after), limit: LOOKED_AT_MAX }
+    }
+
+    fn has_lane_manifests(&self, admitted: &Admitted) -> bool {
+        let has_dataset = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&APIS));
+        has_dataset && self.has_manifests().unwrap_or(false)
+    }
+
+    /// What a lane reads for [`Self::match_manifest`], if anything.
+    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented) -> Option<List> {
+        let is_read = !admitted.on_island && self.has_lane_manifests(admitted);
+        is_read.then(|| self.list_of(&person_of(presented), admitted.at)).filter(|list| !list.tokens.is_empty())
+    }
+
+    /// Among the newest entries of a list, the person's that best fits a time, a mode and a conveyance.
+    fn entry_among(
         &self,
         admitted: &Admitted,
-        person: &Person,
+        (person, entries): (&Person, &[StoredRecord]),
         (at, mode, conveyance): (UnixMillis, Mode, &str),
     ) -> Result<Option<Opened<Passenger>>> {
-        // A manifest may arrive after its travellers.
-        let times = (None, Some(Day::of(at).plus(2).start()));
-        let (mut walk, mut found) =
-            (self.case_reader.walk_cases(admitted, &Self::manifest_keys(person), times), Vec::new());
-        while walk.taken < LOOKED_AT_MAX {
-            let Some(row) = walk.next_row().await? else { break };
-            found.extend(self.seen_apis_record::<Passenger>(admitted, row.id).await?.filter(|entry| {
-                entry.body.journey.is_current(row.at, at)
+        let mut found = Vec::new();
+        for record in entries.iter().take(LOOKED_AT_MAX) {
+            found.extend(self.see_apis_record::<Passenger>(admitted, Some(record.clone()))?.filter(|entry| {
+                entry.body.journey.is_current(entry.header.created.at, at)
                     && entry.body.traveller().people().iter().any(|it| person.is(it))
             }));
         }
@@ -47,50 +79,28 @@ impl ManifestReader {
         }))
     }
 
-    /// Whether a traveller was announced, and the entry's record if it may be on another node. It never fails.
-    pub(crate) async fn match_manifest(
+    /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read, and the record
+    /// of the entry. It never fails.
+    pub(crate) fn match_manifest(
         &self,
         admitted: &Admitted,
-        reach: &Reach,
-        presented: &Presented,
+        (presented, entries): (&Presented, Option<&[StoredRecord]>),
         (mode, conveyance): (Mode, &str),
     ) -> (Option<v1::ManifestMatch>, Option<StoredRecord>) {
-        let has_dataset = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&APIS));
-        if !has_dataset || !self.has_manifests().unwrap_or(false) {
-            return (None, None);
-        }
-        let query = &presented.main.query;
-        let person = Person {
-            name: query.name.clone().unwrap_or_default(),
-            birth_date: query.birth_date,
-            nationality: query.nationality.clone(),
-            document: presented.documents.first().map(|it| DocumentUsed {
-                number: it.number.clone(),
-                kind: None,
-                country: it.country.clone(),
-            }),
-            address: String::new(),
-        };
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
         let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
-        if admitted.on_island || person.ways().is_empty() {
-            return (bare("unknown"), None);
-        }
-        let lookup = async {
-            let entry = self.entry_of(admitted, &person, (admitted.at, mode, conveyance)).await?;
-            let stored = match &entry {
-                Some(entry) if reach.is_sharded() => {
-                    Some(self.store.get(APIS, entry.header.id).await?.ok_or(ApiError::NoRecord)?)
-                }
-                _ => None,
-            };
-            Ok::<_, ApiError>((entry, stored))
+        let entries = match entries {
+            None => return (bare("unknown").filter(|_| self.has_lane_manifests(admitted)), None),
+            Some([]) => return (bare("not-listed"), None),
+            Some(entries) => entries,
         };
-        let (Opened { header, body: entry }, stored) = match reach.of_all(Box::pin(lookup)).await {
-            Ok((Some(entry), stored)) => (entry, stored),
-            Ok((None, _)) => return (bare("not-listed"), None),
+        let best = self.entry_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance));
+        let Opened { header, body: entry } = match best {
+            Ok(Some(entry)) => entry,
+            Ok(None) => return (bare("not-listed"), None),
             Err(_) => return (bare("unknown"), None),
         };
+        let stored = entries.iter().find(|it| it.header.id == header.id).cloned();
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
             (true, true) => "listed",
             (true, false) => "other-journey",
@@ -123,7 +133,12 @@ impl ManifestReader {
     ) -> Result<Option<v1::PassengerRecord>> {
         let conveyance = crossing.conveyance.as_deref().unwrap_or_default();
         let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) else { return Ok(None) };
-        match self.entry_of(&reader, &Person::of(crossing), (at, crossing.mode, conveyance)).await? {
+        let person = Person::of(crossing);
+        let List { tokens, after, limit, .. } = self.list_of(&person, at);
+        let places = self.store.timeline(&tokens, after, limit).await?;
+        let wanted = Vec::from_iter(places.iter().map(|place| (APIS, place.id, None)));
+        let entries = Vec::from_iter(self.store.get_many(&wanted).await?.into_iter().flatten());
+        match self.entry_among(&reader, (&person, &entries), (at, crossing.mode, conveyance))? {
             Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
                 Ok(Some(self.carrier_data(&entry).await?))
             }

@@ -60,6 +60,8 @@ pub struct Metrics {
     pub looks_back: IntGauge,
     pub sources: IntGaugeVec,
     pub calibration: IntGauge,
+    #[doc(hidden)]
+    pub without_pointers: IntGauge,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -115,6 +117,10 @@ impl Metrics {
                 "portcullis_calibration_lookouts",
                 "List size that the default matching policy is calibrated for.",
             )?,
+            without_pointers: IntGauge::new(
+                "portcullis_pointers_missing_groups",
+                "Records groups that each inspection asks, because their pointers are not complete. 0 in a cluster too small to need pointers.",
+            )?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(
@@ -139,6 +145,7 @@ impl Metrics {
         metrics.registry.register(Box::new(metrics.looks_back.clone()))?;
         metrics.registry.register(Box::new(metrics.sources.clone()))?;
         metrics.registry.register(Box::new(metrics.calibration.clone()))?;
+        metrics.registry.register(Box::new(metrics.without_pointers.clone()))?;
         metrics.registry.register(Box::new(metrics.calls.clone()))?;
         metrics.registry.register(Box::new(metrics.seconds.clone()))?;
         metrics.registry.register(Box::new(metrics.overridden.clone()))?;

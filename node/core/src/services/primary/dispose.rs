@@ -158,10 +158,23 @@ impl Dispositions {
         match outcome {
             Outcome::Changed(changed) => {
                 self.case_writer.close_stays(admitted, ending_a_stay(&decision));
+                let flagging = raising_a_flag(&decision);
+                if !flagging.is_empty() {
+                    Box::pin(self.show_at_once(admitted, &flagging)).await;
+                }
                 Ok(Released::crossings(&changed, response(&decision)))
             }
             Outcome::Refused(refusal) => Err(refusal.into()),
             other => Err(ApiError::Internal(format!("a disposition was answered with {}", other.name()))),
+        }
+    }
+
+    /// Lets the next lane find crossings without the delay of their pointers. If it fails, they follow within seconds.
+    async fn show_at_once(&self, admitted: &Admitted, crossings: &[RecordId]) {
+        let (_parked, wait) = (admitted.park(), LANE_WAIT.min(admitted.left().unwrap_or_default() / 2));
+        let stored = tokio::time::timeout(wait, self.inspector.pointers.store_now(crossings)).await;
+        if let Err(error) = stored.unwrap_or(Err(ApiError::Deadline)) {
+            tracing::debug!(code = error.code(), "the pointers of a referral or refusal are stored later");
         }
     }
 
@@ -346,6 +359,12 @@ impl Dispositions {
         crossing.validate()?;
         Ok(crossing)
     }
+}
+
+/// The crossings that change the advice at the traveller's next lane.
+fn raising_a_flag(decision: &LaneDecision) -> Vec<RecordId> {
+    let flagging = decision.crossings.iter().filter(|(_, it)| [REFERRED, "refused"].contains(&it.disposition.as_str()));
+    flagging.map(|(id, _)| *id).collect()
 }
 
 /// The crossings that end an earlier stay: a departure, or an admission with a new I-94.

@@ -60,8 +60,13 @@ impl Inspector {
         for ((place, input), found) in (1..).zip(&party.travellers).zip(looked_up) {
             let stored = found.crossings.iter().flatten().map(|seen| (seen.header.created.at, &seen.crossing));
             let mut crossings = Vec::from_iter(stored);
-            let wanted = [wanted(&input.presented)].into_iter().chain(wanted_as_person(&input.presented));
-            let wanted = Vec::from_iter(wanted.filter(|it| !it.ways().is_empty()));
+            let wanted = match pending.is_empty() {
+                true => Vec::new(),
+                false => {
+                    let both = [wanted(&input.presented)].into_iter().chain(wanted_as_person(&input.presented));
+                    Vec::from_iter(both.filter(|it| !it.ways().is_empty()))
+                }
+            };
             for it in &pending {
                 let own = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
                 crossings.extend(own.map(|(_, crossing)| (it.decided.at, crossing)));

@@ -1,33 +1,43 @@
-//! The earlier crossings and issuer records of a whole party, from one parallel round to the groups.
+//! The earlier crossings, issuer records and manifest entries of a whole party, read together.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
-use futures_util::future::join_all;
-use model::base::ids::Token;
-use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
 use model::records::crossing::Wanted;
+use model::records::labels::Label;
+use model::records::record::StoredRecord;
 use model::screening::verdict::history_flags;
-use model::storage::Recent;
+use raft::routing::Share;
 use search::presented::Presented;
+use tokio::time::{Instant, sleep_until};
 
 use crate::gate::Admitted;
-use crate::records::lane_queries::PartyRows;
+use crate::gate::cut::Visibility;
+use crate::records::CROSSINGS;
+use crate::records::lane_lists::{List, Listed};
 use crate::runtime::error::ApiError;
 use crate::services::documents::IssuerRecords;
+use crate::services::pointers::lists::Reading;
 use crate::services::primary::crossings::VisibleCrossing;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
-use crate::services::shards::reach::Reach;
+use crate::services::requests::{TICK, tick_after};
+use crate::services::shards::reach::{Reach, out_of_reach};
+
+/// The crossings per list and group for a caller who gets only one round. Some may be another traveller's or vehicle's.
+const IN_ONE_ROUND: usize = 16;
+/// The most crossings that a further round reads of a list.
+const FURTHER_MAX: usize = 160;
 
 /// What the groups returned about a party.
 pub struct Round {
     /// Its missing groups include those that failed.
     pub reach: Reach,
     pub documents: IssuerRecords,
-    recent: Vec<Recent>,
+    /// Of each traveller, the newest entries that may be theirs. None: they were not or could not be read.
+    pub manifests: Vec<Option<Vec<StoredRecord>>>,
 }
 
 /// A party's history.
@@ -70,65 +80,104 @@ fn add_if_flagged(found: &mut Vec<VisibleCrossing>, mut others: Vec<VisibleCross
     }
 }
 
+/// The labels of which a crossing must have one. None if no crossing or document is hidden from the caller: all
+/// crossings are of level 1.
+fn labels_of(admitted: &Admitted, with_enhanced: bool) -> Option<Vec<String>> {
+    let Visibility::Gated { grants, .. } = &admitted.visibility else { return None };
+    if !grants.datasets().contains(&Label::Dataset(CROSSINGS)) {
+        return Some(Vec::new());
+    }
+    let labels = grants.labels();
+    (!with_enhanced || !labels.contains(&Label::LevelOne)).then(|| labels.iter().map(Label::to_string).collect())
+}
+
 impl Inspector {
-    /// Sends one query to each group in reach.
-    pub(super) async fn fetch_round(
+    /// The issuer records of documents outside an inspection.
+    pub(super) async fn fetch_round(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
+        let hides = reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted);
+        self.read_lists(admitted, reach, (&mut Vec::new(), hides.then_some(&[][..])), all).await.0
+    }
+
+    /// Reads lists, and the issuer records of the presented documents that this node may lack.
+    async fn read_lists(
         &self,
+        admitted: &Admitted,
         mut reach: Reach,
+        (lists, labels): (&mut Vec<List>, Option<&[String]>),
         all: Vec<&Presented>,
-        histories: Vec<Vec<Token>>,
-    ) -> Round {
-        let (routing, mut calls) = (reach.routing.clone(), Vec::new());
-        let shares = routing.shares().filter(|share| !histories.is_empty() || !share.group().has_all_documents());
-        let shares = Vec::from_iter(shares);
-        for share in &shares {
-            let shown = all.iter().filter_map(|presented| presented.documents.first());
-            let shown = shown.filter(|_| !share.group().has_all_documents());
-            let numbers = shown.filter_map(|shown| self.documents.document_number_token(&shown.number)).collect();
-            calls.push(reach.query(share, PartyRows { histories: histories.clone(), numbers }));
-        }
-        let answers = join_all(calls).await;
-        let (mut recent, mut documents) = (vec![Recent::default(); histories.len()], IssuerRecords::new());
-        for (share, answer) in shares.into_iter().zip(answers) {
-            match answer {
-                Ok((rows, found)) => {
-                    recent.iter_mut().zip(rows).for_each(|(all, row)| all.merge(row));
-                    documents.insert(share.id(), (share.slots(), found));
-                }
-                Err(error) => {
-                    tracing::debug!(group = %share.id(), code = error.code(), "an inspection lacks a group");
-                    reach.missing.insert(share.id());
-                }
-            }
-        }
-        Round { reach, documents, recent }
+    ) -> (Round, Vec<Listed>) {
+        let (routing, count) = (reach.routing.clone(), lists.len());
+        let documents_of =
+            BTreeSet::from_iter(routing.shares().filter(|share| !share.group().has_all_documents()).map(Share::id));
+        let shown = all.into_iter().filter(|_| !documents_of.is_empty()).filter_map(|it| it.documents.first());
+        let numbers = Vec::from_iter(shown.filter_map(|shown| self.documents.document_number_token(&shown.number)));
+        lists.extend(numbers.iter().copied().map(List::documents));
+        let reading = Reading { lists, labels, documents_of: &documents_of, at: admitted.at };
+        let mut listed = self.pointers.read(&mut reach, &reading).await;
+        let answered =
+            routing.shares().filter(|it| documents_of.contains(&it.id()) && !reach.missing.contains(&it.id()));
+        let documents = IssuerRecords {
+            groups: answered.map(|share| (share.id(), share.slots())).collect(),
+            by_number: numbers.into_iter().zip(listed.drain(count..).map(|it| it.records)).collect(),
+            may_lag: true,
+        };
+        (Round { reach, documents, manifests: Vec::new() }, listed)
     }
 
     /// The newest visible crossings of a party.
-    pub(super) async fn party_history(&self, admitted: &Admitted, reach: Reach, party: &Party) -> (Round, Histories) {
-        let ring = self.records.keys().ring();
+    ///
+    /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So such a caller
+    /// gets exactly one round to every group, which filters by labels, and the result is held until the next tick.
+    pub(super) async fn party_history(
+        &self,
+        admitted: &Admitted,
+        reach: Reach,
+        (party, with_manifests): (&Party, bool),
+    ) -> (Round, Histories) {
+        let (begun, ring) = (Instant::now(), self.records.keys().ring());
+        let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
+        let labels = labels_of(admitted, with_enhanced).filter(|_| self.pointers.has_level());
+        let limit = if labels.is_some() { IN_ONE_ROUND } else { CROSSINGS_AT_THE_LANE_MAX };
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
-        let tokens: Vec<Vec<Token>> = all
-            .iter()
-            .chain(people.iter().flatten())
-            .map(|it| BTreeSet::from_iter(it.ways()).iter().map(|way| ring.crossing(way)).collect())
-            .collect();
-        let mut round = self.fetch_round(reach, party.presented(), tokens).await;
-        let (mut rows, reach) = (std::mem::take(&mut round.recent), &round.reach);
-        let mut rows_of_people = rows.split_off(all.len().min(rows.len())).into_iter();
+        let mut lists = Vec::new();
+        for wanted in all.iter().chain(people.iter().flatten()) {
+            let tokens = BTreeSet::from_iter(wanted.ways()).iter().map(|way| ring.crossing(way)).collect();
+            lists.push(List { dataset: CROSSINGS, tokens, after: None, limit });
+        }
+        let (histories, mut has_manifest_list) = (lists.len(), Vec::new());
+        for input in &party.travellers {
+            let list = with_manifests.then(|| self.manifests.lane_list(admitted, &input.presented)).flatten();
+            has_manifest_list.push(list.is_some());
+            lists.extend(list);
+        }
+        let (mut round, mut listed) =
+            self.read_lists(admitted, reach, (&mut lists, labels.as_deref()), party.presented()).await;
+
+        let (mut entries, is_whole) = (
+            listed.split_off(histories).into_iter(),
+            round.reach.missing.is_empty() && round.reach.routing.whole().is_ok(),
+        );
+        for has_list in has_manifest_list {
+            let listed = if has_list { entries.next() } else { None };
+            round.manifests.push(listed.filter(|it| is_whole && !it.is_unknown).map(|it| it.records));
+        }
+        let mut of_people = lists[all.len()..].iter().zip(listed.split_off(all.len()));
+        let (reach, reader) = (&round.reach, (admitted, with_enhanced));
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
-        let (with_enhanced, mut crossings) =
-            (LazyLock::new(|| self.crossings.sees_enhanced_documents(admitted)), Vec::new());
-        for ((wanted, person), recent) in all.iter().zip(&people).zip(rows) {
-            let (reader, mut found) = ((admitted, !recent.crossings.is_empty() && *with_enhanced), Vec::new());
-            let mut read = self.visible_history(reader, &round, (wanted, recent), &mut found).await;
+        let mut crossings = Vec::new();
+        for ((wanted, person), (list, listed)) in all.iter().zip(&people).zip(lists.iter().zip(listed)) {
+            let (mut found, mut read) = (Vec::new(), Ok(()));
+            if listed != Listed::default() {
+                read = Box::pin(self.visible_history(reader, &round, (wanted, list, listed), &mut found)).await;
+            }
             if let Some(person) = person
-                && let Some(recent) = rows_of_people.next()
-                && recent.crossings.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
+                && let Some((list, listed)) = of_people.next()
+                && listed.records.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
             {
-                let (reader, mut others) = ((admitted, *with_enhanced), Vec::new());
-                read = read.and(Box::pin(self.visible_history(reader, &round, (person, recent), &mut others)).await);
+                let mut others = Vec::new();
+                read =
+                    read.and(Box::pin(self.visible_history(reader, &round, (person, list, listed), &mut others)).await);
                 add_if_flagged(&mut found, others, admitted.at);
             }
             let read = read.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a crossing history"));
@@ -137,38 +186,60 @@ impl Inspector {
             }
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
+        if labels.is_some_and(|labels| !labels.is_empty()) {
+            let _parked = admitted.park();
+            sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        }
         (round, Histories { crossings, missing })
     }
 
-    /// Filters before the limit: if hidden or unrelated crossings fill the rows, it continues in the timeline.
+    /// Filters before the limit: if unrelated crossings fill the start of a list, it reads on.
     async fn visible_history(
         &self,
         (admitted, with_enhanced): (&Admitted, bool),
         round: &Round,
-        (wanted, Recent { crossings, continues_after }): (&Wanted, Recent),
+        (wanted, list, mut listed): (&Wanted, &List, Listed),
         found: &mut Vec<VisibleCrossing>,
     ) -> Result<(), ApiError> {
-        for record in crossings {
-            let Some(mut seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else { continue };
-            if !with_enhanced {
-                seen.crossing = seen.crossing.without_enhanced_document();
-                if let Some(document) = &seen.crossing.document
-                    && self.is_enhanced_within(&round.reach, &round.documents, &document.number).await?
-                {
-                    seen.crossing.document = None;
+        let (mut limit, mut looked_at) = (list.limit, 0);
+        loop {
+            for record in listed.records {
+                let Some(mut seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else {
+                    continue;
+                };
+                if !with_enhanced {
+                    seen.crossing = seen.crossing.without_enhanced_document();
+                    if let Some(document) = &seen.crossing.document
+                        && self.is_enhanced_within(&round.reach, &round.documents, &document.number).await?
+                    {
+                        seen.crossing.document = None;
+                    }
+                }
+                found.extend(wanted.is(&seen.crossing).then_some(seen));
+                if found.len() == CROSSINGS_AT_THE_LANE_MAX {
+                    return Ok(());
                 }
             }
-            found.extend(wanted.is(&seen.crossing).then_some(seen));
-            if found.len() == CROSSINGS_AT_THE_LANE_MAX {
+            looked_at += limit;
+            if listed.continues_after.is_none() || looked_at >= LIST_LOOKED_AT_MAX {
                 return Ok(());
             }
+            limit = (2 * limit).min(FURTHER_MAX);
+            let further = List { after: listed.continues_after, limit, ..list.clone() };
+            listed = self.read_on(admitted, &round.reach, further).await?;
         }
-        if continues_after.is_some() {
-            let missing = CROSSINGS_AT_THE_LANE_MAX - found.len();
-            let older = Box::pin(self.crossings.crossings_after(admitted, wanted, (None, continues_after), missing));
-            found.extend(round.reach.of_all(older).await?.0);
+    }
+
+    /// The next part of a list. It needs every group that may have some of it.
+    async fn read_on(&self, admitted: &Admitted, reach: &Reach, list: List) -> Result<Listed, ApiError> {
+        admitted.left()?;
+        let (mut reach, mut listed) = (reach.clone(), Vec::new());
+        if reach.missing.is_empty() {
+            let reading = Reading { lists: &[list], labels: None, documents_of: &BTreeSet::new(), at: admitted.at };
+            listed = self.pointers.read(&mut reach, &reading).await;
         }
-        Ok(())
+        reach.routing.whole()?;
+        reach.missing.first().map_or(Ok(listed.pop().unwrap_or_default()), |group| Err(out_of_reach(*group)))
     }
 
     /// [`Self::is_primary_only`], asking other nodes only if the documents at hand cannot tell.

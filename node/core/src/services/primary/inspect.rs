@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::screening::question::Rules;
-use futures_util::future::{join_all, join3};
+use futures_util::future::join;
 use model::audit::beside::Beside;
 use model::audit::event::{EventHeader, EventPayload, Term};
 use model::base::date::BirthDate;
@@ -34,6 +34,7 @@ use crate::services::manifests::ManifestReader;
 use crate::services::monitoring::Metrics;
 use crate::services::offline::OfflineDecisions;
 use crate::services::partners::consult::Consultations;
+use crate::services::pointers::Pointers;
 use crate::services::primary::INSPECT;
 use crate::services::primary::advice::RecentAdvice;
 use crate::services::primary::against::RecentParties;
@@ -73,6 +74,7 @@ pub struct Inspector {
     pub(crate) pending: Arc<OfflineDecisions>,
     pub advice: Arc<RecentAdvice>,
     pub(crate) parties: Arc<RecentParties>,
+    pub(crate) pointers: Arc<Pointers>,
 }
 
 /// What the groups returned for a party.
@@ -136,19 +138,20 @@ impl Inspector {
     ) -> Result<Searched, ApiError> {
         let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
         let queries = Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect());
-        let (reach, mut manifests) = (self.shards.reach(admitted, LANE_WAIT)?, Vec::new());
-        for member in &party.travellers {
-            manifests.push(self.manifests.match_manifest(admitted, &reach, &member.presented, journey));
-        }
-        let mut parked = None;
+        let reach = self.shards.reach(admitted, LANE_WAIT)?;
+        let (is_sharded, mut parked) = (reach.is_sharded(), None);
         let search = async {
             let answered = self.searcher.search(admitted, &queries, Freshness::Local).await;
-            parked = reach.is_sharded().then(|| admitted.park());
+            parked = is_sharded.then(|| admitted.park());
             answered
         };
-        let history = Box::pin(self.party_history(admitted, reach.clone(), party));
-        let (answered, (round, histories), manifests) = join3(Box::pin(search), history, join_all(manifests)).await;
+        let history = Box::pin(self.party_history(admitted, reach, (party, true)));
+        let (answered, (round, histories)) = join(Box::pin(search), history).await;
         drop(parked);
+        let mut manifests = Vec::new();
+        for (member, entries) in party.travellers.iter().zip(&round.manifests) {
+            manifests.push(self.manifests.match_manifest(admitted, (&member.presented, entries.as_deref()), journey));
+        }
         let mut answered = answered?;
         answered.hits = self.charged_together(admitted, answered.hits)?;
         Ok(Searched { answered, round, histories, manifests })
@@ -171,9 +174,7 @@ impl Inspector {
             member.manifest = manifest;
             fetched.extend(entry.map(|record| (record.header.id, Some(record))));
         }
-        for (_, documents) in round.documents.into_values() {
-            fetched.extend(documents.into_values().flatten().map(|record| (record.header.id, Some(record))));
-        }
+        fetched.extend(round.documents.into_records().map(|record| (record.header.id, Some(record))));
         Findings { members, fetched, reach: round.reach }
     }
 
@@ -228,7 +229,7 @@ impl Inspector {
         admitted: &Admitted,
         input: &QueryInput,
     ) -> Result<(Option<message::DocumentStanding>, Fetched), ApiError> {
-        let round = self.fetch_round(self.shards.reach(admitted, LANE_WAIT)?, input.by_document(), Vec::new()).await;
+        let round = self.fetch_round(admitted, self.shards.reach(admitted, LANE_WAIT)?, input.by_document()).await;
         let each = input.by_document().into_iter().map(|presented| {
             let standing = self.document_status(admitted, &round, presented).ok().flatten();
             let mut standing = standing.filter(|it| it.state != ISSUER_UNCHECKED)?;
@@ -243,8 +244,7 @@ impl Inspector {
             Some(_) => 2,
         };
         let standing = each.min_by_key(mildness).flatten();
-        let records = round.documents.into_values().flat_map(|(_, documents)| documents.into_values().flatten());
-        Ok((standing, records.map(|record| (record.header.id, Some(record))).collect()))
+        Ok((standing, round.documents.into_records().map(|record| (record.header.id, Some(record))).collect()))
     }
 
     /// Whether one of an entity's names and one of its dates fit the holder of a document. False for any other query.

@@ -72,8 +72,8 @@ impl Inspector {
         let questions = Arc::new(questions.collect());
         let GroupResults { hits, shortened, partial, .. } =
             Box::pin(self.searcher.search(&lane, &questions, Freshness::Local)).await?;
-        let (round, histories) =
-            Box::pin(self.party_history(&lane, self.shards.reach(&lane, LANE_WAIT)?, &party)).await;
+        let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !conveyance.trim().is_empty());
+        let (round, histories) = Box::pin(self.party_history(&lane, reach, (&party, has_conveyance))).await;
         let (mut referring, mut looked_up) = (Vec::new(), Vec::new());
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
             let standing = self.document_status(&lane, &round, &input.presented).ok().flatten();
@@ -84,10 +84,10 @@ impl Inspector {
         // The party's own referral is no earlier one.
         let is_own = |found: &LookedUp| found.crossings.iter().flatten().any(|it| it.crossing.encounter == encounter);
         flags.raised.retain(|(place, _)| !looked_up.get(usize::from(*place) - 1).is_some_and(is_own));
-        for (place, input) in (1..).zip(&party.travellers).filter(|_| !conveyance.trim().is_empty()) {
+        for ((place, input), entries) in (1..).zip(&party.travellers).zip(&round.manifests).filter(|_| has_conveyance) {
             for mode in [Mode::Air, Mode::Sea, Mode::Land] {
-                let lookup = self.manifests.match_manifest(&lane, &round.reach, &input.presented, (mode, conveyance));
-                let Some(entry) = Box::pin(lookup).await.0 else { break };
+                let traveller = (&input.presented, entries.as_deref());
+                let Some(entry) = self.manifests.match_manifest(&lane, traveller, (mode, conveyance)).0 else { break };
                 flags.raised.extend(manifest_flags(&entry).into_iter().map(|flag| (place, flag)));
                 if entry.state != "other-journey" {
                     break;

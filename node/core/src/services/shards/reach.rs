@@ -47,10 +47,12 @@ impl Shards {
         let Some(layout) = self.groups.layout()? else { return Ok(reach) };
         let mut distance = Duration::ZERO;
         for group in reach.routing.shares().map(Share::group) {
-            if !is_up(group) || (admitted.on_island && group.is_mirror()) {
-                reach.missing.insert(group.id());
-            } else if let Some((age, silence)) = group.staleness().zip(group.silence()) {
-                distance = distance.max(age.saturating_sub(silence));
+            let age = group.staleness().filter(|age| *age <= LOCAL_AGE_MAX);
+            match age.filter(|_| !(admitted.on_island && group.is_mirror())) {
+                None => reach.missing.extend([group.id()]),
+                // The silence cannot matter unless the age is above the longest distance so far.
+                Some(age) if age <= distance => {}
+                Some(age) => distance = distance.max(age.saturating_sub(group.silence().unwrap_or(age))),
             }
         }
         reach.may_defer = !layout.requires_issuer_record;
@@ -74,6 +76,13 @@ impl Reach {
             None => Some(work.await),
         };
         done.map_or(Err(ApiError::Deadline), |result| result.map_err(<ApiError as From<E>>::from))
+    }
+
+    /// The same for a first attempt, which leaves half of the time to a second.
+    pub async fn within_half<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
+        let Some(until) = self.until else { return work.await };
+        let half = until - until.saturating_duration_since(Instant::now()) / 2;
+        timeout_at(half, work).await.unwrap_or(Err(ApiError::Deadline))
     }
 
     /// The same for work that needs every group. It is not started if one is missing.

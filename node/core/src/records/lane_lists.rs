@@ -1,0 +1,171 @@
+//! The lists that a lane reads by token, as one group answers them: from its own records, or from its pointers.
+//! Send these queries only from feature level 14.
+
+use model::base::ids::{RecordId, Token};
+use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::cluster::slots::SlotSet;
+use model::records::labels::Labels;
+use model::records::record::{Dataset, StoredRecord};
+use model::storage::pointers::Pointed;
+use model::storage::view::Timed;
+use model::storage::{Recent, Result};
+use raft::machine::State;
+use serde::{Deserialize, Serialize};
+
+use crate::records::lane_queries::documents_in;
+use crate::records::{CROSSINGS, DATASET};
+use crate::runtime::queries::queries;
+
+/// The documents with one number that are read by pointers. If there are more, every group is asked.
+const DOCUMENTS_MAX: usize = 64;
+/// The crossings of a list that a group looks through for those with the caller's labels.
+const FILTERED_MAX: usize = 1_024;
+
+/// The newest active documents, manifest entries or crossings that have any of some tokens.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct List {
+    pub dataset: Dataset,
+    pub tokens: Vec<Token>,
+    /// A place in the same dataset.
+    pub after: Option<Timed>,
+    /// At least 1.
+    pub limit: usize,
+}
+
+impl List {
+    pub fn documents(number: Token) -> Self {
+        Self { dataset: DATASET, tokens: vec![number], after: None, limit: DOCUMENTS_MAX }
+    }
+
+    /// Whether history rows answer it.
+    pub fn is_recent_crossings(&self) -> bool {
+        self.dataset == CROSSINGS && self.after.is_none() && self.limit <= CROSSINGS_AT_THE_LANE_MAX
+    }
+
+    /// Whether a record that a pointer names is still in the list.
+    pub fn has(&self, record: &StoredRecord) -> bool {
+        record.header.indexed_tokens().iter().any(|token| self.tokens.contains(token))
+    }
+}
+
+/// The start of a list, still encrypted. The caller's visibility filter has not seen it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listed {
+    /// Newest first, without gaps, once merged.
+    pub records: Vec<StoredRecord>,
+    /// The place after which the list may have more.
+    pub continues_after: Option<Timed>,
+    /// Set for manifest entries that did not fit a group's answer.
+    pub is_unknown: bool,
+}
+
+impl From<Recent> for Listed {
+    fn from(Recent { crossings, continues_after }: Recent) -> Self {
+        Self { records: crossings, continues_after, is_unknown: false }
+    }
+}
+
+impl From<Vec<StoredRecord>> for Listed {
+    fn from(records: Vec<StoredRecord>) -> Self {
+        Self { records, ..Self::default() }
+    }
+}
+
+impl Listed {
+    /// Adds another group's part. The result ends where the first incomplete part does.
+    pub fn merge(&mut self, other: Self) {
+        let crossings = std::mem::take(&mut self.records);
+        let mut all = Recent { crossings, continues_after: self.continues_after };
+        all.merge(Recent { crossings: other.records, continues_after: other.continues_after });
+        *self = Self { is_unknown: self.is_unknown || other.is_unknown, ..Self::from(all) };
+    }
+}
+
+queries! {
+    /// The group's own part of each list. With `labels`, it has only the crossings that have one of them, and never
+    /// says that more follow. Manifest entries are left out once the answer has `bytes`.
+    light LaneLists { lists: Vec<List>, with_documents: bool, labels: Option<Vec<String>>, bytes: usize } -> Vec<Listed>
+        = |state, slots| {
+        let (mut all, mut size) = (Vec::with_capacity(lists.len()), 0);
+        for list in lists {
+            let listed = match list.dataset {
+                DATASET if !*with_documents => Listed::default(),
+                Dataset::Apis if size > *bytes => Listed { is_unknown: true, ..Listed::default() },
+                _ => own_part(state, slots, list, labels.as_deref())?,
+            };
+            size += listed.records.iter().map(|it| it.sealed.ciphertext.len()).sum::<usize>();
+            all.push(listed);
+        }
+        Ok(all)
+    };
+
+    /// For each list, the first pointers of each token: one more than its limit.
+    light LanePointers { generation: u32, lists: Vec<List> } -> Vec<Vec<Pointed>> = |state, _| {
+        let mut all = Vec::with_capacity(lists.len());
+        for List { dataset, tokens, after, limit } in lists {
+            let mut found = Vec::new();
+            for token in tokens {
+                found.extend(state.pointed((*generation, *dataset, *token), *after, limit.saturating_add(1))?);
+            }
+            all.push(found);
+        }
+        Ok(all)
+    };
+
+    /// Those of these records that exist.
+    light LaneRecords { wanted: Vec<(Dataset, RecordId)> } -> Vec<StoredRecord> = |state, _|
+        wanted.iter().filter_map(|(dataset, id)| state.record(*dataset, *id).transpose()).collect();
+}
+
+fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[String]>) -> Result<Listed> {
+    let mut listed = Listed::default();
+    match (list.dataset, labels) {
+        (DATASET, _) => {
+            for token in &list.tokens {
+                listed.records.extend(documents_in(state, *token)?);
+            }
+        }
+        (CROSSINGS, Some([])) => {}
+        (CROSSINGS, Some(labels)) => {
+            for place in timeline(state, list, FILTERED_MAX)? {
+                let record = state.record(place.dataset, place.id)?;
+                listed.records.extend(record.filter(|it| has_any(it, labels)));
+                if listed.records.len() == list.limit {
+                    break;
+                }
+            }
+        }
+        _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
+        _ => {
+            let mut places = timeline(state, list, list.limit.saturating_add(1))?;
+            listed.continues_after = cut(&mut places, list.limit);
+            for place in places {
+                listed.records.extend(state.record(place.dataset, place.id)?);
+            }
+        }
+    }
+    Ok(listed)
+}
+
+/// As in a search, the labels are an upper bound on what the caller sees.
+fn has_any(record: &StoredRecord, labels: &[String]) -> bool {
+    Labels::of(&record.header).indexed().iter().any(|label| labels.contains(&label.to_string()))
+}
+
+fn timeline(state: State<'_>, list: &List, limit: usize) -> Result<Vec<Timed>> {
+    let mut places = Vec::new();
+    for token in &list.tokens {
+        places.extend(state.timed(*token, list.after, limit)?);
+    }
+    places.sort_by_key(|place| place.order());
+    places.dedup();
+    places.truncate(limit);
+    Ok(places)
+}
+
+/// Keeps the first rows. Returns the last of them if there were more.
+pub fn cut<T: Copy>(rows: &mut Vec<T>, limit: usize) -> Option<T> {
+    let has_more = rows.len() > limit;
+    rows.truncate(limit);
+    rows.last().copied().filter(|_| has_more)
+}

@@ -1,0 +1,198 @@
+//! Reads a party's lists: in two rounds to the few groups that its pointers name, or else in one round to all.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::{join_all, try_join, try_join_all};
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
+use model::records::record::{Dataset, StoredRecord};
+use model::storage::pointers::{Pointed, slot_of};
+use raft::routing::{Routing, Share};
+
+use super::{Covered, Pointers};
+use crate::records::lane_lists::{LaneLists, LanePointers, LaneRecords, List, Listed, cut};
+use crate::records::lane_queries::{PartyRows, bytes_max};
+use crate::records::sharded::StoreTimeline;
+use crate::records::{DATASET, batches};
+use crate::runtime::error::{ApiError, Result};
+use crate::services::shards::reach::Reach;
+
+/// What one request reads.
+pub struct Reading<'a> {
+    pub lists: &'a [List],
+    /// Set for a caller from whom some crossings or documents are hidden: a crossing must have one of these. Following
+    /// pointers would show in the time taken, so every group is asked, once.
+    pub labels: Option<&'a [String]>,
+    /// The groups whose documents are wanted.
+    pub documents_of: &'a BTreeSet<GroupId>,
+    pub at: UnixMillis,
+}
+
+impl Reading<'_> {
+    fn needs(&self, share: &Share, list: &List) -> bool {
+        list.dataset != DATASET || self.documents_of.contains(&share.id())
+    }
+
+    fn needs_any(&self, share: &Share) -> bool {
+        self.lists.iter().any(|list| self.needs(share, list))
+    }
+}
+
+impl Pointers {
+    /// The start of each list. The groups whose part is lacking are added to the missing ones.
+    pub async fn read(&self, reach: &mut Reach, reading: &Reading<'_>) -> Vec<Listed> {
+        let (routing, mut all) = (reach.routing.clone(), vec![Listed::default(); reading.lists.len()]);
+        if reading.lists.is_empty() {
+            return all;
+        }
+        // A group that is down may have records without pointers.
+        let may_follow = reading.labels.is_none() && reach.missing.is_empty();
+        if let Some(covered) = may_follow.then(|| self.covered(&routing)).flatten() {
+            match reach.within_half(Box::pin(follow(&routing, &covered, reading))).await {
+                Ok(found) => return found,
+                Err(error) => tracing::debug!(code = error.code(), "an inspection asks every group"),
+            }
+        }
+        let (has_level, mut asked, mut calls) = (self.has_level(), Vec::new(), Vec::new());
+        for share in routing.shares() {
+            if !reach.missing.contains(&share.id()) && reading.needs_any(share) {
+                asked.push(share.id());
+                calls.push(reach.within(ask(&routing, share, reading, has_level)));
+            }
+        }
+        let answers = join_all(calls).await;
+        for (group, answer) in asked.into_iter().zip(answers) {
+            match answer {
+                Ok(parts) => merge(&mut all, parts),
+                Err(error) => {
+                    tracing::debug!(%group, code = error.code(), "an inspection lacks a group");
+                    reach.missing.insert(group);
+                }
+            }
+        }
+        all
+    }
+}
+
+fn merge(all: &mut [Listed], parts: Vec<Listed>) {
+    all.iter_mut().zip(parts).for_each(|(listed, part)| listed.merge(part));
+}
+
+/// A group's own part of each list.
+async fn ask(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level: bool) -> Result<Vec<Listed>> {
+    if !has_level {
+        return Box::pin(ask_older(routing, share, reading)).await;
+    }
+    let query = LaneLists {
+        lists: reading.lists.to_vec(),
+        with_documents: reading.documents_of.contains(&share.id()),
+        labels: reading.labels.map(<[String]>::to_vec),
+        bytes: bytes_max(share.group()),
+    };
+    Ok(share.query(&query).await?)
+}
+
+/// Fails if any group that it needs does not answer. Groups without coverage are asked for their own part.
+async fn follow(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
+    let mut direct = Vec::new();
+    for share in routing.shares() {
+        if !covered.groups.contains(&share.id()) && reading.needs_any(share) {
+            direct.push(ask(routing, share, reading, true));
+        }
+    }
+    let (parts, mut all) = try_join(try_join_all(direct), pointed_records(routing, covered, reading)).await?;
+    parts.into_iter().for_each(|parts| merge(&mut all, parts));
+    Ok(all)
+}
+
+/// The covered groups' part of each list.
+async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
+    let mut pointers = read_pointers(routing, covered.generation, reading.lists).await?;
+    let (mut all, mut wanted) = (Vec::new(), BTreeMap::<GroupId, (&Share, BTreeSet<(Dataset, RecordId)>)>::new());
+    for (list, pointed) in reading.lists.iter().zip(&mut pointers) {
+        // A record can have a pointer under several tokens. If one is lasting, that one stays.
+        pointed.sort_by_key(|it| (it.place.order(), it.is_brief));
+        pointed.dedup_by_key(|it| it.place);
+        let continues_after = cut(pointed, list.limit).map(|last| last.place);
+        if list.dataset == DATASET && continues_after.is_some() {
+            return Err(ApiError::Internal("a number has too many documents to follow".into()));
+        }
+        all.push(Listed { continues_after, ..Listed::default() });
+        for Pointed { place, .. } in pointed.iter().filter(|it| !it.is_over(reading.at)) {
+            let share = routing.holder(place.id.slot())?;
+            if covered.groups.contains(&share.id()) && reading.needs(share, list) {
+                wanted.entry(share.id()).or_insert((share, BTreeSet::new())).1.insert((place.dataset, place.id));
+            }
+        }
+    }
+    let mut calls = Vec::new();
+    for (share, wanted) in wanted.into_values() {
+        calls.push(async move { share.query(&LaneRecords { wanted: wanted.into_iter().collect() }).await });
+    }
+    let found = try_join_all(calls).await?;
+    let records: BTreeMap<RecordId, StoredRecord> = found.into_iter().flatten().map(|it| (it.header.id, it)).collect();
+    for ((list, pointed), listed) in reading.lists.iter().zip(pointers).zip(&mut all) {
+        for Pointed { place, .. } in pointed {
+            // A purged record's id can be used again, at a later time.
+            let record = records.get(&place.id).filter(|it| it.header.created.at == place.at && list.has(it));
+            listed.records.extend(record.cloned());
+        }
+    }
+    Ok(all)
+}
+
+/// For each list, the first pointers of each of its tokens.
+async fn read_pointers(routing: &Routing, generation: u32, lists: &[List]) -> Result<Vec<Vec<Pointed>>> {
+    let mut by_group = BTreeMap::<GroupId, (&Share, Vec<usize>, Vec<List>)>::new();
+    for (index, list) in lists.iter().enumerate() {
+        for token in &list.tokens {
+            let share = routing.holder(slot_of(*token))?;
+            let (_, indexes, own) = by_group.entry(share.id()).or_insert((share, Vec::new(), Vec::new()));
+            indexes.push(index);
+            own.push(List { tokens: vec![*token], ..*list });
+        }
+    }
+    let (mut order, mut calls) = (Vec::new(), Vec::new());
+    for (share, indexes, own) in by_group.into_values() {
+        order.extend(indexes);
+        calls.push(async move { share.query(&LanePointers { generation, lists: own }).await });
+    }
+    let (answers, mut all) = (try_join_all(calls).await?, vec![Vec::new(); lists.len()]);
+    for (index, pointed) in order.into_iter().zip(answers.into_iter().flatten()) {
+        all[index].extend(pointed);
+    }
+    Ok(all)
+}
+
+/// [`ask`] below feature level 14, in the queries that an older node knows.
+async fn ask_older(routing: &Routing, share: &Share, reading: &Reading<'_>) -> Result<Vec<Listed>> {
+    let (mut rows, mut calls) = (PartyRows { histories: Vec::new(), numbers: Vec::new() }, Vec::new());
+    for list in reading.lists {
+        match list.dataset {
+            DATASET => rows.numbers.extend(list.tokens.iter().filter(|_| reading.needs(share, list))),
+            _ if list.is_recent_crossings() => rows.histories.push(list.tokens.clone()),
+            _ => calls.push(timeline_of(routing, share, list)),
+        }
+    }
+    let rows = async { share.query(&rows).await.map_err(ApiError::from) };
+    let ((recent, documents), timelines) = try_join(rows, try_join_all(calls)).await?;
+    let (mut recent, mut timelines, mut all) = (recent.into_iter(), timelines.into_iter(), Vec::new());
+    for list in reading.lists {
+        let listed = match list.dataset {
+            DATASET => list.tokens.first().and_then(|token| documents.get(token)).cloned().map(Listed::from),
+            _ if list.is_recent_crossings() => recent.next().map(Listed::from),
+            _ => timelines.next(),
+        };
+        all.push(listed.unwrap_or_default());
+    }
+    Ok(all)
+}
+
+async fn timeline_of(routing: &Routing, share: &Share, list: &List) -> Result<Listed> {
+    let query = StoreTimeline { tokens: list.tokens.clone(), after: list.after, limit: list.limit + 1 };
+    let mut places = share.query(&query).await?;
+    let continues_after = cut(&mut places, list.limit);
+    let wanted = Vec::from_iter(places.iter().map(|place| (place.dataset, place.id, None)));
+    let records = batches::records(routing, &wanted).await?.into_iter().flatten().collect();
+    Ok(Listed { records, continues_after, is_unknown: false })
+}

@@ -1,0 +1,219 @@
+//! The pointers that let a lane ask a fixed number of groups (decision 86): which a record has, how they reach their
+//! slots, and which groups they cover.
+
+pub mod keeper;
+pub mod lists;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::base::error::RefusalCode;
+use model::base::ids::{GroupId, RecordId, SlotId};
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::command::Outcome;
+use model::command::later::Later;
+use model::command::pointers::{Change, ROWS_MAX};
+use model::records::case::Day;
+use model::records::crossing::{Crossing, Way};
+use model::records::record::{RecordKind, StoredRecord};
+use model::records::travel_document::TravelDocument;
+use model::screening::manifest::Passenger;
+use model::storage::pointers::{BRIEF_DAYS, Coverage, Pointer, slot_of};
+use model::storage::tables::POINTER_COVERAGE;
+use model::storage::view::Timed;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+use raft::routing::{Routing, Share};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::records::{CROSSINGS, Records, batches};
+use crate::runtime::error::{ApiError, Result};
+use crate::services::manifests::ManifestReader;
+use crate::services::shards::reach::is_up;
+
+/// How long storing or removing some pointers may take.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// Pointers can be stored for this long after their records were read.
+const VALID_MS: u64 = 5_000;
+/// The wait for a slot that is between two groups.
+const MOVING: Duration = Duration::from_millis(100);
+/// How long lanes rely on one reading of the groups' coverage.
+const REREAD_AFTER: Duration = Duration::from_secs(1);
+
+/// The groups whose records can be found by pointers. There is at least one.
+struct Covered {
+    generation: u32,
+    groups: BTreeSet<GroupId>,
+}
+
+/// When the coverage was read, and of which routing.
+struct Known {
+    at: Instant,
+    routing: Weak<Routing>,
+    covered: Option<Arc<Covered>>,
+}
+
+/// Reads and writes pointers.
+pub struct Pointers {
+    groups: Groups,
+    records: Records,
+    known: Mutex<Option<Known>>,
+}
+
+impl Pointers {
+    pub fn new(groups: Groups, records: Records) -> Self {
+        Self { groups, records, known: Mutex::default() }
+    }
+
+    /// Whether every core node knows the queries and commands of pointers.
+    pub fn has_level(&self) -> bool {
+        self.groups.get(GroupId::Directory).is_ok_and(|directory| directory.machine().level() >= Level::NATIONAL)
+    }
+
+    /// None while there can be no pointers.
+    fn generation(&self) -> Result<Option<u32>> {
+        if !self.has_level() {
+            return Ok(None);
+        }
+        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.pointer_generation())?)
+    }
+
+    fn covered(&self, routing: &Arc<Routing>) -> Option<Arc<Covered>> {
+        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_current =
+            |it: &Known| it.at.elapsed() < REREAD_AFTER && std::ptr::eq(it.routing.as_ptr(), Arc::as_ptr(routing));
+        if !known.as_ref().is_some_and(is_current) {
+            let (at, covered) = (Instant::now(), self.read_covered(routing).map(Arc::new));
+            *known = Some(Known { at, routing: Arc::downgrade(routing), covered });
+        }
+        known.as_ref()?.covered.clone()
+    }
+
+    /// What cannot be read counts as not covered.
+    fn read_covered(&self, routing: &Routing) -> Option<Covered> {
+        let generation = self.generation().ok()??;
+        let is_covered = |share: &&Share| {
+            is_up(share.group()) && coverage(share, generation).is_ok_and(|(due, published)| published == Some(due))
+        };
+        let groups = BTreeSet::from_iter(routing.shares().filter(is_covered).map(Share::id));
+        (!groups.is_empty()).then_some(Covered { generation, groups })
+    }
+
+    /// Stores the pointers of new crossings of one slot, without waiting for their group's next round.
+    pub async fn store_now(&self, ids: &[RecordId]) -> Result<()> {
+        let (routing, until) = (self.groups.routing()?, self.valid_until());
+        let Some((first, covered)) = ids.first().zip(self.covered(&routing)) else { return Ok(()) };
+        if !covered.groups.contains(&routing.holder(first.slot())?.id()) {
+            return Ok(());
+        }
+        self.groups.linearize_slot(first.slot(), DEADLINE).await?;
+        let wanted = Vec::from_iter(ids.iter().map(|id| (CROSSINGS, *id, None)));
+        let mut pointers = Vec::new();
+        for record in batches::records(&routing, &wanted).await?.into_iter().flatten() {
+            pointers.extend(pointers_of(&self.records, covered.generation, &record));
+        }
+        self.add(until, pointers).await
+    }
+
+    /// Take it before the records are read.
+    fn valid_until(&self) -> UnixMillis {
+        self.records.keys().now().after(VALID_MS)
+    }
+
+    async fn add(&self, until: UnixMillis, pointers: Vec<(Pointer, bool)>) -> Result<()> {
+        self.send(pointers, |row| slot_of(row.0.token), move |rows| Change::Add((until, rows))).await
+    }
+
+    /// Sends rows to the groups of their slots, all at once, and follows slots that move.
+    async fn send<T: Clone>(
+        &self,
+        mut rows: Vec<T>,
+        slot: fn(&T) -> SlotId,
+        change: impl Fn(Vec<T>) -> Change,
+    ) -> Result<()> {
+        let end = Instant::now() + DEADLINE;
+        while !rows.is_empty() {
+            let (routing, mut by_group) = (self.groups.routing()?, BTreeMap::<GroupId, Vec<T>>::new());
+            for row in rows.drain(..) {
+                by_group.entry(routing.holder(slot(&row))?.id()).or_default().push(row);
+            }
+            let (mut parts, mut calls) = (Vec::new(), Vec::new());
+            for (group, all) in &by_group {
+                for part in all.chunks(ROWS_MAX) {
+                    parts.push(part);
+                    calls.push(propose(self.groups.get(*group)?, change(part.to_vec())));
+                }
+            }
+            let left = end.saturating_duration_since(Instant::now());
+            let outcomes = timeout(left, join_all(calls)).await.map_err(|_| ApiError::Deadline)?;
+            for (part, outcome) in parts.into_iter().zip(outcomes) {
+                match outcome {
+                    Err(ApiError::Refused(it)) if it.code == RefusalCode::WrongGroup && Instant::now() < end => {
+                        rows.extend_from_slice(part);
+                    }
+                    other => other?,
+                }
+            }
+            if !rows.is_empty() {
+                sleep(MOVING).await;
+            }
+        }
+        Ok(())
+    }
+}
+
+async fn propose(group: &Group, change: Change) -> Result<()> {
+    let envelope = of_the_cluster(Later::Pointers(Box::new(change)).into());
+    match Box::pin(group.propose(&envelope, DEADLINE)).await? {
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        _ => Ok(()),
+    }
+}
+
+/// The coverage that would hold for a share now, and the one that its group has published.
+fn coverage(share: &Share, generation: u32) -> Result<(Coverage, Option<Coverage>)> {
+    let (applied, published) =
+        share.read(|state| Ok((state.position()?.applied, POINTER_COVERAGE.get(state.0, &())?)))?;
+    let leader = applied.map_or((0, 0), |id| (id.term, id.node));
+    Ok((Coverage { generation, leader, slots: share.slots() }, published))
+}
+
+/// A record's pointers, each with whether it is brief. They are among its tokens, by which a purge removes them. A
+/// record that cannot be decrypted gets one for every token.
+fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec<(Pointer, bool)> {
+    let (header, ring) = (&record.header, records.keys().ring());
+    let (mut tokens, mut is_brief) = (BTreeSet::from_iter(header.indexed_tokens().iter().copied()), false);
+    match header.kind {
+        RecordKind::Crossing => {
+            if let Ok(crossing) = records.open_as::<Crossing>(record) {
+                tokens.remove(&ring.tally(&crossing, &header.owner));
+                for way in crossing.ways() {
+                    if matches!(way, Way::Born(_) | Way::Port(_) | Way::Encounter(_)) {
+                        tokens.remove(&ring.crossing(&way));
+                    }
+                }
+            }
+        }
+        RecordKind::Manifest => {
+            if let Ok(entry) = records.open_as::<Passenger>(record) {
+                let people = entry.traveller().people();
+                let own =
+                    Vec::from_iter(people.iter().flat_map(ManifestReader::manifest_keys).map(|it| ring.case(&it)));
+                tokens.retain(|token| own.contains(token));
+                is_brief = entry.journey.over_on(header.created.at) <= Day::of(header.created.at).plus(BRIEF_DAYS);
+            }
+        }
+        _ => {
+            if let Ok(document) = records.open_as::<TravelDocument>(record) {
+                let own = records.numbers(&document.number_keys());
+                tokens.retain(|token| own.contains(token));
+            }
+        }
+    }
+    let place = Timed { at: header.created.at, dataset: header.dataset, id: header.id };
+    tokens.into_iter().map(|token| (Pointer { generation, token, place }, is_brief)).collect()
+}

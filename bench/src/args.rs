@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::names::Names;
 use crate::phases::etcd::Work;
+use crate::phases::national::NationalFlags;
 use crate::phases::scale::ScaleFlags;
 use crate::phases::targets::TargetFlags;
 use crate::phases::users::UserFlags;
@@ -51,6 +52,7 @@ Phases run in this order, whatever the order of the flag:
   targets       the required figures and targets, against --baseline, as bench/targets prints them; only where it is asked for
   users         --accounts users sign in and some of them work, at the usual rate limits; only where it is asked for
   scale         each scaling target and the unit costs for sizing, as bench/scale prints them; only where it is asked for
+  national      328 ports, 90,000 users and a national watch set at the peak, as bench/national prints them; only where it is asked for
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -81,6 +83,7 @@ pub enum Phase {
     Targets,
     Users,
     Scale,
+    National,
 }
 
 /// The form of the report on stdout.
@@ -97,7 +100,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets, users and scale if left out.
+    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets, users, scale and national if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -117,10 +120,10 @@ pub struct Args {
     /// Names on that list and of its travellers. Borders and single new lookouts always have generated names.
     #[arg(long, value_enum, default_value_t)]
     pub names: Names,
-    /// Persons at the border of the phases targets, users and scale; a tenth as many are looked for.
+    /// Persons at the border of the phases targets, users, scale and national; a tenth as many are looked for.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub border: u32,
-    /// Accounts of the phases people and users.
+    /// Accounts of the phases people, users and national.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub accounts: u32,
     /// Of ten questions of the phase overload, those at primary; desk and batches share the others. Each is measured in turn.
@@ -190,6 +193,8 @@ pub struct Args {
     pub users: UserFlags,
     #[command(flatten)]
     pub scale: ScaleFlags,
+    #[command(flatten)]
+    pub national: NationalFlags,
 }
 
 impl Args {
@@ -216,6 +221,7 @@ impl Args {
                 Phase::Targets,
                 Phase::Users,
                 Phase::Scale,
+                Phase::National,
             ]
             .contains(&phase))
             || self.phase.contains(&phase)

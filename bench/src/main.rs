@@ -2,6 +2,7 @@
 
 mod args;
 mod bounds;
+mod certificates;
 mod clients;
 mod cluster;
 mod error;
@@ -40,6 +41,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[tokio::main]
 async fn main() -> ExitCode {
     let args = Args::parse();
+    room::allow_many_connections();
     match until_interrupted(&args).await {
         Ok(0) => ExitCode::SUCCESS,
         Ok(errors) => {

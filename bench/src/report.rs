@@ -17,6 +17,7 @@ use crate::phases::idle::Idle;
 use crate::phases::import::Import;
 use crate::phases::lane::Lane;
 use crate::phases::memory::Memory;
+use crate::phases::national::National;
 use crate::phases::overload::{Loaded, Overload};
 use crate::phases::people::People;
 use crate::phases::scale::Scale;
@@ -54,6 +55,7 @@ pub struct Report {
     pub targets: Option<Targets>,
     pub users: Option<Users>,
     pub scale: Option<Scale>,
+    pub national: Option<National>,
 }
 
 impl Report {
@@ -86,6 +88,7 @@ impl Report {
             targets: None,
             users: None,
             scale: None,
+            national: None,
         }
     }
 
@@ -118,5 +121,6 @@ impl Report {
             + self.targets.as_ref().map_or(0, Targets::errors)
             + self.users.as_ref().map_or(0, Users::errors)
             + self.scale.as_ref().map_or(0, Scale::errors)
+            + self.national.as_ref().map_or(0, National::errors)
     }
 }

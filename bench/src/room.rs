@@ -1,10 +1,12 @@
-//! Free disk space and memory, and a guard that ends a run before either is used up.
+//! Disk space, memory and open files, and a guard that ends a run before the disk or the memory is used up.
 
 use std::path::Path;
 use std::time::Duration;
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
 use crate::error::BenchError;
-use crate::output::figure;
+use crate::output::{figure, note};
 
 /// Bytes of a gigabyte.
 pub const GB: f64 = 1e9;
@@ -34,6 +36,14 @@ impl Room {
 fn available(meminfo: &str) -> Option<f64> {
     let value = meminfo.lines().find_map(|line| line.strip_prefix("MemAvailable:"))?;
     Some(value.trim().trim_end_matches(" kB").parse::<f64>().ok()? * 1_024.0)
+}
+
+/// Raises the limit on open files as far as allowed, for this process and the nodes. Thousands of users each hold one.
+pub fn allow_many_connections() {
+    let limit = getrlimit(Resource::Nofile);
+    if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum }) {
+        note(format!("the limit on open files stays as it is: {error}"));
+    }
 }
 
 /// Runs some work, and ends it with an error once the disk or the memory reaches its reserve.

@@ -14,8 +14,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, overload, people, purge, scale,
-    sign_on, slots, targets, timing, users,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, national, overload, people, purge,
+    scale, sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::room::guarded;
@@ -114,6 +114,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Scale) {
         run.scale().await?;
+    }
+    if args.wants(Phase::National) {
+        run.national().await?;
     }
     output.document(&run.report)?;
     Ok(run.report.errors())
@@ -271,10 +274,19 @@ impl Run<'_> {
 
     async fn targets(&mut self) -> Result<(), BenchError> {
         let (args, kept) = (self.args, self.clusters_dir());
-        let work = targets::measure(&self.program, (&self.dir, kept), (&self.population, &self.supply), args);
+        let work = targets::measure(&self.program, (self.dir.as_path(), kept), (&self.population, &self.supply), args);
         let measured = guarded(kept, args.reserve_gb, work).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
+        Ok(())
+    }
+
+    async fn national(&mut self) -> Result<(), BenchError> {
+        let (args, kept) = (self.args, self.clusters_dir());
+        let work = national::measure((self.program.as_path(), kept), (&self.population, &*self.supply), args);
+        let measured = guarded(kept, args.reserve_gb, work).await?;
+        self.output.text(&national::to_text(&measured))?;
+        self.report.national = Some(measured);
         Ok(())
     }
 

@@ -71,7 +71,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("batch", &["cli-base", "client", "lists", "model", "table"]),
     ("verify", &["cli-base", "client", "model"]),
     ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
-    ("bench", &["channel", "client", "generator", "model", "proto", "search"]),
+    ("bench", &["channel", "client", "generator", "model", "proto", "raft", "search"]),
     ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
 ];
 

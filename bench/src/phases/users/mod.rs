@@ -34,7 +34,7 @@ const REFUSED: &str = "portcullis_admission_refused_total";
 #[derive(Debug, clap::Args)]
 #[command(next_help_heading = "Phase users")]
 pub struct UserFlags {
-    /// How many of --accounts work. Each has a connection, so `ulimit -n` must be well above this.
+    /// How many of --accounts work. Each has a connection, so `ulimit -Hn` must be well above this.
     #[arg(long, default_value_t = 3_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub active: u32,
     /// An active user acts once in each period, at a random moment. --seconds is rounded up to whole periods.

@@ -5,17 +5,15 @@
 
 use std::net::Ipv4Addr;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
 
 use client::{Client, Credentials};
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use model::access::session::banner_digest;
-use model::base::ids::{ClusterId, UserId, to_hex};
-use model::crypto::certificate::CertificateName;
-use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, SanType};
+use model::base::ids::to_hex;
 
 use super::{AGENCY, Roster, user_id};
+use crate::certificates::Certificates;
 use crate::clients::client_showing;
 use crate::cluster::{Cluster, NODES, Node};
 use crate::error::BenchError;
@@ -26,45 +24,22 @@ const GROUP: u32 = 32;
 const GROUPS_AT_ONCE: usize = 2 * NODES;
 const HANDSHAKES_AT_ONCE: usize = 32;
 
-fn failed(error: impl ToString) -> BenchError {
-    BenchError::read("a user's certificate", error)
-}
-
-/// Issues certificates, all for one key, and signs their holders in.
+/// Signs the users of a roster in.
 pub struct Cards<'a> {
     cluster: &'a Cluster,
     roster: Roster,
-    id: ClusterId,
-    dir: PathBuf,
-    issuer: Issuer<'static, KeyPair>,
-    key: KeyPair,
+    certificates: Certificates,
 }
 
 impl<'a> Cards<'a> {
-    /// Certificates are written to a folder of the cluster's directory.
     pub fn new(cluster: &'a Cluster, roster: Roster) -> Result<Self, BenchError> {
-        let read = |path: &Path| std::fs::read_to_string(path).map_err(|error| BenchError::path(path, error));
-        let key = |name: &str| KeyPair::from_pem(&read(&cluster.files_of(name).key)?).map_err(failed);
-        let issuer =
-            Issuer::from_ca_cert_pem(&read(&cluster.files_of("ca").certificate)?, key("ca")?).map_err(failed)?;
-        let dir = cluster.dir().join("cards");
-        std::fs::create_dir_all(&dir).map_err(|error| BenchError::path(&dir, error))?;
-        Ok(Self { cluster, roster, id: cluster.secrets()?.0, dir, issuer, key: key("user-officer")? })
+        Ok(Self { cluster, roster, certificates: Certificates::of(cluster)? })
     }
 
     /// A client of the first of these users at some nodes, with a certificate that names them all.
     fn client(&self, users: Range<u32>, purpose: &str, nodes: &[Node]) -> Result<Client, BenchError> {
-        let (first, mut params) = (users.start, CertificateParams::default());
-        params.serial_number = Some((u64::from(first) + 1).into());
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-        for user in users.map(user_id) {
-            let name = CertificateName::user(self.id, UserId::new(&user).map_err(failed)?);
-            params.subject_alt_names.push(SanType::URI(name.to_string().try_into().map_err(failed)?));
-        }
-        let pem = params.signed_by(&self.key, &self.issuer).map_err(failed)?.pem();
-        let certificate = self.dir.join(format!("{first}.pem"));
-        std::fs::write(&certificate, pem).map_err(|error| BenchError::path(&certificate, error))?;
-        let files = channel::Files { certificate, ..self.cluster.files_of("user-officer") };
+        let first = users.start;
+        let files = self.certificates.users(first, users.map(user_id))?;
         let endpoints = Vec::from_iter(nodes.iter().map(|node| node.grpc.clone()));
         client_showing(&endpoints, first as usize, (&user_id(first), &self.roster.station(first), purpose), files)
     }

@@ -1,0 +1,173 @@
+//! Fills the cluster in stages, and measures what each adds to a core node and to the port.
+
+use std::time::{Duration, Instant};
+
+use client::v1;
+use generator::Population;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::args::Args;
+use crate::clients::client_at;
+use crate::cluster::{Cluster, NODES, Node};
+use crate::error::BenchError;
+use crate::growth::shard_with_a_port;
+use crate::output::{figure, measuring, note};
+use crate::phases::users::{Roster, accounts};
+use crate::phases::{import, lane};
+use crate::process::memory;
+use crate::room::{GB, Room, file_bytes};
+use crate::settle::{rest_after_writes, until_indexed};
+
+/// Rows of one file, which is a source of its own.
+const PART: u32 = 100_000;
+/// No further part of the documents is loaded with less room than this. It is for that part, compactions and the run.
+const HEADROOM: f64 = 2.5 * GB;
+const ISSUERS: [&str; 8] = ["DEU", "FRA", "ITA", "ESP", "GBR", "BRA", "MEX", "IND"];
+/// The longest wait for the port to have the last document of a part.
+const ARRIVAL_MAX: Duration = Duration::from_secs(600);
+
+/// Bytes of the mean core node and of the port. The disk is without the Raft log, which does not grow with the data.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Footprint {
+    pub core_disk: f64,
+    pub core_memory: f64,
+    pub port_disk: f64,
+    pub port_memory: f64,
+}
+
+impl Footprint {
+    pub fn of(cluster: &Cluster) -> Result<Self, BenchError> {
+        let mean = |nodes: &[Node]| {
+            let (mut disk, mut resident) = (0.0, 0.0);
+            for node in nodes {
+                disk += file_bytes(&cluster.data_dir(node), &["log", "raft-log"])?;
+                resident += memory(node.pid)?.resident as f64;
+            }
+            Ok::<_, BenchError>((disk / nodes.len() as f64, resident / nodes.len() as f64))
+        };
+        let (core, port) = cluster.nodes().split_at(NODES);
+        let ((core_disk, core_memory), (port_disk, port_memory)) = (mean(core)?, mean(port)?);
+        Ok(Self { core_disk, core_memory, port_disk, port_memory })
+    }
+}
+
+/// The load of one kind of row.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Stage {
+    pub count: u32,
+    pub seconds: f64,
+    pub before: Footprint,
+    pub after: Footprint,
+}
+
+impl Stage {
+    async fn end(cluster: &Cluster, count: u32, begun: Instant, before: Footprint) -> Result<Self, BenchError> {
+        let seconds = begun.elapsed().as_secs_f64();
+        rest_after_writes(cluster).await?;
+        Ok(Self { count, seconds, before, after: Footprint::of(cluster)? })
+    }
+
+    /// The bytes that one row added. A small stage can end with less than it began with.
+    pub fn each(&self, of: fn(&Footprint) -> f64) -> f64 {
+        (of(&self.after) - of(&self.before)).max(0.0) / f64::from(self.count)
+    }
+}
+
+/// What the preparation measured.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Loaded {
+    pub lookouts: Stage,
+    pub accounts: Stage,
+    pub documents: Stage,
+}
+
+/// Gives a new cluster its port, the border's travellers, and the three stages. Documents come last, and take the room
+/// that is left.
+pub async fn load(
+    cluster: &mut Cluster,
+    population: &Population,
+    roster: Roster,
+    args: &Args,
+) -> Result<Loaded, BenchError> {
+    shard_with_a_port(cluster).await?;
+    let cluster = &*cluster;
+    for loaded in lane::load_all(cluster, cluster.dir(), args.small_border(), args.crossings).await? {
+        loaded.require_all()?;
+    }
+    rest_after_writes(cluster).await?;
+
+    let (before, begun) = (Footprint::of(cluster)?, Instant::now());
+    load_lookouts(cluster, population, args).await?;
+    let lookouts = Stage::end(cluster, args.national.lookouts, begun, before).await?;
+
+    let begun = Instant::now();
+    accounts::create(cluster, roster).await?;
+    let accounts = Stage::end(cluster, roster.accounts, begun, lookouts.after).await?;
+
+    let begun = Instant::now();
+    let count = load_documents(cluster, args).await?;
+    Ok(Loaded { lookouts, accounts, documents: Stage::end(cluster, count, begun, accounts.after).await? })
+}
+
+async fn load_lookouts(cluster: &Cluster, population: &Population, args: &Args) -> Result<(), BenchError> {
+    let (total, file, _window) = (args.national.lookouts, cluster.dir().join("list.csv"), measuring("lookouts"));
+    for first in (0..total).step_by(PART as usize) {
+        let end = total.min(first + PART);
+        population.write_list(&file, args.seed, first as usize..end as usize)?;
+        import::as_source(cluster, &format!("list-{end}"), &file).await?.require_created(end - first)?;
+        note(format!("{end} lookouts"));
+    }
+    std::fs::remove_file(&file).map_err(|error| BenchError::path(&file, error))?;
+    until_indexed(cluster, total).await.map(drop)
+}
+
+/// Two letters, so that no generated traveller has it.
+fn number(row: u32) -> String {
+    format!("SD{:08}", u64::from(row) * 37 % 100_000_000)
+}
+
+/// A report names no holder, as in the international lists of stolen documents.
+fn stolen(row: u32) -> Value {
+    let country = ISSUERS[row as usize % ISSUERS.len()];
+    json!({ "ref": format!("R-{row}"), "kind": "passport", "number": number(row), "country": country, "status": "stolen" })
+}
+
+/// Returns how many fitted.
+async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchError> {
+    let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0);
+    while loaded < total {
+        let room = Room::at(cluster.dir(), args.reserve_gb)?;
+        if loaded > 0 && room.disk.min(room.memory) < HEADROOM {
+            let [disk, memory] = [room.disk, room.memory].map(|bytes| figure(bytes / GB));
+            note(format!("{loaded} of {total} documents fit: {disk} GB of disk and {memory} GB of memory are left"));
+            break;
+        }
+        let end = total.min(loaded + PART);
+        let source = format!("stolen-{end}");
+        lane::load(cluster, &file, ("document import", source.as_str()), (loaded..end).map(stolen))
+            .await?
+            .require_all()?;
+        until_reported_at_the_port(cluster, number(end - 1)).await?;
+        loaded = end;
+    }
+    Ok(loaded)
+}
+
+async fn until_reported_at_the_port(cluster: &Cluster, document: String) -> Result<(), BenchError> {
+    let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], ("officer", "primary"))?;
+    let (query, until) = (v1::ScreenRequest { document, ..Default::default() }, Instant::now() + ARRIVAL_MAX);
+    loop {
+        let state = lane.screen(query.clone()).await.map(|answer| answer.document_state);
+        if state.as_ref().is_ok_and(|state| state == "stolen") {
+            return Ok(());
+        }
+        if Instant::now() > until {
+            return Err(BenchError::Cluster(format!(
+                "the port does not report {} as stolen: {state:?}",
+                query.document
+            )));
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+}

@@ -1,0 +1,173 @@
+//! `national`: a country's ports, users and watch set on one machine, at the national peak of travellers.
+//!
+//! Three core nodes and one port are real processes. The other ports are mirror clients in this process, which receive
+//! what a port receives and drop it. The rate limits are the playground's raised ones.
+
+mod describe;
+mod loading;
+mod results;
+mod stand_ins;
+mod windows;
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use generator::Population;
+use serde::Serialize;
+
+use crate::args::Args;
+use crate::cluster::NODES;
+use crate::error::BenchError;
+use crate::kept::{Recipe, Store};
+use crate::output::{measuring, note};
+use crate::phases::lane::shuffled_calls;
+use crate::phases::users::Roster;
+use crate::phases::users::sessions::Cards;
+use crate::settle::{until_indexed, until_pointed};
+use crate::work::Supply;
+use loading::{Footprint, Loaded};
+pub use results::to_text;
+use stand_ins::StandIns;
+use windows::{Changes, Idle, Peak, Windows};
+
+/// The size of a country, or of a run.
+#[derive(Debug, Clone, Copy, Serialize)]
+struct Size {
+    ports: u32,
+    users: u32,
+    lookouts: u32,
+    documents: u32,
+    travellers_per_second: u32,
+}
+
+const NATIONAL: Size =
+    Size { ports: 328, users: 90_000, lookouts: 1_000_000, documents: 10_000_000, travellers_per_second: 51 };
+
+/// The flags of this phase. It also takes `--accounts`, `--active` and `--border`.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = "Phase national")]
+pub struct NationalFlags {
+    /// Ports, of which one is a real node.
+    #[arg(long, default_value_t = NATIONAL.ports, value_name = "N", value_parser = clap::value_parser!(u32).range(2..=2_000))]
+    national_ports: u32,
+    /// Records groups.
+    #[arg(long, default_value_t = 16, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=64))]
+    national_groups: u16,
+    /// Lookouts to load, besides those of --border.
+    #[arg(long, default_value_t = NATIONAL.lookouts, value_name = "N")]
+    #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
+    lookouts: u32,
+    /// Stolen documents to load. The load ends earlier when the disk or the memory has no room for more.
+    #[arg(long, default_value_t = NATIONAL.documents, value_name = "N")]
+    #[arg(value_parser = clap::value_parser!(u32).range(100..=100_000_000))]
+    documents: u32,
+    /// Travellers a second.
+    #[arg(long, default_value_t = NATIONAL.travellers_per_second, value_name = "N")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    travellers: u32,
+}
+
+/// What was measured.
+#[derive(Debug, Serialize)]
+struct Measured {
+    size: Size,
+    groups: u16,
+    loaded: Loaded,
+    sign_in_seconds: f64,
+    one_port: Idle,
+    all_ports: Idle,
+    changes: Changes,
+    through_port: Peak,
+    at_core: Peak,
+    /// Whether the session that was idle longest still worked at the end.
+    oldest_session_live: bool,
+    footprint: Footprint,
+}
+
+/// The measurements, and what follows from them for the national size.
+#[derive(Debug, Serialize)]
+pub struct National {
+    measured: Measured,
+    lines: Vec<results::Line>,
+}
+
+impl National {
+    /// Failed calls.
+    pub fn errors(&self) -> u64 {
+        let Measured { through_port, at_core, oldest_session_live, .. } = &self.measured;
+        through_port.errors() + at_core.errors() + u64::from(!oldest_session_live)
+    }
+}
+
+/// Prepares a cluster in a directory, or starts the one that is kept there, and measures it.
+pub async fn measure(
+    (program, dir): (&Path, &Path),
+    (population, supply): (&Population, &Supply),
+    args: &Args,
+) -> Result<National, BenchError> {
+    let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers } =
+        args.national;
+    let roster = Roster { accounts: args.accounts, active: args.users.active.min(args.accounts), ports };
+    let contents =
+        format!("{roster:?}, {lookouts} lookouts, {documents} documents, border {} {}", args.border, args.crossings);
+    let recipe = Recipe { groups, ..Recipe::new("cluster", contents) };
+    let mut store = Store::new(args, program, dir.join("national"));
+    let (cluster, loaded) = match store.resume::<Loaded>(&recipe).await? {
+        Some(kept) => kept,
+        None => {
+            let mut cluster = store.start(&recipe).await?;
+            let loaded = Box::pin(loading::load(&mut cluster, population, roster, args)).await?;
+            store.keep(&recipe, &cluster, &loaded).await?;
+            (cluster, loaded)
+        }
+    };
+    // An interrupted run leaves its ports behind.
+    stand_ins::drain(&cluster).await?;
+    until_indexed(&cluster, lookouts).await?;
+    until_pointed(&cluster).await?;
+    let mut windows = Windows { cluster: &cluster, args, ports: StandIns::default() };
+    let one_port = windows.idle("one-port").await?;
+    windows.ports = StandIns::join(&cluster, 1..ports).await?;
+
+    note(format!("signing in {} users", roster.accounts));
+    let (cards, begun, window) = (Cards::new(&cluster, roster)?, Instant::now(), measuring("sign-in"));
+    let oldest = cards.sign_in_idle().await?;
+    let officers = cards.sign_in_active(|_| "primary").await?;
+    let of_first_port = (0..roster.active).step_by(ports as usize);
+    let lanes = cards.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
+    let sign_in_seconds = begun.elapsed().as_secs_f64();
+    drop(window);
+
+    let all_ports = windows.idle("all-ports").await?;
+    let calls = shuffled_calls(args.small_border(), 1);
+    let mut calls = calls.iter().cycle().cloned();
+    let through_port = windows.peak("through-a-port", &lanes, &mut calls).await?;
+    let at_core = windows.peak("at-the-core", &officers, &mut calls).await?;
+    let oldest_session_live =
+        oldest.as_ref().unwrap_or(&officers[0]).who_am_i().await.is_ok_and(|it| it.lacks.is_empty());
+    let footprint = Footprint::of(&cluster)?;
+    // Sessions write their last use a moment later.
+    tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
+    let changes = windows.changes(supply).await?;
+    if args.keep.is_some()
+        && let Err(error) = stand_ins::drain(&cluster).await
+    {
+        note(format!("the next run has to remove this run's ports: {error}"));
+    }
+
+    let (users, documents) = (roster.accounts, loaded.documents.count);
+    let measured = Measured {
+        size: Size { ports, users, lookouts, documents, travellers_per_second: travellers },
+        groups,
+        loaded,
+        sign_in_seconds,
+        one_port,
+        all_ports,
+        changes,
+        through_port,
+        at_core,
+        oldest_session_live,
+        footprint,
+    };
+    Ok(National { lines: results::lines(&measured), measured })
+}

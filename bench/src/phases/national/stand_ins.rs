@@ -1,0 +1,113 @@
+//! Ports that are mirror clients in this process. Each is a member of the cluster with its own certificate, listener and
+//! connections, and drops the rows that it receives.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use model::base::ids::NodeId;
+use model::cluster::backup::Epoch;
+use prometheus::Registry;
+use raft::metrics::PeerMetrics;
+use raft::network::{Ground, Router};
+use raft::{Followed, MirrorClient};
+use tokio::task::JoinSet;
+
+use super::describe;
+use crate::certificates::Certificates;
+use crate::clients::{WallClock, administrator, network};
+use crate::cluster::{Cluster, NODES};
+use crate::error::BenchError;
+use crate::growth::{port_code, rebalance, retry};
+use crate::output::note;
+
+/// A node's default.
+const HEARTBEAT: Duration = Duration::from_millis(250);
+/// Nodes that one rebalance may name.
+const AT_ONCE: usize = 64;
+/// Above the ids of the playground's own nodes.
+const FIRST_ID: u64 = 32;
+const JOINING_MAX: Duration = Duration::from_secs(120);
+
+fn failed(error: impl ToString) -> BenchError {
+    BenchError::read("a stand-in port", error)
+}
+
+/// They stop when this is dropped.
+#[derive(Default)]
+pub struct StandIns {
+    clients: Vec<MirrorClient>,
+    tasks: JoinSet<()>,
+}
+
+impl StandIns {
+    /// Adds the ports of these numbers to a cluster, and waits until all follow it.
+    pub async fn join(cluster: &Cluster, numbers: Range<u32>) -> Result<Self, BenchError> {
+        note(format!("adding {} ports", numbers.len()));
+        let (certificates, (id, keyring)) = (Certificates::of(cluster)?, cluster.secrets()?);
+        let cores = Vec::from_iter(cluster.nodes()[..NODES].iter().map(|node| (NodeId(node.id), node.grpc.clone())));
+        let (mut ports, mut flags) = (Self::default(), Vec::new());
+        for (node, number) in unused_ids(cluster, numbers.len() as u64)?.map(NodeId).zip(numbers) {
+            let network = network(certificates.node(node)?)?;
+            let listener = network.listen("127.0.0.1:0").await.map_err(failed)?;
+            let address = listener.address().map_err(failed)?;
+            flags.push(format!("--add={}={address}", node.0));
+            let metrics = PeerMetrics::new(&Registry::new()).map_err(failed)?;
+            let ground =
+                Ground { network, clock: Arc::new(WallClock), metrics, start: getrandom::u64().map_err(failed)? };
+            let router = Router::new((id, Epoch::FOUNDED), node, keyring.check(), address, ground);
+            let client = MirrorClient::new(router, &port_code(number), HEARTBEAT);
+            ports.tasks.spawn(describe::serve(listener, client.clone()));
+            ports.clients.push(client);
+        }
+        for (flags, clients) in flags.chunks(AT_ONCE).zip(ports.clients.chunks(AT_ONCE)) {
+            for client in clients {
+                ports.tasks.spawn(client.clone().run(cores.clone()));
+            }
+            retry(|| rebalance(cluster, flags)).await?;
+        }
+        let until = Instant::now() + JOINING_MAX;
+        loop {
+            let late = ports.followed().filter(|port| !port.is_registered || port.staleness.is_none()).count();
+            if late == 0 {
+                return Ok(ports);
+            }
+            if Instant::now() > until {
+                return Err(BenchError::Cluster(format!("{late} ports do not follow the cluster")));
+            }
+            tokio::time::sleep(HEARTBEAT).await;
+        }
+    }
+
+    pub fn count(&self) -> usize {
+        self.clients.len()
+    }
+
+    /// What each has received so far.
+    pub fn followed(&self) -> impl Iterator<Item = Followed> + '_ {
+        self.followed_from(0)
+    }
+
+    /// The same without the first so many.
+    pub fn followed_from(&self, first: usize) -> impl Iterator<Item = Followed> + '_ {
+        self.clients.iter().skip(first).map(MirrorClient::followed)
+    }
+}
+
+/// A removed node's id is spent, so a kept cluster remembers the next one.
+fn unused_ids(cluster: &Cluster, count: u64) -> Result<Range<u64>, BenchError> {
+    let file = cluster.dir().join("next-stand-in");
+    let first = std::fs::read_to_string(&file).ok().and_then(|text| text.parse::<u64>().ok()).unwrap_or(FIRST_ID);
+    std::fs::write(&file, (first + count).to_string()).map_err(|error| BenchError::path(&file, error))?;
+    Ok(first..first + count)
+}
+
+/// Removes all stand-ins from a cluster.
+pub async fn drain(cluster: &Cluster) -> Result<(), BenchError> {
+    let nodes = administrator(cluster)?.placement_status().await?.nodes;
+    let flags = Vec::from_iter(nodes.iter().filter(|it| it.node >= FIRST_ID).map(|it| format!("--drain={}", it.node)));
+    for flags in flags.chunks(AT_ONCE) {
+        retry(|| rebalance(cluster, flags)).await?;
+    }
+    Ok(())
+}

@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use model::audit::merkle::Hash;
 use model::base::codec;
-use model::base::ids::{GroupId, NodeId, RecordId};
+use model::base::ids::{GroupId, NodeId, RecordId, Token};
 use model::command::Command;
 use model::command::envelope::Envelope;
 use model::records::life::Mailbox;
 use model::records::record::StoredRecord;
+use model::storage::tables::{POINTER_COVERAGE, POINTERS};
 use node::env::BoxFuture;
 use raft::storage::memory::{Loss, MemoryEngine, Which};
 use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store};
@@ -39,6 +40,10 @@ pub struct Holds {
     pub versions: BTreeSet<(RecordId, u64)>,
     /// Links from their ends, and ends from their links: from the first the second is found.
     pub linked: BTreeSet<(RecordId, RecordId)>,
+    /// Each pointer's token and record.
+    pub pointers: BTreeSet<(Token, RecordId)>,
+    /// Whether its group has published a coverage.
+    pub is_covered: bool,
     /// The keys of all rows, if it is a mirror of a records group.
     pub keys: Vec<Vec<u8>>,
     /// Notices by whom they are for.
@@ -222,6 +227,10 @@ impl Disk {
                 holds.linked.extend(linked(key));
                 true
             }));
+            holds
+                .pointers
+                .extend(POINTERS.scan(&*store).keys(usize::MAX, |it| (it.token, it.place.id)).unwrap_or_default());
+            holds.is_covered = matches!(store.get(POINTER_COVERAGE.tag), Ok(Some(_)));
             holds.archived = crate::topics::archive::archived_leaves(&*store);
             drop(store.scan(&[0x40], &[0x41], &mut |_, value| {
                 holds.leaves.push(

@@ -157,6 +157,9 @@ pub fn options(world: &World) -> Options {
         Some(grace_ms) => options.repair_after = Duration::from_millis(grace_ms),
         None => options.balance_after = Some(options.repair_after),
     }
+    if crate::topics::pointers::is_in(world) {
+        options.groups_without_pointers = 0;
+    }
     options
 }
 

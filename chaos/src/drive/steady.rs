@@ -143,11 +143,12 @@ impl Driver {
     /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
     /// done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
+        let longer_ms = crate::topics::pointers::longer_ms(&self.world);
         if let Some(closed) = self.closed_ms {
             if (closed + QUIET_MS / 2..closed + BACKUP_MS).contains(&now) && self.are_audit_backups_behind() {
                 self.backups_behind_ms = now;
             }
-            let end = (closed + QUIET_MS).max(self.backups_behind_ms + 1);
+            let end = (closed + QUIET_MS + longer_ms).max(self.backups_behind_ms + 1);
             return now >= end + LANDING_MS || now >= end && !self.is_something_under_way();
         }
         if now.is_multiple_of(100) && self.is_splitting() {
@@ -161,7 +162,7 @@ impl Driver {
             Meant::Removed => true,
             Meant::DownUntil(_) | Meant::Damaged => false,
         });
-        let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS;
+        let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS + longer_ms;
         if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() && self.is_archive_at_rest(now) {
             self.closed_ms = Some(now);
             self.office.closing.store(true, Ordering::Relaxed);

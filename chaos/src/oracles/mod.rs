@@ -89,7 +89,7 @@ impl Case<'_> {
     }
 
     /// Whether a replica has applied all there is of its group, and nothing of it was damaged on purpose.
-    fn is_whole(&self, stand: &Stand) -> bool {
+    pub(crate) fn is_whole(&self, stand: &Stand) -> bool {
         let committed = self.seen.committed.get(&stand.group).copied().unwrap_or(0);
         stand.status.applied >= committed && !self.seen.damaged(stand.node, stand.group)
     }
@@ -166,6 +166,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Fed", crate::topics::feeds::judge),
         ("Vetted", crate::topics::vetting::judge),
         ("Proposed", crate::topics::proposals::judge),
+        ("Pointers", crate::topics::pointers::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

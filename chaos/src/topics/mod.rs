@@ -5,6 +5,7 @@ pub mod documents;
 pub mod feeds;
 pub mod group_removal;
 mod moves;
+pub mod pointers;
 pub mod ports;
 pub mod proposals;
 pub mod readmission;
@@ -52,6 +53,7 @@ pub const ALL: &[&Topic] = &[
     &archive::TOPIC,
     &restore::TOPIC,
     &proposals::TOPIC,
+    &pointers::TOPIC,
 ];
 
 /// The topic with this name.
@@ -85,6 +87,7 @@ mod tests {
     fn every_topic_is_drawn_often_and_only_for_later_seeds() {
         assert!((FIRST_SEED - 300..FIRST_SEED).all(|seed| World::of(seed).topic.is_none()));
         let seeds = (FIRST_SEED..FIRST_SEED + 1_000).chain(proposals::FIRST_SEED..proposals::FIRST_SEED + 300);
+        let seeds = seeds.chain(pointers::FIRST_SEED..pointers::FIRST_SEED + 400);
         let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();

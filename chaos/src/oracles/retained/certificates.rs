@@ -53,7 +53,8 @@ fn is_overdue(case: &Case<'_>, order: &Operation, listing: &Operation) -> bool {
     let healthy = case.run.steady.last().filter(|_| case.run.closed);
     // A purge waits for the end of a split, since either half may have an old copy of a purged record.
     let due = |from_ms: u64| (from_ms.max(case.run.splitting_ms) + 2_000).max(order.begun_ms + FINISHED_WITHIN_MS);
-    healthy.is_some_and(|span| listing.begun_ms > due(span.from_ms))
+    let for_pointers_ms = crate::topics::pointers::longer_ms(&case.run.world);
+    healthy.is_some_and(|span| listing.begun_ms > due(span.from_ms) + for_pointers_ms)
 }
 
 /// The due records that existed before a purge and survived it, although nobody had asked for a hold.

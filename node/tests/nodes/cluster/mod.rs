@@ -236,6 +236,8 @@ pub struct Cluster {
     gated: bool,
     /// The highest feature level that nodes offer, from their next start on.
     pub level: model::cluster::level::Level,
+    /// How many the cluster is founded with.
+    records_groups: u16,
     /// Where clients run.
     runtime: Runtime,
 }
@@ -369,7 +371,21 @@ impl Cluster {
         Self::of_three_at(cuts, gated, model::cluster::level::Level::NEWEST)
     }
 
+    /// Starts a new cluster with a number of records groups. It keeps pointers if they are more than `without_pointers`.
+    pub fn with_groups(records_groups: u16, cuts: Cuts, without_pointers: usize) -> Self {
+        let mut cluster = Self::unstarted(cuts, false, model::cluster::level::Level::NEWEST);
+        (cluster.records_groups, cluster.options.groups_without_pointers) = (records_groups, without_pointers);
+        cluster.power_on();
+        cluster
+    }
+
     fn of_three_at(cuts: Cuts, gated: bool, level: model::cluster::level::Level) -> Self {
+        let mut cluster = Self::unstarted(cuts, gated, level);
+        cluster.power_on();
+        cluster
+    }
+
+    fn unstarted(cuts: Cuts, gated: bool, level: model::cluster::level::Level) -> Self {
         let members = (1..=NODES).map(|id| (NodeId(id), free_address())).collect();
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
@@ -377,7 +393,7 @@ impl Cluster {
         let mut options = portcullis_node::Options::default();
         // Tests rely on where the replicas are.
         options.balance_after = Some(Duration::from_secs(3_600));
-        let mut cluster = Self {
+        Self {
             disks,
             ports: Vec::new(),
             front: None,
@@ -393,10 +409,9 @@ impl Cluster {
             cuts,
             gated,
             level,
+            records_groups: 2,
             runtime,
-        };
-        cluster.power_on();
-        cluster
+        }
     }
 
     /// A node's disk.
@@ -439,7 +454,7 @@ impl Cluster {
             listen: address.clone(),
             http: None,
             start: match id.0 <= NODES {
-                true => Start::First { cluster: CLUSTER, members: founders, records_groups: 2 },
+                true => Start::First { cluster: CLUSTER, members: founders, records_groups: self.records_groups },
                 false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
             },
             keyring: keyring(),

@@ -10,6 +10,7 @@ mod joining;
 mod journal;
 mod lane;
 mod placement;
+mod pointers;
 mod records;
 mod recovery;
 mod repair;

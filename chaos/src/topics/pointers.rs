@@ -1,0 +1,80 @@
+//! Pointers: a sharded world keeps them however few groups it has, so the regulars' history and passports are found by
+//! them while all groups serve. Slots move, and the run goes on long enough for their delays.
+//!
+//! Pointers: at the end every crossing in force has a pointer for each of its documents and plates. Complete and
+//! NoFalseClear judge what lanes find, and Retained that no pointer outlives its record.
+
+use std::collections::BTreeSet;
+
+use model::records::record::RecordKind;
+
+use super::{Bug, Topic, moves};
+use crate::oracles::Case;
+use crate::world::World;
+
+/// Above every recorded seed of another topic's injected bug, so that those worlds keep their topics.
+pub const FIRST_SEED: u64 = 33_001;
+/// How much later than on a copy a new record may be found by its pointers.
+const LAG_MS: u64 = 10_000;
+/// What the healthy end of a run gains, once with clients and once without. Removing a purged record's pointers takes
+/// that long.
+const LONGER_MS: u64 = 18_000;
+
+const COVERED: &str = "pointers: every group with records was covered";
+const MOVED: &str = "pointers: one was in a slot that had moved";
+
+pub const TOPIC: Topic = Topic {
+    name: "pointers",
+    fits: |world| world.seed >= FIRST_SEED && world.sharded.is_some() && !world.upgraded,
+    draw: |world, rng| {
+        world.calm_ms += LONGER_MS;
+        moves::add(world, rng, "384-639", 1);
+    },
+    marks: &[COVERED, MOVED],
+    bugs: &[
+        Bug { name: "pointers-skip-changes", aims: &["Pointers", "Complete", "NoFalseClear"] },
+        Bug { name: "purge-leaves-pointers", aims: &["Retained"] },
+    ],
+};
+
+/// Whether a world has this topic.
+pub(crate) fn is_in(world: &World) -> bool {
+    world.topic.as_deref() == Some(TOPIC.name)
+}
+
+/// [`LAG_MS`] in such a world, and else 0.
+pub(crate) fn lag_ms(world: &World) -> u64 {
+    if is_in(world) { LAG_MS } else { 0 }
+}
+
+/// [`LONGER_MS`] in such a world, and else 0.
+pub(crate) fn longer_ms(world: &World) -> u64 {
+    if is_in(world) { LONGER_MS } else { 0 }
+}
+
+pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
+    let (run, mut found) = (case.run, Vec::new());
+    if !is_in(&run.world) || !run.closed {
+        return found;
+    }
+    let stands = Vec::from_iter(run.stands.iter().filter(|it| it.group.is_records() && case.is_whole(it)));
+    if stands.iter().all(|stand| stand.holds.is_covered || stand.holds.versions.is_empty()) {
+        run.trace.mark(COVERED);
+    }
+    let pointers = BTreeSet::from_iter(stands.iter().flat_map(|stand| &stand.holds.pointers));
+    if pointers.iter().any(|(token, _)| case.seen.adoptions_of(model::storage::pointers::slot_of(*token)).count() > 0) {
+        run.trace.mark(MOVED);
+    }
+    for ((id, version), seen) in case.seen.unpurged() {
+        let header = &seen.record.header;
+        if header.kind != RecordKind::Crossing || case.seen.version_of(*id, version + 1).is_some() {
+            continue;
+        }
+        // A crossing lists the tokens of its documents and plates twice.
+        let mut due = header.indexed_tokens().windows(2).filter(|pair| pair[0] == pair[1]);
+        if let Some(pair) = due.find(|pair| !pointers.contains(&(pair[0], *id))) {
+            found.push((run.trace.now_ms(), format!("crossing {id} has no pointer under {}", pair[0])));
+        }
+    }
+    found
+}

@@ -1,0 +1,181 @@
+//! How many groups an inspection asks, and what it finds by pointers.
+
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::access::principal::{ClassId, Principal};
+use model::command::envelope::Caller;
+use model::records::record::Dataset;
+use model::storage::tables::POINTER_COVERAGE;
+use portcullis_node::cut::{Cut, Cuts};
+use serde_json::{Value, json};
+
+use crate::cases::retention::{counts, eventually, order, tables_naming, travel_to};
+use crate::cluster::Cluster;
+use crate::cluster::people::Person;
+use crate::interfaces::each;
+
+/// The port node of [`Cluster::behind_a_port`].
+const PORT: usize = 4;
+const MANY: u16 = 12;
+
+fn try_call(cluster: &Cluster, agency: &str, method: &str, request: Value) -> Result<Value, String> {
+    let channel = cluster.run(1, async |channel| channel);
+    cluster.call_json(channel.clone(), &Person::of(&channel, "officer", agency), method, request)
+}
+
+#[track_caller]
+fn call(cluster: &Cluster, method: &str, request: Value) -> Value {
+    try_call(cluster, "CBP", method, request).unwrap()
+}
+
+fn traveller(name: &str, document: &str) -> Value {
+    json!({ "name": name, "birth_date": "1981-06-14", "document": document, "document_country": "MEX" })
+}
+
+/// Records a crossing, and returns its id.
+fn cross(cluster: &Cluster, agency: &str, (traveller, plate): (&Value, &str), disposition: &str) -> Value {
+    let decision = json!({ "encounter": cluster.clock(1).new_id(), "lane": "1", "plate": plate,
+        "travellers": [{ "traveller": traveller, "disposition": disposition }] });
+    try_call(cluster, agency, "Primary/Dispose", decision).unwrap()["crossings"][0].take()
+}
+
+fn inspect(cluster: &Cluster, agency: &str, traveller: &Value) -> Value {
+    let answer = try_call(cluster, agency, "Primary/Inspect", json!({ "lane": "1", "travellers": [traveller] }));
+    answer.unwrap()["travellers"][0].take()
+}
+
+fn history(cluster: &Cluster, agency: &str, traveller: &Value) -> Value {
+    each(&inspect(cluster, agency, traveller)["crossings"], "id")
+}
+
+/// The queries that the port sends for an inspection. A late one is sent twice, so this takes the least of several.
+fn queries(cluster: &Cluster, agency: &str, traveller: &Value) -> u64 {
+    let sent = || -> u64 {
+        let metrics = cluster.node(PORT).metrics().unwrap();
+        let lines = metrics.lines().filter(|it| it.starts_with("portcullis_peer_calls_total{call=\"query\""));
+        lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()
+    };
+    let once = |_| {
+        let before = sent();
+        inspect(cluster, agency, traveller);
+        sent() - before
+    };
+    (0..8).map(once).min().unwrap()
+}
+
+fn await_coverage(cluster: &Cluster) {
+    let groups = cluster.node(cluster.serving(1)).groups();
+    let is_covered = |share: &raft::routing::Share| {
+        share
+            .read(|state| POINTER_COVERAGE.get(state.0, &()))
+            .is_ok_and(|it| it.is_some_and(|it| it.slots == share.slots()))
+    };
+    eventually(|| groups.routing().ok()?.shares().all(is_covered).then_some(()));
+}
+
+/// Outside the operating agency, an officer sees only the agency's own crossings.
+fn by_agency(caller: &Caller) -> Cut {
+    let grants = Grants::of(&Principal {
+        datasets: Dataset::ALL.iter().copied().collect(),
+        classes: [ClassId::members(&caller.agency)].into(),
+        level_one: caller.agency.as_str() == "CBP",
+        ..Principal::of_nothing(caller.user.clone(), caller.agency.clone())
+    });
+    Cut::Gated { grants: Arc::new(grants), function: Function::PrimaryQuery, second: None }
+}
+
+#[test]
+fn hidden_crossings_cost_no_further_query_and_displace_no_visible_one() {
+    let cluster = Cluster::with_groups(2, Cuts::by(by_agency), usize::MAX);
+    let (ivo, stranger) = (traveller("Ivo Brandt", "G1000001"), traveller("Mia Solano", "G2000002"));
+    let own = cross(&cluster, "USCG", (&ivo, ""), "admitted");
+    // More than both groups' history rows hold.
+    (0..12).for_each(|_| drop(cross(&cluster, "CBP", (&ivo, ""), "admitted")));
+    let cluster = cluster.behind_a_port();
+    assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
+    assert_eq!([&ivo, &stranger].map(|it| queries(&cluster, "USCG", it)), [2, 2]);
+    assert_eq!(history(&cluster, "CBP", &ivo).as_array().unwrap().len(), 5);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn after_the_backfill_an_inspection_asks_a_few_of_many_groups_and_gives_the_same_answer() {
+    let mut cluster = Cluster::with_groups(MANY, Cuts::default(), usize::MAX).behind_a_port();
+    let (ivo, stranger) = (traveller("Ivo Brandt", "G1000001"), traveller("Mia Solano", "G2000002"));
+    cross(&cluster, "CBP", (&traveller("Ivo Brandt", "G7000007"), ""), "refused");
+    let own = [(); 3].map(|()| cross(&cluster, "CBP", (&ivo, "TX 4471KLM"), "departed"));
+    // The same numbers of another issuer and another state fill the start of both lists.
+    let other = json!({ "name": "Eva Lind", "document": "G1000001", "document_country": "SWE" });
+    (0..7).for_each(|_| drop(cross(&cluster, "CBP", (&other, "CA 4471KLM"), "departed")));
+    let passport = |number: &str, status: &str| {
+        json!({ "document": { "kind": "passport", "number": number, "country": "MEX", "names": ["Ann Lee"],
+            "birth_date": "1970-01-02", "status": status } })
+    };
+    call(&cluster, "Documents/Create", passport("G1000001", "valid"));
+    let announced = json!({ "surname": "Brandt", "given_names": "Ivo", "birth_date": "1981-06-14", "nationality": "MEX",
+        "reference": "1", "documents": [{ "kind": "passport", "number": "G1000001", "country": "MEX" }] });
+    let journey = json!({ "carrier": "ZZ", "number": "ZZ1", "origin": "MEX", "departure": "2020-03-01" });
+    call(&cluster, "Manifests/Submit", json!({ "manifest": { "journey": journey, "travellers": [announced] } }));
+    let found = |cluster: &Cluster| {
+        let answer =
+            call(cluster, "Primary/Inspect", json!({ "lane": "1", "plate": "TX 4471KLM", "travellers": [ivo] }));
+        let told = &answer["travellers"][0];
+        json!({ "crossings": each(&told["crossings"], "id"), "vehicle": each(&answer["vehicle_crossings"], "id"),
+            "document": told["document"], "entry": told["manifest"]["passenger"], "unchecked": answer["unchecked"] })
+    };
+    let before = found(&cluster);
+    assert_eq!(before["crossings"].as_array().unwrap().len(), 4, "with the refusal under the other passport: {before}");
+    assert_eq!(before["vehicle"], json!([own[2], own[1], own[0]]));
+    assert!(before["document"]["holder_differs"] == true && before["entry"].is_string(), "{before}");
+    assert_eq!(queries(&cluster, "CBP", &stranger), u64::from(MANY));
+
+    cluster.options.groups_without_pointers = portcullis_node::Options::default().groups_without_pointers;
+    cluster.power_cut();
+    cluster.power_on();
+    // The document and the person among crossings and manifests, and the issuer record.
+    eventually(|| (queries(&cluster, "CBP", &stranger) <= 5).then_some(()));
+    await_coverage(&cluster);
+    assert_eq!(found(&cluster), before);
+
+    call(&cluster, "Documents/Create", passport("G2000002", "stolen"));
+    assert_eq!(inspect(&cluster, "CBP", &stranger)["document"]["state"], "stolen", "a report needs no pointer");
+    let leo = traveller("Leo Quist", "G3000003");
+    let admitted = cross(&cluster, "CBP", (&leo, ""), "departed");
+    eventually(|| (history(&cluster, "CBP", &leo) == json!([admitted])).then_some(()));
+    let referred = cross(&cluster, "CBP", (&leo, ""), "referred");
+    assert_eq!(history(&cluster, "CBP", &leo), json!([referred, admitted]), "a referral is shown at once");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn pointers_follow_a_correction_and_a_move_and_are_gone_before_the_certificate() {
+    let cluster = Cluster::with_groups(2, Cuts::default(), 0);
+    travel_to(&cluster, "2100-06-15");
+    let (ivo, leo) = (traveller("Ivo Brandt", "G1000001"), traveller("Leo Brandt", "G3000003"));
+    let ids = [(); 4].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    await_coverage(&cluster);
+    let correction = json!({ "id": ids[0], "expected_version": 1, "reason": "Wrong person", "name": "Leo Brandt",
+        "document": "G3000003" });
+    call(&cluster, "Primary/CorrectCrossing", correction);
+    let expected = [json!([ids[3], ids[2], ids[1]]), json!([ids[0]])];
+    let histories = || [&ivo, &leo].map(|it| history(&cluster, "CBP", it));
+    eventually(|| (histories() == expected).then_some(()));
+
+    call(&cluster, "Slots/Move", json!({ "to": "records-1", "slots": "0-511", "rate": 50_000 }));
+    eventually(|| (call(&cluster, "Slots/Status", json!({}))["last"]["state"] == "done").then_some(()));
+    await_coverage(&cluster);
+    assert_eq!(histories(), expected);
+    assert!(ids.iter().all(|id| tables_naming(&cluster, id).contains(&"POINTERS")));
+
+    travel_to(&cluster, "2180-06-15");
+    call(&cluster, "Retention/StartPurge", order(&call(&cluster, "Retention/Preview", json!({}))));
+    let newest = || call(&cluster, "Retention/ListCertificates", json!({}))["certificates"][0].take();
+    let certificate = eventually(|| Some(newest()).filter(|it| it["state"] == "complete"));
+    assert_eq!(counts(&certificate), ["4 crossing-other purged"]);
+    cluster.run(1, async |_| cluster.node(1).groups().linearize(crate::cluster::DEADLINE).await.map(drop)).unwrap();
+    for id in &ids {
+        assert_eq!(tables_naming(&cluster, id), ["TOMBSTONES"]);
+    }
+}

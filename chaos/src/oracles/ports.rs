@@ -1,5 +1,6 @@
 //! Ports: every port becomes ready, also one that is added, and adding it moves no replica. A crossing names the port that
 //! recorded it, and the other ports' lanes show it. Each supervisor is listed the late hits of his own port, and no others.
+//! A session that has ended is refused at a port that does not mirror it.
 //! What each island owes alone is judged in [`super::islands`] and [`super::encounters`].
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,6 +17,7 @@ use crate::fault::Kind;
 use crate::history::{Answer, Call, Operation};
 use crate::people::{PORT_CHIEFS, station_of};
 use crate::workload::port::READY;
+use crate::workload::visit::USED_AN_ENDED_SESSION;
 
 /// Offline answers that are no further apart count as simultaneous.
 const AT_ONCE_MS: u64 = 1_000;
@@ -23,10 +25,20 @@ const AT_ONCE_MS: u64 = 1_000;
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = late_hits(case);
     if !case.run.world.further_ports.is_empty() {
-        found.extend([unready(case), moved_by_a_port(case), misplaced(case), histories(case)].concat());
+        found.extend(
+            [unready(case), moved_by_a_port(case), misplaced(case), histories(case), ended_sessions(case)].concat(),
+        );
         mark_outages(case);
     }
     found
+}
+
+/// A machine that stood still does not know how old its copy is, so such runs are left out.
+fn ended_sessions(case: &Case<'_>) -> Findings {
+    let has_stood = case.run.stood.values().any(|times| !times.is_empty());
+    let is_use = |it: &&Operation| matches!(&it.call, Call::Operate { what } if what == USED_AN_ENDED_SESSION);
+    let uses = case.operations.iter().filter(is_use).filter(|_| !has_stood);
+    uses.map(|it| (it.begun_ms, format!("another port served {} in a session that had ended", it.user))).collect()
 }
 
 fn unready(case: &Case<'_>) -> Findings {

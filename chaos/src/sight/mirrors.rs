@@ -7,7 +7,9 @@ use model::base::codec;
 use model::base::ids::GroupId;
 use model::cluster::level::Level;
 use model::records::record::{RecordKind, StoredRecord};
-use model::storage::tables::RECORDS;
+use model::storage::after_prefix;
+use model::storage::station::{Station, apart_from_sign_ins};
+use model::storage::tables::{RECORDS, STATION_QUOTAS, STATION_SESSIONS};
 use model::storage::watch;
 use raft::Position;
 use raft::machine::State;
@@ -22,6 +24,8 @@ pub(super) struct WatchSets {
     /// By node, group and the side of a mirror. A missing one is computed at the next write.
     current: BTreeMap<(u64, GroupId, Option<u8>), u64>,
     at_index: BTreeMap<(GroupId, u64), u64>,
+    /// By index of the directory, the digest of each station's sessions and quotas.
+    stations: BTreeMap<u64, BTreeMap<Station, u64>>,
 }
 
 impl WatchSets {
@@ -37,7 +41,23 @@ fn row_digest((group, level): (GroupId, Level), key: &[u8], value: &[u8]) -> u64
         true => codec::decode::<StoredRecord>(value).is_ok_and(|record| record.header.kind == RecordKind::Lookout),
         false => watch::project(group, &vec![Op::Put(key.to_vec(), value.to_vec())]).is_ok_and(|it| !it.is_empty()),
     };
-    if is_watched && !is_local(key) && !watch::is_left_out(level, key) { hash_of([key, value]) } else { 0 }
+    if !is_watched || is_local(key) || Station::is_local(key) || watch::is_left_out(level, key) {
+        return 0;
+    }
+    let plain = (level >= Level::NATIONAL).then(|| apart_from_sign_ins(key, value).ok().flatten()).flatten();
+    hash_of([key, plain.as_deref().unwrap_or(value)])
+}
+
+fn station_digests(store: &dyn Store) -> BTreeMap<Station, u64> {
+    let mut digests = BTreeMap::<Station, u64>::new();
+    for tag in [STATION_SESSIONS.tag, STATION_QUOTAS.tag] {
+        drop(store.scan(tag, &after_prefix(tag), &mut |key, value| {
+            let digest = digests.entry(Station::of_row(key).unwrap_or_default()).or_default();
+            *digest = digest.wrapping_add(hash_of([key, value]));
+            true
+        }));
+    }
+    digests
 }
 
 impl Sight {
@@ -53,6 +73,9 @@ impl Sight {
         let reached = reached.filter(|_| !seen.damaged(node, group));
         if let Some((sets, (index, digest))) = seen.watch_sets.as_mut().zip(reached) {
             sets.at_index.entry((group, index)).or_insert(digest);
+            if group == GroupId::Directory {
+                sets.stations.entry(index).or_insert_with(|| station_digests(store));
+            }
         }
         Ok(())
     }
@@ -74,6 +97,16 @@ impl Sight {
         // There is no digest of an index at which only a damaged replica stood.
         if expected.map_or(!seen.applied.contains_key(&(group, index)), |expected| expected != digest) {
             let what = format!("{group} at entry {index}: the mirror on node {node} is not a replica's watch set");
+            seen.violated("Mirrored", self.trace.now_ms(), what);
+        }
+        let own = if group == GroupId::Directory { station_digests(store) } else { BTreeMap::new() };
+        let all = seen.watch_sets.as_ref().and_then(|sets| sets.stations.get(&index)).filter(|_| !own.is_empty());
+        let is_right = all.map(|all| own.len() == 1 && own.iter().all(|(station, it)| all.get(station) == Some(it)));
+        if is_right.is_some() {
+            self.trace.mark("a station's sessions were compared");
+        }
+        if is_right == Some(false) {
+            let what = format!("entry {index}: the sessions and quotas on node {node} are not those of one station");
             seen.violated("Mirrored", self.trace.now_ms(), what);
         }
         Ok(())

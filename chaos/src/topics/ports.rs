@@ -1,5 +1,5 @@
 //! Several ports: they are cut off at overlapping times and return together, and one is added while the cluster runs.
-//! Each has a supervisor at its lane (`workload/port.rs`). The oracle is `oracles/ports.rs`.
+//! Each has a supervisor at its lane (`workload/port.rs`), who also visits another (`workload/visit.rs`). The oracle is `oracles/ports.rs`.
 
 use model::base::limits::FOUNDERS_MAX;
 
@@ -16,6 +16,8 @@ pub const TOPIC: Topic = Topic {
     draw,
     marks: &[
         "a port was added without a move",
+        "a session was used at another port",
+        "a station's sessions were compared",
         "a traveller crossed at two islands",
         "a lane showed a crossing of another port",
         "an added port was an island",
@@ -26,6 +28,8 @@ pub const TOPIC: Topic = Topic {
     bugs: &[
         Bug { name: "late-hits-of-every-port", aims: &["Ports"] },
         Bug { name: "added-port-takes-replicas", aims: &["Ports"] },
+        Bug { name: "beat-without-its-rows", aims: &["Mirrored"] },
+        Bug { name: "guest-session-never-ends", aims: &["Ports"] },
         Bug { name: "silent-new-port-forgotten", aims: &["Ports", "Live"] },
     ],
 };

@@ -25,6 +25,7 @@ mod retention;
 mod secondary;
 mod stranger;
 mod supervisor;
+pub mod visit;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

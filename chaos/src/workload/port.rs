@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::time::UnixMillis;
 
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_at, lane, officer, regulars};
+use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_at, lane, officer, regulars, visit};
 use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;
@@ -56,22 +56,38 @@ pub(super) async fn work(mut desk: Desk, means: Means) {
     }
     let number = desk.operate(READY.to_string());
     desk.office.history.end(number, Ok(Answer::Done));
-    while desk.next().await {
-        if has_several && desk.rng.percent(15) {
-            let message = regulars::inspection(desk.office.trace.now_ms() / VISIT_MS, 1);
-            lane::encounter_of(&mut desk, message).await;
-        } else if desk.rng.percent(30) {
-            lane::encounter(&mut desk).await;
-        } else {
-            let message = v1::ScreenRequest { freshness: "local".into(), ..officer::question(&mut desk) };
-            officer::ask(&desk, message).await;
+    let (world, visitor) = (desk.office.world.clone(), desk.beside(1));
+    let other = world.islands().into_iter().find(|other| *other != node && *other <= world.nodes);
+    let visits = async {
+        if let Some(other) = other.filter(|_| world.sharded.is_some() && world.topic.as_deref() == Some("ports")) {
+            visit::keep_visiting(&visitor, &means, other).await;
         }
+        std::future::pending::<()>().await
+    };
+    tokio::select! {
+        biased;
+        () = work_at_the_lane(&mut desk, has_several) => {}
+        () = visits => {}
     }
     if has_several || crate::topics::documents::is_in(&desk.office.world) {
         let number = desk.office.history.begin(&desk.user, CALL_DEADLINE.as_millis() as u64, Call::LateHits);
         desk.office.history.aim(number, node);
         let told = desk.client.late_hits(v1::LateHitsRequest { page_size: 1_000, ..Default::default() }).await;
         desk.office.history.end(number, told.map(Answer::LateHits));
+    }
+}
+
+async fn work_at_the_lane(desk: &mut Desk, has_several: bool) {
+    while desk.next().await {
+        if has_several && desk.rng.percent(15) {
+            let message = regulars::inspection(desk.office.trace.now_ms() / VISIT_MS, 1);
+            lane::encounter_of(desk, message).await;
+        } else if desk.rng.percent(30) {
+            lane::encounter(desk).await;
+        } else {
+            let message = v1::ScreenRequest { freshness: "local".into(), ..officer::question(desk) };
+            officer::ask(desk, message).await;
+        }
     }
 }
 

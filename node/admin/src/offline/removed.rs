@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::base::ids::{GroupId, RecordId};
-use model::base::known_bugs::injected;
 use model::cluster::level::Level;
 use model::screening::screen::Hit;
 use node_core::cluster::scale::removed_changes::{HEIR, RemovedChanges, RemovedWithChanges};
@@ -46,7 +45,7 @@ impl IslandService {
         questions: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<(), ApiError> {
         let oldest = cases.iter().filter_map(|case| copied(case, removed)).min();
-        let Some(index) = oldest.filter(|_| !injected("removed-group-not-rescreened")) else { return Ok(()) };
+        let Some(index) = oldest else { return Ok(()) };
         let (heir, mut next) = (self.groups.get(HEIR)?, RemovedChanges { from: removed.0, index, id: None });
         loop {
             let changes = heir.query(&next).await?;

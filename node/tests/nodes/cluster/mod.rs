@@ -214,6 +214,8 @@ pub struct Cluster {
     disks: Vec<Disk>,
     /// The port nodes that joined.
     ports: Vec<NodeId>,
+    /// Their port code, from their next start on.
+    pub port_code: &'static str,
     /// The node that takes all clients, whichever node they ask for.
     front: Option<usize>,
     /// The spools of the first port that joined, or else of node 1, from its next start on.
@@ -396,6 +398,7 @@ impl Cluster {
         Self {
             disks,
             ports: Vec::new(),
+            port_code: "2404",
             front: None,
             port_indexes: None,
             spools: Vec::new(),
@@ -459,7 +462,7 @@ impl Cluster {
             },
             keyring: keyring(),
             region: "test".into(),
-            port: if self.ports.contains(id) { "2404" } else { "none" }.into(),
+            port: if self.ports.contains(id) { self.port_code } else { "none" }.into(),
             timings: Timings::default(),
             searches: 2,
             capacity: Capacity::of(64, None),

@@ -1,5 +1,7 @@
 //! A port's lanes while it catches up after an outage, with its indexing held back.
 
+mod away;
+
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 

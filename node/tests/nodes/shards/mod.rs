@@ -11,6 +11,7 @@ mod journal;
 mod lane;
 mod placement;
 mod pointers;
+mod ports;
 mod records;
 mod recovery;
 mod repair;

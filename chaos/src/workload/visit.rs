@@ -1,0 +1,49 @@
+//! A port's supervisor signs on at his own station, uses that session at another port's node, and logs off elsewhere.
+//! That port does not mirror the session, and must refuse it afterwards all the same.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::{Client, InMemory, SessionStore};
+use model::base::limits::DECISION_VALID_MS;
+use tokio::time::sleep;
+
+use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_of, config_of, pinned};
+use crate::history::Answer;
+use crate::people;
+
+/// What he has done if the port served him after the log-off had to be known there.
+pub const USED_AN_ENDED_SESSION: &str = "used an ended session";
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// Ends after a failed log-on or log-off, because another session could then displace the one at his lane.
+pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Option<()> {
+    let (world, trace) = (&desk.office.world, &desk.office.trace);
+    let home = client_of(world, &desk.user, means, CALL_DEADLINE)?;
+    while !desk.office.over() {
+        let session = home.log_on(&people::banner(), None).await.ok().filter(|begun| !begun.island)?.session;
+        let away = in_session(desk, means, node, &session)?;
+        let was_served = away.who_am_i().await.is_ok();
+        if was_served {
+            trace.mark("a session was used at another port");
+        }
+        // One of an island is unknown elsewhere, so only a log-off that the directory has taken counts.
+        home.log_off(false).await.ok().filter(|ended| ended.version > 0)?;
+        sleep(Duration::from_millis(DECISION_VALID_MS + 200)).await;
+        if was_served && away.who_am_i().await.is_ok() {
+            let number = desk.operate(USED_AN_ENDED_SESSION.to_string());
+            desk.office.history.end(number, Ok(Answer::Done));
+        }
+        sleep(PAUSE).await;
+    }
+    Some(())
+}
+
+/// A client of one node that has a session and cannot begin another.
+fn in_session(desk: &Desk, means: &Means, node: u64, session: &str) -> Option<Client> {
+    let (config, store) =
+        (config_of(&desk.office.world, &desk.user, vec![node], QUESTION_DEADLINE), InMemory::default());
+    store.save(Some(session)).ok()?;
+    let network = means.network.shows(&people::certificate_name(&desk.user)?);
+    Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), Arc::new(store)).ok().map(pinned)
+}

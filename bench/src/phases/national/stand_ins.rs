@@ -52,7 +52,7 @@ impl StandIns {
             let listener = network.listen("127.0.0.1:0").await.map_err(failed)?;
             let address = listener.address().map_err(failed)?;
             flags.push(format!("--add={}={address}", node.0));
-            let metrics = PeerMetrics::new(&Registry::new()).map_err(failed)?;
+            let metrics = PeerMetrics::new(&Registry::default()).map_err(failed)?;
             let ground =
                 Ground { network, clock: Arc::new(WallClock), metrics, start: getrandom::u64().map_err(failed)? };
             let router = Router::new((id, Epoch::FOUNDED), node, keyring.check(), address, ground);

@@ -47,7 +47,7 @@ impl Programs {
                 format!(" Every node supports {all}: `portcullis upgrade raise {all}`.")
             }
             (_, Some(some)) if some > self.level => {
-                format!(" It can be raised once every node is reachable and supports {some}.")
+                format!(" It can be raised once every node supports {some}, and all but ports are reachable.")
             }
             _ => String::new(),
         };

@@ -2,11 +2,15 @@
 //! also matches initials, and adjacent words that one side writes as one.
 
 use std::borrow::Borrow;
+use std::hash::BuildHasher;
+use std::ops::Range;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::compare::pair::{How, Likeness};
-use crate::normalise::tokens::Token;
+use crate::normalise::script::Script;
+use crate::normalise::text::equal;
+use crate::normalise::tokens::{TOKENS_MAX, Token};
 use crate::query::prepared::PreparedName;
 use crate::query::words::{Kind, Reading};
 use crate::tables::frozen::{Class, Tables};
@@ -17,6 +21,8 @@ pub const JOINED: u32 = 150;
 pub const INITIAL: u32 = 80;
 /// The most word comparisons cached for one query.
 const KNOWN_MAX: usize = 100_000;
+/// The listed words that there is room for at first.
+const KNOWN_USUAL: usize = 28;
 /// The most joins tried; real names have no more.
 const JOINS_MAX: usize = 4;
 
@@ -83,56 +89,105 @@ pub struct Alignment {
 /// Caches the word comparisons of one reading, because the candidates of a query share most of their words.
 #[derive(Debug, Default)]
 pub struct Known {
-    /// Where each listed word's row starts in `says`. A row holds its likeness to each word of the reading.
-    rows: FxHashMap<Box<str>, usize>,
-    says: Vec<Option<Likeness>>,
-    /// Buffers for one alignment: the row of each listed word, and the matrix of query words by listed words.
+    /// The listed words by their hash. A word replaces another with the same hash.
+    rows: FxHashMap<u64, Row>,
+    texts: String,
+    /// A row for each listed word, with its comparison to each word of the reading.
+    says: Vec<Said>,
+    /// Buffers for one alignment: the row of each listed word, the matrix of query words by listed words, and the
+    /// matches.
     listed_rows: Vec<usize>,
     grid: Vec<Option<Likeness>>,
+    met: Vec<Met>,
+}
+
+/// A listed word: its range of [`Known::texts`], and where its row starts.
+#[derive(Debug)]
+struct Row {
+    text: Range<usize>,
+    script: Script,
+    start: usize,
+}
+
+/// The comparison of a listed word with a word of the reading.
+#[derive(Debug, Clone, Copy)]
+struct Said {
+    likeness: Option<Likeness>,
+    /// Whether the listed word is the first part of the other, if that is split in two.
+    is_first_part: bool,
 }
 
 impl Known {
     /// Finds the rows of a name's words, and compares those that are new.
-    fn load<T: Borrow<Token>>(&mut self, words: usize, held: &[T], compare: impl Fn(usize, &T) -> Option<Likeness>) {
+    fn load<T: Borrow<Token>>(
+        &mut self,
+        reading: &Reading,
+        held: &[T],
+        compare: impl Fn(usize, &T) -> Option<Likeness>,
+    ) {
         if self.says.len() > KNOWN_MAX {
             *self = Self::default();
         }
-        self.listed_rows.clear();
-        for token in held {
-            let text = &token.borrow().text;
-            let row = self.rows.get(text).copied().unwrap_or_else(|| {
-                let row = self.says.len();
-                self.says.extend((0..words).map(|word| compare(word, token)));
-                self.rows.insert(text.clone(), row);
-                row
-            });
-            self.listed_rows.push(row);
+        if self.rows.is_empty() {
+            self.rows.reserve(KNOWN_USUAL);
+            self.texts.reserve(8 * KNOWN_USUAL);
+            self.says.reserve(reading.words.len() * KNOWN_USUAL);
         }
+        self.listed_rows.clear();
+        for listed in held {
+            let token: &Token = listed.borrow();
+            let hash = FxBuildHasher.hash_one((token.text.as_bytes(), token.script));
+            let is_own = |row: &&Row| row.script == token.script && equal(&self.texts[row.text.clone()], &token.text);
+            if let Some(row) = self.rows.get(&hash).filter(is_own) {
+                self.listed_rows.push(row.start);
+                continue;
+            }
+            let (start, from) = (self.says.len(), self.texts.len());
+            self.says.extend(reading.words.iter().enumerate().map(|(at, word)| Said {
+                likeness: compare(at, listed),
+                is_first_part: word.parts.pairs().any(|(first, _)| token.folds_to(first)),
+            }));
+            self.texts.push_str(&token.text);
+            self.rows.insert(hash, Row { text: from..self.texts.len(), script: token.script, start });
+            self.listed_rows.push(start);
+        }
+    }
+
+    /// Takes back the memory of an alignment that is not kept.
+    pub(crate) fn reuse(&mut self, alignment: Alignment) {
+        self.met = alignment.met;
     }
 }
 
 /// Aligns a listed name with a reading of the query. `known` must belong to that reading.
 pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: &Tables) -> Alignment {
-    align_with(reading, name, known, |word, held| reading.words[word].likeness(held, tables), tables)
+    align_with(
+        reading,
+        (&name.tokens[..], name.family),
+        known,
+        |word, held| reading.words[word].likeness(held, tables),
+        tables,
+    )
 }
 
-/// Like [`align`], with `compare` giving the likeness of a word of the reading and a listed word.
+/// Like [`align`] for the tokens of a name and the bits of its family name, with `compare` giving the likeness of a
+/// word of the reading and a listed word.
 pub(crate) fn align_with<T: Borrow<Token>>(
     reading: &Reading,
-    name: &PreparedName<T>,
+    (held, family): (&[T], u32),
     known: &mut Known,
     compare: impl Fn(usize, &T) -> Option<Likeness>,
     tables: &Tables,
 ) -> Alignment {
-    let (asked, held) = (&reading.tokens, &name.tokens);
-    known.load(reading.words.len(), held, compare);
+    let asked = &reading.tokens;
+    known.load(reading, held, compare);
     let (rows, likenesses, width) = (&known.listed_rows, &mut known.grid, held.len());
     likenesses.clear();
     likenesses.resize(asked.len() * width, None);
     let mut joins: Vec<Met> = Vec::new();
     for (number, word) in reading.words.iter().enumerate() {
         for (at, row) in rows.iter().enumerate() {
-            let Some(likeness) = known.says[row + number] else { continue };
+            let Some(likeness) = known.says[row + number].likeness else { continue };
             match word.kind {
                 Kind::Single => likenesses[word.from * width + at] = Some(likeness),
                 Kind::Stripped => {
@@ -145,7 +200,7 @@ pub(crate) fn align_with<T: Borrow<Token>>(
             }
         }
         if word.kind == Kind::Single {
-            for at in 1..held.len() {
+            for at in (1..held.len()).filter(|at| known.says[rows[at - 1] + number].is_first_part) {
                 let both = &held[at - 1..=at];
                 if let Some(likeness) = word.written_apart(both, tables) {
                     joins.push(Met { asked: (word.from, 1), held: (at - 1, 2), likeness });
@@ -159,7 +214,7 @@ pub(crate) fn align_with<T: Borrow<Token>>(
             likenesses.copy_within(first * width..(first + 1) * width, at * width);
         }
     }
-    let mut met = assign(likenesses, width, &[]);
+    let mut met = assign(likenesses, width, &[], std::mem::take(&mut known.met));
     joins.sort_by(|a, b| b.likeness.bits.cmp(&a.likeness.bits).then((a.asked, a.held).cmp(&(b.asked, b.held))));
     let mut taken: Vec<Met> = Vec::new();
     for join in joins.into_iter().take(JOINS_MAX) {
@@ -168,13 +223,13 @@ pub(crate) fn align_with<T: Borrow<Token>>(
         }
         let mut with = taken.clone();
         with.push(join);
-        let other = assign(likenesses, width, &with);
+        let other = assign(likenesses, width, &with, Vec::new());
         if total(&other) > total(&met) {
             met = other;
             taken = with;
         }
     }
-    finish(met, asked, held, name.family)
+    finish(met, asked, held, family)
 }
 
 pub(crate) fn overlap(a: (usize, usize), b: (usize, usize)) -> bool {
@@ -185,15 +240,15 @@ fn total(met: &[Met]) -> u32 {
     met.iter().map(|met| met.likeness.bits).sum()
 }
 
-/// The best assignment of the words that `joins` leave free, together with the joins.
-fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met]) -> Vec<Met> {
+/// The best assignment of the words that `joins` leave free, together with the joins. `met` is a buffer.
+fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met], mut met: Vec<Met>) -> Vec<Met> {
     let (joined, height) = (Taken::by(joins), likenesses.len().checked_div(width).unwrap_or(0));
     let rows = (0..height).filter(|at| is_open(joined.asked, *at));
     let columns = (0..width).filter(|at| is_open(joined.held, *at));
     let pair = |row: usize, column: usize| {
         Some(Met { asked: (row, 1), held: (column, 1), likeness: likenesses[row * width + column]? })
     };
-    let mut met = Vec::with_capacity(height);
+    met.clear();
     rows.clone().for_each(|row| met.extend(columns.clone().filter_map(|column| pair(row, column))));
     // Usually no word matches two others, so there is nothing to choose.
     let all = Taken::by(&met);
@@ -202,7 +257,8 @@ fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met]) -> Vec<M
         let pair = |row: usize, column: usize| pair(rows[row], columns[column]);
         let best =
             assignment(rows.len(), columns.len(), |row, column| pair(row, column).map_or(0, |met| met.likeness.bits));
-        met = best.into_iter().filter_map(|(row, column)| pair(row, column)).collect();
+        met.clear();
+        met.extend(best.into_iter().filter_map(|(row, column)| pair(row, column)));
     }
     met.extend(joins);
     met.sort_by_key(|met| met.asked);
@@ -265,19 +321,20 @@ impl Roles {
 }
 
 /// The assignment of rows to columns with the highest sum (Hungarian method, shortest paths). Ties are broken
-/// deterministically.
+/// deterministically. There are at most [`TOKENS_MAX`] rows and columns.
 fn assignment(rows: usize, columns: usize, bits: impl Fn(usize, usize) -> u32) -> Vec<(usize, usize)> {
+    const SIZE: usize = TOKENS_MAX + 1;
     if rows == 0 || columns == 0 {
         return Vec::new();
     }
     let turned = rows > columns;
     let (n, m) = if turned { (columns, rows) } else { (rows, columns) };
     let cost = |row: usize, column: usize| -i64::from(if turned { bits(column, row) } else { bits(row, column) });
-    let (mut of_row, mut of_column) = (vec![0i64; n + 1], vec![0i64; m + 1]);
-    let mut row_of = vec![0usize; m + 1];
+    let (mut of_row, mut of_column) = ([0i64; SIZE], [0i64; SIZE]);
+    let mut row_of = [0usize; SIZE];
     for row in 1..=n {
         row_of[0] = row;
-        let (mut least, mut used, mut way) = (vec![i64::MAX; m + 1], vec![false; m + 1], vec![0usize; m + 1]);
+        let (mut least, mut used, mut way) = ([i64::MAX; SIZE], [false; SIZE], [0usize; SIZE]);
         let mut column = 0;
         loop {
             used[column] = true;
@@ -386,7 +443,7 @@ fn finish<T: Borrow<Token>>(mut met: Vec<Met>, tokens: &[Token], listed_tokens: 
         alignment.cost += pair.likeness.cost;
         if !is_initial {
             alignment.words += pair.asked.1.max(pair.held.1) as u32;
-            alignment.letters += own.iter().map(Token::letters).sum::<u32>();
+            alignment.letters += own.iter().map(|token| token.letters).sum::<u32>();
             crosses |= (pair.asked.0 == asked_first) != (pair.held.0 == held_first);
         }
     }

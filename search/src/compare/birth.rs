@@ -93,9 +93,9 @@ fn days(a: PartialDate, b: PartialDate, one: (u8, u8), other: (u8, u8), years: u
 /// Whether the dates, written as eight digits, differ in one digit or by a swap of adjacent digits.
 fn one_digit(a: PartialDate, b: PartialDate) -> bool {
     let digits = |date: PartialDate| {
-        let day = u32::from(date.month().unwrap_or(0)) * 100 + u32::from(date.day().unwrap_or(0));
-        let number = date.year().unsigned_abs() as u32 * 10_000 + day;
-        std::array::from_fn::<u32, 8, _>(|at| number / 10u32.pow(7 - at as u32) % 10)
+        let year = date.year().unsigned_abs();
+        let (month, day) = (u16::from(date.month().unwrap_or(0)), u16::from(date.day().unwrap_or(0)));
+        [year / 1_000, year / 100 % 10, year / 10 % 10, year % 10, month / 10, month % 10, day / 10, day % 10]
     };
     let (a, b) = (digits(a), digits(b));
     let mut differ = (0..8).filter(|at| a[*at] != b[*at]);

@@ -6,16 +6,16 @@
 //! few hundred ways and two in a few thousand, which the query enumerates. So the index stores one key per name and no
 //! neighbourhood.
 
+use std::ops::Deref;
+
 use crate::compare::distance::Pattern;
+use crate::compare::sums::{self, Sum, Typos, is_misread, mixed};
 use crate::tables::channel::are_adjacent_keys;
 
 /// The fewest letters for matching with one typo and with two, and the most letters compared.
 const ONE_TYPO_FROM: usize = 5;
 const TWO_TYPOS_FROM: usize = 7;
 const LETTERS_MAX: usize = 128;
-const ALPHABET: std::ops::RangeInclusive<u8> = b'a'..=b'z';
-/// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
-const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
 
 /// The typos by which a copy differs, likeliest first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,9 +31,9 @@ pub enum Slip {
 }
 
 /// The letters and digits of a name in Latin letters.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Letters {
-    pub row: Box<[u8]>,
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Letters<R = Box<[u8]>> {
+    pub row: R,
     /// A bit for each position where a word begins.
     pub begins: u128,
     pub fingerprint: Fingerprint,
@@ -45,7 +45,7 @@ pub(crate) struct Fingerprint {
     /// The sum of the letters' hashes.
     pub sum: u32,
     /// A hashed bit for each pair of consecutive letters, wrapping around at the end.
-    pairs: u32,
+    pub pairs: u32,
 }
 
 impl Fingerprint {
@@ -59,87 +59,89 @@ impl Fingerprint {
 }
 
 impl Letters {
-    /// The words must consist of `a` to `z` and digits. `None` if there are no letters or more than [`LETTERS_MAX`].
-    pub fn of(words: &[String]) -> Option<Self> {
-        let row: Box<[u8]> = words.iter().flat_map(|word| word.bytes()).collect();
-        if !(1..=LETTERS_MAX).contains(&row.len()) {
-            return None;
+    /// The row must consist of `a` to `z` and digits. `None` if there are no letters or more than [`LETTERS_MAX`].
+    pub fn new(row: Box<[u8]>, begins: u128) -> Option<Self> {
+        let mut last = *row.last().filter(|_| row.len() <= LETTERS_MAX)?;
+        let mut pairs = 0;
+        for &next in &row {
+            pairs |= 1 << (mixed(u32::from(last) << 8 | u32::from(next)) >> 27);
+            last = next;
         }
-        let places = words.iter().scan(0, |at, word| Some(std::mem::replace(at, *at + word.len())));
-        let begins = places.filter(|at| *at < row.len()).fold(0, |bits, at| bits | 1 << at);
-        let sum = row.iter().fold(0u32, |sum, letter| sum.wrapping_add(number(*letter)));
-        let pair = |(one, next): (&u8, &u8)| 1 << (mixed(u32::from(*one) << 8 | u32::from(*next)) >> 27);
-        let pairs = row.iter().zip(row.iter().cycle().skip(1)).map(pair).fold(0, |bits, bit| bits | bit);
+        let (begins, sum) = (begins & (u128::MAX >> (LETTERS_MAX - row.len())), sums::sum(&row) as u32);
         Some(Self { row, begins, fingerprint: Fingerprint { sum, pairs } })
     }
 
+    pub fn borrowed(&self) -> Letters<&[u8]> {
+        Letters { row: &self.row[..], begins: self.begins, fingerprint: self.fingerprint }
+    }
+}
+
+impl<R: Deref<Target = [u8]>> Letters<R> {
     pub fn count(&self) -> u32 {
         self.row.len() as u32
     }
 
-    /// The longest common subsequence, as a percentage of the mean length.
-    pub fn in_common(&self, other: &Self) -> u32 {
-        Pattern::of(&self.row).in_common(&other.row)
+    /// The positions where words begin, from 0.
+    fn starts(&self) -> impl Iterator<Item = usize> {
+        (0..self.row.len()).filter(|at| self.begins >> at & 1 == 1)
     }
 
-    /// The sorted sums of all names within one typo of this one, each with the likeliest typo that gives it.
-    fn sums(&self) -> Vec<(u32, Slip)> {
-        let own = self.fingerprint.sum;
-        let instead = |written: u8, meant: u8| own.wrapping_sub(number(written)).wrapping_add(number(meant));
-        let mut sums = vec![(own, Slip::None)];
-        if self.row.len() >= ONE_TYPO_FROM {
-            sums.extend(ALPHABET.map(|left_out| (own.wrapping_add(number(left_out)), Slip::Likely)));
-            for written in ALPHABET.filter(|letter| self.row.contains(letter)) {
-                sums.push((own.wrapping_sub(number(written)), Slip::Likely));
-                let typo = |meant| if are_adjacent_keys(written, meant) { Slip::Likely } else { Slip::Unlikely };
-                sums.extend(ALPHABET.map(|meant| (instead(written, meant), typo(meant))));
-            }
-            let misread = MISREAD.into_iter().flat_map(|(digit, letter)| [(digit, letter), (letter, digit)]);
-            let here = misread.filter(|(written, _)| self.row.contains(written));
-            sums.extend(here.map(|(written, meant)| (instead(written, meant), Slip::Likely)));
-        }
-        sums.sort_unstable();
-        sums.dedup_by_key(|(sum, _)| *sum);
-        sums
-    }
-
-    /// The rotations that start at each word, the unrotated one first.
-    fn turns(&self) -> impl Iterator<Item = (usize, Vec<u8>)> {
-        let places = (0..self.row.len()).filter(|at| self.begins >> at & 1 == 1);
-        places.map(|at| (at, [&self.row[at..], &self.row[..at]].concat()))
+    /// Calls `with` with the rotation that starts at a position.
+    fn turned<T>(&self, at: usize, with: impl FnOnce(&[u8]) -> T) -> T {
+        let (mut row, (first, last)) = ([0; LETTERS_MAX], self.row.split_at(at));
+        row[..last.len()].copy_from_slice(last);
+        row[last.len()..self.row.len()].copy_from_slice(first);
+        with(&row[..self.row.len()])
     }
 }
 
-/// The letters of a query, with the sums of the names that it may be a copy of.
+/// The letters of a query, with the typos by which it may be a copy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Originals {
     pub letters: Letters,
-    /// See [`Letters::sums`].
-    sums: Vec<(u32, Slip)>,
-    /// How each likely typo changes the sum, sorted, starting with 0. Empty if two typos are not considered.
-    steps: Vec<u32>,
+    pattern: Box<Pattern>,
+    typos: Typos,
+    /// How undoing each likely typo changes the sum. Empty if two typos are not considered.
+    steps: Vec<Sum>,
 }
 
 impl Originals {
     /// `has_unattested`: the name has an unattested word, as it nearly always does after two typos.
     pub fn of(letters: Letters, has_unattested: bool) -> Self {
-        let (sums, with_two) = (letters.sums(), has_unattested && letters.row.len() >= TWO_TYPOS_FROM);
-        let likely = sums.iter().filter(|(_, typo)| with_two && *typo <= Slip::Likely);
-        let mut steps: Vec<u32> = likely.map(|(sum, _)| sum.wrapping_sub(letters.fingerprint.sum)).collect();
-        steps.sort_unstable();
-        Self { letters, sums, steps }
+        let typos = if letters.row.len() >= ONE_TYPO_FROM { Typos::of(&letters.row) } else { Typos::default() };
+        let mut steps = Vec::new();
+        if has_unattested && letters.row.len() >= TWO_TYPOS_FROM {
+            steps.reserve(128);
+            typos.changes(Slip::Likely, |step| steps.push(step));
+        }
+        Self { pattern: Box::new(Pattern::of(&letters.row)), letters, typos, steps }
     }
 
-    /// The sums for all wanted typos, possibly repeated. Wanting a typo implies wanting all likelier ones.
-    pub fn sums(&self, is_wanted: impl Fn(Slip) -> bool) -> Vec<u32> {
+    /// The longest common subsequence with a name, as a percentage of the mean length.
+    pub fn in_common(&self, other: &[u8]) -> u32 {
+        self.pattern.in_common(other)
+    }
+
+    /// The fingerprint sums for all wanted typos, sorted and distinct, apart from those that `may_be_listed` rules out.
+    /// Wanting a typo implies wanting all likelier ones.
+    pub fn sums(&self, is_wanted: impl Fn(Slip) -> bool, may_be_listed: impl Fn(Sum) -> bool) -> Vec<u32> {
         let worst = [Slip::Unlikely, Slip::Two, Slip::Likely, Slip::None].into_iter().find(|typo| is_wanted(*typo));
-        let mut sums: Vec<u32> =
-            self.sums.iter().filter(|(_, typo)| Some(*typo) <= worst).map(|(sum, _)| *sum).collect();
-        for (at, one) in self.steps.iter().enumerate().skip(1).filter(|_| Some(Slip::Two) <= worst) {
-            let after_one = self.letters.fingerprint.sum.wrapping_add(*one);
-            sums.extend(self.steps[at..].iter().map(|other| after_one.wrapping_add(*other)));
+        let Some(worst) = worst else { return Vec::new() };
+        let (own, mut found) = (sums::sum(&self.letters.row), Vec::new());
+        let mut consider = |sum: Sum| {
+            if may_be_listed(sum) {
+                found.push(sum as u32);
+            }
+        };
+        consider(own);
+        self.typos.changes(worst, |change| consider(own.wrapping_add(change)));
+        for (at, one) in self.steps.iter().enumerate().filter(|_| Slip::Two <= worst) {
+            let after_one = own.wrapping_add(*one);
+            self.steps[at..].iter().for_each(|other| consider(after_one.wrapping_add(*other)));
         }
-        sums
+        found.sort_unstable();
+        found.dedup();
+        found
     }
 
     /// The likeliest typo that could turn a name with this fingerprint into the query; `None` rules it out. A typo
@@ -150,34 +152,35 @@ impl Originals {
         if broken > 6 {
             return None;
         }
-        let by_one = self.sums.binary_search_by_key(&original.sum, |(sum, _)| *sum).ok().map(|at| self.sums[at].1);
-        let rest = |one: &u32| original.sum.wrapping_sub(own.sum).wrapping_sub(*one);
+        let change = original.sum.wrapping_sub(own.sum);
+        let by_one = if change == 0 { Some(Slip::None) } else { self.typos.with_change(change) };
+        let leaves_one = |step: &Sum| self.typos.with_change(change.wrapping_sub(*step as u32)) == Some(Slip::Likely);
         match (broken, by_one) {
             (0, Some(Slip::None)) => Some(Slip::None),
             (..=3, Some(Slip::None)) | (..=2, Some(Slip::Likely)) => Some(Slip::Likely),
             (..=6, Some(Slip::None)) | (..=5, Some(Slip::Likely)) if !self.steps.is_empty() => Some(Slip::Two),
-            (..=4, _) if self.steps.iter().any(|one| self.steps.binary_search(&rest(one)).is_ok()) => Some(Slip::Two),
+            (..=4, _) if self.steps.iter().any(leaves_one) => Some(Slip::Two),
             (..=2, by_one) => by_one,
             _ => None,
         }
     }
 
     /// If the query is a copy of a listed name: the typo, and whether it starts at another word.
-    pub fn typo_from(&self, original: &Letters) -> Option<(Slip, bool)> {
+    pub fn typo_from<R: Deref<Target = [u8]>>(&self, original: &Letters<R>) -> Option<(Slip, bool)> {
         // What the fingerprint rules out is never looked up, so it must not be scored either.
         let likeliest = self.may_have(original.fingerprint)?;
         self.typos_from(original).filter(|(typo, _)| *typo >= likeliest).min()
     }
 
     /// Every way in which the query is a copy, ignoring fingerprints.
-    fn typos_from(&self, original: &Letters) -> impl Iterator<Item = (Slip, bool)> {
+    fn typos_from<R: Deref<Target = [u8]>>(&self, original: &Letters<R>) -> impl Iterator<Item = (Slip, bool)> {
         let own = &self.letters;
         let typos = |written: &[u8], meant: &[u8]| {
             let two = || (!self.steps.is_empty() && likely_typos(written, meant).is_some()).then_some(Slip::Two);
             typo(written, meant).or_else(two)
         };
-        let asked = own.turns().map(move |(at, row)| (typos(&row, &original.row), at > 0));
-        let listed = original.turns().skip(1).map(move |(_, row)| (typos(&own.row, &row), true));
+        let asked = own.starts().map(move |at| (own.turned(at, |row| typos(row, &original.row)), at > 0));
+        let listed = original.starts().skip(1).map(move |at| (original.turned(at, |row| typos(&own.row, row)), true));
         let copies = asked.chain(listed).filter_map(|(typo, turned)| Some((typo?, turned)));
         copies.filter(|(typo, _)| *typo == Slip::None || own.row.len() >= ONE_TYPO_FROM)
     }
@@ -197,7 +200,7 @@ fn typo(written: &[u8], meant: &[u8]) -> Option<Slip> {
             around.into_iter().any(|other| other == added || are_adjacent_keys(*other, *added))
         }
         ([a], [b]) if letter(a) && letter(b) => are_adjacent_keys(*a, *b),
-        ([a], [b]) if MISREAD.contains(&(*a, *b)) || MISREAD.contains(&(*b, *a)) => true,
+        ([a], [b]) if is_misread(*a, *b) => true,
         ([a, b], [c, d]) if a == d && b == c && letter(a) && letter(b) => true,
         _ => return None,
     };
@@ -222,18 +225,6 @@ pub(crate) fn likely_typos(written: &[u8], meant: &[u8]) -> Option<u32> {
     parted.any(|(one, other)| is_likely(&one.0[from..], &other.0[from..]) && is_likely(one.1, other.1)).then_some(2)
 }
 
-/// A letter's term in the sum.
-fn number(letter: u8) -> u32 {
-    mixed(letter.into())
-}
-
-/// The finaliser of MurmurHash3.
-pub(crate) fn mixed(number: u32) -> u32 {
-    let number = (number ^ number >> 16).wrapping_mul(0x85eb_ca6b);
-    let number = (number ^ number >> 13).wrapping_mul(0xc2b2_ae35);
-    number ^ number >> 16
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -241,7 +232,9 @@ mod tests {
     use super::*;
 
     fn letters(name: &str) -> Letters {
-        Letters::of(&name.split(' ').map(String::from).collect::<Vec<_>>()).expect("letters")
+        let starts = name.split(' ').scan(0, |at, word| Some(std::mem::replace(at, *at + word.len())));
+        let begins = starts.fold(0, |bits, at| bits | 1 << at);
+        Letters::new(name.replace(' ', "").into_bytes().into(), begins).expect("letters")
     }
 
     #[test]
@@ -310,13 +303,13 @@ mod tests {
                     0 => drop(row.remove(at)),
                     1 => row.insert(at, row[at]),
                     2 => row.swap(at, at + 1),
-                    _ => row[at] = ALPHABET.into_iter().find(|key| are_adjacent_keys(row[at], *key)).expect("a key beside"),
+                    _ => row[at] = (b'a'..=b'z').find(|key| are_adjacent_keys(row[at], *key)).expect("a key beside"),
                 }
             }
             let [asked, original] = [row, name].map(|row| letters(&String::from_utf8(row).expect("ascii")));
             let asked = Originals::of(asked, true);
             prop_assert_eq!(asked.typo_from(&original), Some((Slip::Two, false)));
-            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two).contains(&original.fingerprint.sum));
+            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two, |sum| sum == sums::sum(&original.row)) == [original.fingerprint.sum]);
         }
 
         #[test]
@@ -324,7 +317,7 @@ mod tests {
             words in proptest::collection::vec("[a-z]{3,8}|[ab5s]{3,5}", 2..4), turn in 0usize..2,
             (at, edit, letter) in (0usize..30, 0u8..5, proptest::sample::select(&b"abqsxz5"[..])),
         ) {
-            let original = Letters::of(&words).expect("letters");
+            let original = letters(&words.join(" "));
             let mut row = [&words[turn..], &words[..turn]].concat().concat().into_bytes();
             let at = at % (row.len() - 1);
             let of_letters = [row[at], row[at + 1], letter].iter().all(u8::is_ascii_lowercase);
@@ -341,7 +334,7 @@ mod tests {
                 prop_assert!(asked.may_have(original.fingerprint).is_some_and(|likeliest| likeliest <= typo), "{:?}", typo);
             }
             if let Some((typo, _)) = asked.typo_from(&original) {
-                prop_assert!(asked.sums(|wanted| wanted <= typo).contains(&original.fingerprint.sum), "{:?}", typo);
+                prop_assert!(asked.sums(|wanted| wanted <= typo, |sum| sum == sums::sum(&original.row)) == [original.fingerprint.sum], "{:?}", typo);
             }
             prop_assert_eq!(Fingerprint::unpack(original.fingerprint.pack()), original.fingerprint);
         }

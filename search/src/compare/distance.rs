@@ -1,5 +1,5 @@
 //! Bit-parallel edit distances from one word or name to many others (Hyyrö's algorithms), one machine word per column.
-//! Assumes `a` to `z`; a digit counts as the letter with the same low five bits.
+//! A [`Pattern`] assumes `a` to `z`; a digit counts as the letter with the same low five bits.
 
 /// The most letters compared; no token has more.
 const LETTERS_MAX: usize = u64::BITS as usize;
@@ -23,21 +23,8 @@ impl Pattern {
     /// Whether the optimal string alignment distance (insertions, deletions, substitutions, transpositions) is at most
     /// `edits`.
     pub fn is_within(&self, other: &str, edits: usize) -> bool {
-        let Some(last) = self.length.checked_sub(1) else { return other.len() <= edits };
-        if self.length.abs_diff(other.len()) > edits {
-            return false;
-        }
-        let (mut distance, mut up, mut down, mut diagonal, mut before) = (self.length as u64, u64::MAX, 0, 0u64, 0);
-        for letter in other.bytes() {
-            let same = self.places[usize::from(letter & 31)];
-            let swapped = (!diagonal & same) << 1 & before;
-            diagonal = ((same & up).wrapping_add(up) ^ up) | same | down | swapped;
-            let (more, less) = (down | !(diagonal | up), diagonal & up);
-            distance = distance + (more >> last & 1) - (less >> last & 1);
-            let more = more << 1 | 1;
-            (up, down, before) = (less << 1 | !(diagonal | more), more & diagonal, same);
-        }
-        distance as usize <= edits
+        let columns = other.bytes().map(|letter| self.places[usize::from(letter & 31)]);
+        self.length.abs_diff(other.len()) <= edits && distance(self.length, columns) <= edits
     }
 
     /// The longest common subsequence, as a percentage of the mean length.
@@ -49,6 +36,34 @@ impl Pattern {
         });
         200 * open.count_zeros() / (self.length + other.len()).max(1) as u32
     }
+}
+
+/// The optimal string alignment distance of two words in any script.
+pub fn edits_between(one: &str, other: &str) -> usize {
+    let (mut letters, length) = (['\0'; LETTERS_MAX], one.chars().count());
+    if length > LETTERS_MAX {
+        return strsim::osa_distance(one, other);
+    }
+    letters.iter_mut().zip(one.chars()).for_each(|(place, letter)| *place = letter);
+    let places = |letter: char| letters[..length].iter().rev().fold(0, |all, own| all << 1 | u64::from(*own == letter));
+    distance(length, other.chars().map(places))
+}
+
+/// The distance from a word of `length` letters to another. A column has a bit for each position in the first word at
+/// which a letter of the second occurs.
+#[inline]
+fn distance(length: usize, columns: impl Iterator<Item = u64>) -> usize {
+    let Some(last) = length.checked_sub(1) else { return columns.count() };
+    let (mut distance, mut up, mut down, mut diagonal, mut before) = (length as u64, u64::MAX, 0, 0u64, 0);
+    for same in columns {
+        let swapped = (!diagonal & same) << 1 & before;
+        diagonal = ((same & up).wrapping_add(up) ^ up) | same | down | swapped;
+        let (more, less) = (down | !(diagonal | up), diagonal & up);
+        distance = distance + (more >> last & 1) - (less >> last & 1);
+        let more = more << 1 | 1;
+        (up, down, before) = (less << 1 | !(diagonal | more), more & diagonal, same);
+    }
+    distance as usize
 }
 
 #[cfg(test)]
@@ -69,6 +84,11 @@ mod tests {
         #[test]
         fn few_edits_are_told_as_the_whole_distance_tells_them(a in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", b in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", edits in 0usize..3) {
             prop_assert_eq!(Pattern::of(a.as_bytes()).is_within(&b, edits), strsim::osa_distance(&a, &b) <= edits);
+        }
+
+        #[test]
+        fn edits_are_counted_as_the_whole_table_counts_them(a in "[aq1ж]{0,9}|[ab]{62,66}", b in "[aq1ж]{0,9}|[ab]{62,66}") {
+            prop_assert_eq!(edits_between(&a, &b), strsim::osa_distance(&a, &b));
         }
 
         #[test]

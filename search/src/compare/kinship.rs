@@ -4,7 +4,9 @@
 use std::borrow::Borrow;
 
 use crate::compare::align::{Alignment, Met, overlap};
+use crate::compare::distance::edits_between;
 use crate::normalise::script::Script;
+use crate::normalise::text::{is_among, without_end};
 use crate::normalise::tokens::Token;
 
 const PATRONYMIC_ENDINGS: [&str; 20] = [
@@ -30,7 +32,7 @@ pub(crate) enum Kinship {
 }
 
 fn is_patronymic(token: &Token) -> bool {
-    PATRONYMIC_ENDINGS.iter().any(|ending| token.text.strip_suffix(ending).is_some_and(|stem| !stem.is_empty()))
+    PATRONYMIC_ENDINGS.iter().any(|ending| without_end(&token.text, ending).is_some_and(|stem| !stem.is_empty()))
 }
 
 /// The unmatched significant tokens of one side.
@@ -45,13 +47,12 @@ fn left<'a, T: Borrow<Token>>(
 
 /// Whether two unmatched words may still be spellings of one name: `Golani` and `Jawlani`.
 fn may_be_one(one: &Token, other: &Token) -> bool {
-    let letters = one.text.chars().count().max(other.text.chars().count());
-    strsim::osa_distance(&one.text, &other.text) * 100 <= letters * SPELLING_EDITS_PERCENT
+    edits_between(&one.text, &other.text) * 100 <= one.letters.max(other.letters) as usize * SPELLING_EDITS_PERCENT
 }
 
 /// Whether a name reads as two given names and two surnames. An Arabic chain of names has other particles.
 fn has_two_surnames<T: Borrow<Token>>(tokens: &[T], words: u32) -> bool {
-    let fits = |token: &Token| token.script == Script::Latin && (token.carries || IBERIAN.contains(&&*token.text));
+    let fits = |token: &Token| token.script == Script::Latin && (token.carries || is_among(&token.text, &IBERIAN));
     words >= 4 && tokens.iter().map(T::borrow).all(fits)
 }
 
@@ -61,7 +62,7 @@ pub(crate) fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held:
         return None;
     }
     let shared = || alignment.met.iter().flat_map(|met| [&asked[met.asked.0], held[met.held.0].borrow()]);
-    let has_kunya = shared().any(|token| KUNYA.contains(&&*token.text));
+    let has_kunya = shared().any(|token| is_among(&token.text, &KUNYA));
     // Brothers share both surnames, and often one of two given names.
     let are_double = has_two_surnames(asked, alignment.words + alignment.asked_left)
         && has_two_surnames(held, alignment.words + alignment.held_left);

@@ -6,3 +6,4 @@ pub(crate) mod copy;
 pub(crate) mod distance;
 pub(crate) mod kinship;
 pub(crate) mod pair;
+pub(crate) mod sums;

@@ -5,13 +5,16 @@
 //! list contains: `-log2( P(query) / P(query | listed) + P(listed) )`. Only words that are [`near`] are compared. The
 //! keys of `index::keys` find all of those, which a property test checks.
 
+use std::sync::OnceLock;
+
 use crate::compare::copy;
-use crate::compare::distance::Pattern;
+use crate::compare::distance::{Pattern, edits_between};
+use crate::normalise::forms::Forms;
 use crate::normalise::script::Script;
 use crate::normalise::skeleton;
 use crate::normalise::sound::{self, Marks};
+use crate::normalise::text::equal;
 use crate::normalise::tokens::{Derived, Token};
-use crate::tables::channel::Target;
 use crate::tables::frozen::{Class, Tables};
 
 /// The cost of the same spelling, and of another one on top of the channel's cost: nine in ten spellings are the same.
@@ -91,56 +94,50 @@ pub struct Likeness {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct QueryWord {
     pub token: Token,
-    /// Lazy, because most joined words are near no word and never need it.
-    target: Derived<Option<Target>>,
     /// Whether it was joined from adjacent words. Then a prefix does not match it.
     joined: bool,
     /// Whether it is an unattested Latin name that was not joined.
     pub unattested: bool,
     /// Its folded forms in other schemes.
-    pub respelt: Vec<String>,
-    /// For its text, its folded form and its skeleton.
-    patterns: Box<[Pattern; 3]>,
-    sounds: [Vec<u8>; 2],
+    pub respelt: Forms,
+    /// For its text, its folded form and its skeleton. Lazy, because most joined words are near no word.
+    patterns: Derived<Box<[Pattern; 3]>>,
+    sounds: Derived<[Vec<u8>; 2]>,
 }
 
 impl QueryWord {
     pub fn new(token: Token, joined: bool, tables: &Tables) -> Self {
-        let target = Derived::default();
         let is_name = token.script == Script::Latin && token.class == Class::Name && !joined;
         let unattested = is_name && !tables.is_attested(&token.text);
-        let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Vec::new() };
-        let Shape { text, folded, bones, .. } = Shape::of(&token);
-        let patterns = Box::new([text, folded, bones].map(|form| Pattern::of(form.as_bytes())));
-        Self { sounds: sound::sounds(text), token, target, joined, unattested, respelt, patterns }
+        let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Forms::default() };
+        Self { token, joined, unattested, respelt, patterns: Derived(OnceLock::new()), sounds: Derived::default() }
     }
 
-    fn target(&self, tables: &Tables) -> Option<&Target> {
-        self.target.0.get_or_init(|| tables.channel(self.token.script).map(|it| it.target(&self.token.text))).as_ref()
+    fn patterns(&self) -> &[Pattern; 3] {
+        let Token { text, folded, skeleton, .. } = &self.token;
+        let pattern = |form: &str| Pattern::of(form.as_bytes());
+        self.patterns.0.get_or_init(|| Box::new([pattern(text), pattern(folded), pattern(skeleton)])).as_ref()
     }
 
     /// Whether a Latin word is this one in another scheme.
     pub fn is_respelt_as(&self, listed: Shape<'_>) -> bool {
-        self.respelt.iter().any(|form| equal(form, listed.folded))
+        self.respelt.contains(listed.folded)
     }
 
-    /// Whether a Latin word differs from this one only by a few edits or by OCR errors.
-    pub fn is_spelt_like(&self, listed: Shape<'_>) -> bool {
-        let (own, [text, folded, _]) = (Shape::of(&self.token), &*self.patterns);
-        let edits = edits(own).min(edits(listed));
-        folded.is_within(listed.folded, edits)
-            || text.is_within(listed.text, edits.min(1))
-            || equal(own.ocr_folded, listed.ocr_folded)
+    /// See [`are_spelt_alike`].
+    fn is_spelt_like(&self, listed: Shape<'_>) -> bool {
+        let [text, folded, _] = self.patterns();
+        spelt_alike(Shape::of(&self.token), (text, folded), listed)
     }
 
     /// Whether a Latin word is within one edit of this one when folded, or is this one in another scheme.
     pub fn is_close_to(&self, listed: Shape<'_>) -> bool {
-        let [_, folded, _] = &*self.patterns;
+        let [_, folded, _] = self.patterns();
         folded.is_within(listed.folded, 1) || self.is_respelt_as(listed)
     }
 
     fn has_similar_skeleton(&self, listed: Shape<'_>) -> bool {
-        let (own, [.., bones]) = (Shape::of(&self.token), &*self.patterns);
+        let (own, [.., bones]) = (Shape::of(&self.token), self.patterns());
         own.folded.len().abs_diff(listed.folded.len()) <= VOWELS_MORE
             && match own.bones.len().min(listed.bones.len()) {
                 ..SKELETON_FROM => false,
@@ -153,10 +150,22 @@ impl QueryWord {
     }
 }
 
+/// Whether two Latin words differ only by a few edits or by OCR errors.
+pub(crate) fn are_spelt_alike(own: Shape<'_>, listed: Shape<'_>) -> bool {
+    spelt_alike(own, (&Pattern::of(own.text.as_bytes()), &Pattern::of(own.folded.as_bytes())), listed)
+}
+
+fn spelt_alike(own: Shape<'_>, (text, folded): (&Pattern, &Pattern), listed: Shape<'_>) -> bool {
+    let edits = edits(own).min(edits(listed));
+    folded.is_within(listed.folded, edits)
+        || text.is_within(listed.text, edits.min(1))
+        || equal(own.ocr_folded, listed.ocr_folded)
+}
+
 /// The likeness of a query word and a listed word.
 pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Likeness> {
     let token = &query.token;
-    if token.text == listed.text {
+    if equal(&token.text, &listed.text) {
         return same(token, listed.rarity);
     }
     if token.script == Script::Latin && listed.script == Script::Latin {
@@ -168,21 +177,17 @@ pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Li
         return Some(Likeness { bits, how: How::Spelt, cost: NATIVE_TYPO });
     }
     // Try the channel first, because the skeletons of another script are slowest.
-    let (source, script, rarity, other) = match (token.script, listed.script) {
-        (script, Script::Latin) => (listed, script, token.rarity, listed.rarity),
-        (Script::Latin, script) => (token, script, listed.rarity, token.rarity),
+    let (latin, native) = match (token.script, listed.script) {
+        (_, Script::Latin) => (listed, token),
+        (Script::Latin, _) => (token, listed),
         _ => return None,
     };
-    let channel = tables.channel(script)?;
-    let rarity = u32::from(rarity);
-    let (source, limit) = (channel.source(&source.text), rarity.saturating_sub(VARIANT) + DOUBT_MAX);
-    let cost = match (token.script == script).then(|| query.target(tables)).flatten() {
-        Some(target) => channel.cost(&source, target, limit),
-        _ => channel.cost(&source, &channel.target(&listed.text), limit),
-    };
+    let (channel, rarity) = (tables.channel(native.script)?, u32::from(native.rarity));
+    let limit = rarity.saturating_sub(VARIANT) + DOUBT_MAX;
+    let cost = channel.cost(&channel.source(&latin.text), native.target(tables)?, limit);
     let cost = cost.filter(|_| near(query, listed, tables));
     let cost = VARIANT + doubted(cheaper(cost, variant(token, Shape::of(listed), tables))?);
-    let bits = evidence(rarity, cost, other)?;
+    let bits = evidence(rarity, cost, latin.rarity)?;
     Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
 }
 
@@ -212,7 +217,8 @@ fn nearness(query: &QueryWord, listed: Shape<'_>, tables: &Tables) -> Option<Nea
     let (alike, cut, respelt) =
         (query.is_spelt_like(listed), begins(&token.text, listed.text), query.is_respelt_as(listed));
     let variant = variant(token, listed, tables);
-    let sounds = token.sounds.may_be_alike(listed.sounds).then(|| sound::alike(&query.sounds, listed.text)).flatten();
+    let sounds = || sound::alike(query.sounds.0.get_or_init(|| sound::sounds(&token.text)), listed.text);
+    let sounds = token.sounds.marks().may_be_alike(listed.sounds).then(sounds).flatten();
     let near = alike || cut || respelt || variant.is_some() || sounds.is_some();
     let near = near || query.has_similar_skeleton(listed) || consonants_meet(&token.text, listed.text);
     near.then_some(Nearness { alike, cut, respelt, variant, sounds })
@@ -226,7 +232,7 @@ pub fn likeness_in_latin(query: &QueryWord, listed: Shape<'_>, tables: &Tables) 
     let believed = u32::from(token.rarity);
     let rarity = believed + u32::from(token.letters_rarity).saturating_sub(believed) * LETTERS / 100;
     let limit = rarity.saturating_sub(VARIANT);
-    let cost = channel.cost_in_latin(listed.text, query.target(tables)?, limit + DOUBT_MAX);
+    let cost = channel.cost_in_latin(listed.text, token.target(tables)?, limit + DOUBT_MAX);
     let one_sound = equal(&token.folded, listed.folded);
     let short = token.text.len().min(listed.text.len()) <= SHORT && !one_sound;
     let short = if short { SHORT_COST } else { 0 };
@@ -319,10 +325,10 @@ impl<'a> Shape<'a> {
             text: &token.text,
             folded: &token.folded,
             ocr_folded,
-            bones: token.latin_skeleton(),
+            bones: &token.skeleton,
             rarity: token.rarity,
             has_variants,
-            sounds: token.sounds,
+            sounds: token.sounds.marks(),
         }
     }
 }
@@ -358,7 +364,7 @@ pub fn near(query: &QueryWord, b: &Token, tables: &Tables) -> bool {
 /// Whether two non-Latin words of at least four letters are within one edit.
 fn spelt_alike_natively(a: &str, b: &str) -> bool {
     let letters = a.chars().count().min(b.chars().count());
-    letters >= NATIVE_EDIT_FROM && strsim::osa_distance(a, b) <= 1
+    letters >= NATIVE_EDIT_FROM && edits_between(a, b) <= 1
 }
 
 /// The fewest letters at which a non-Latin word tolerates one edit.
@@ -373,7 +379,7 @@ const VOWELS_MORE: usize = 3;
 
 /// Whether a word of another script may stand for a Latin one.
 fn stands_for(native: &Token, latin: &Token, tables: &Tables) -> bool {
-    latin.bones(tables).first().is_some_and(|bones| native.bones(tables).contains(bones))
+    native.bones(tables).iter().any(|bones| equal(bones, &latin.skeleton))
 }
 
 fn consonants_meet(a: &str, b: &str) -> bool {
@@ -383,11 +389,6 @@ fn consonants_meet(a: &str, b: &str) -> bool {
 /// Whether one Latin word is a prefix of the other.
 fn begins(a: &str, b: &str) -> bool {
     a.len().min(b.len()) >= CUT_FROM && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
-}
-
-/// Faster than `==`, which calls a function tuned for long texts and took a twentieth of a lookup. Words differ early.
-pub(crate) fn equal(a: &str, b: &str) -> bool {
-    a.len() == b.len() && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
 }
 
 #[cfg(test)]

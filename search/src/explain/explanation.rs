@@ -133,9 +133,8 @@ fn best_of<'a>(word: &Word, record: &'a PreparedRecord, tables: &Tables) -> Opti
     let asked = keys::of_query(&word.asked, tables);
     let judge = |held: &'a Token| {
         let says = find(word, held, tables);
-        let meets = says.bits > 0
-            || says.initial
-            || keys::of_listed(held, tables).iter().any(|key| asked.binary_search(key).is_ok());
+        let meets =
+            says.bits > 0 || says.initial || keys::of_listed(held, tables).iter().any(|key| asked.contains(key));
         (held, says.bits, meets)
     };
     let all = record.words().into_iter().map(judge);

@@ -1,7 +1,11 @@
 //! Summarises the evidence of a hit in one short sentence: numbers first, then name, birth date and nationality. It
 //! depends only on the evidence.
 
+use std::borrow::Cow;
+
 use model::screening::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
+
+use crate::normalise::text::cut;
 
 /// The most characters in a sentence.
 pub const SENTENCE_CHARS_MAX: usize = 120;
@@ -18,18 +22,18 @@ struct Detail {
 
 /// The evidence in one sentence of at most [`SENTENCE_CHARS_MAX`] characters; empty without evidence.
 pub fn sentence(evidence: &[Evidence]) -> String {
-    let fits = |text: &String| text.chars().count() <= SENTENCE_CHARS_MAX;
-    if let Some(text) = DETAILS.iter().map(|detail| joined(&clauses(evidence, *detail))).find(fits) {
-        return text;
+    let mut clauses = Clauses { text: String::with_capacity(2 * SENTENCE_CHARS_MAX), ends: Vec::with_capacity(8) };
+    for detail in DETAILS {
+        clauses.describe(evidence, detail);
+        if clauses.fits() {
+            break;
+        }
     }
     // The last clauses matter least.
-    let mut short = clauses(evidence, DETAILS[DETAILS.len() - 1]);
-    while !fits(&joined(&short)) && short.pop().is_some() {}
-    joined(&short)
-}
-
-fn joined(clauses: &[String]) -> String {
-    let mut text = clauses.join(", ");
+    while !clauses.fits() {
+        clauses.text.truncate(clauses.ends.pop().unwrap_or(0));
+    }
+    let mut text = clauses.text;
     if let Some(first) = text.get_mut(..1) {
         first.make_ascii_uppercase();
         text.push('.');
@@ -37,46 +41,165 @@ fn joined(clauses: &[String]) -> String {
     text
 }
 
-fn clauses(evidence: &[Evidence], detail: Detail) -> Vec<String> {
-    let mut clauses = Vec::new();
-    let number = |part: &&Evidence| matches!(part.field.as_str(), "document" | "plate" | "registration");
-    let of = |field: &'static str| evidence.iter().filter(move |part| part.field == field);
-    let (met, others): (Vec<_>, Vec<_>) =
-        evidence.iter().filter(number).partition(|part| part.agreement > Score::default());
-    clauses.extend(of(DOUBT).map(|part| format!("only possible ({})", part.note)));
-    clauses.extend(met.into_iter().map(number_clause));
-    of("name").for_each(|part| name_clauses(part, detail, &mut clauses));
-    clauses.extend(of("birth_date").map(|part| birth_clause(&part.note)));
-    clauses.extend(of("nationality").map(nationality_clause));
-    clauses.extend(others.into_iter().map(number_clause));
-    clauses
+/// Clauses, separated by commas.
+struct Clauses {
+    text: String,
+    /// The length of the text before each clause was added.
+    ends: Vec<usize>,
 }
 
-fn number_clause(part: &Evidence) -> String {
-    let short = if part.note.contains("short") { "short " } else { "" };
-    let which = match part.agreement {
-        Score::MAX => "same",
-        agreement if agreement > Score::default() => "similar",
-        _ => "other",
-    };
-    let what = match part.field.as_str() {
-        "document" => "document number",
-        "registration" => "registration number",
-        other => other,
-    };
-    format!("{which} {short}{what}")
-}
+impl Clauses {
+    /// Whether there is room for the full stop.
+    fn fits(&self) -> bool {
+        self.text.len() < SENTENCE_CHARS_MAX || self.text.chars().count() < SENTENCE_CHARS_MAX
+    }
 
-fn nationality_clause(part: &Evidence) -> String {
-    match part.agreement {
-        Score::MAX => "same nationality".to_string(),
-        agreement if agreement > Score::default() => format!("lived or was born in {}", part.found),
-        _ => "other nationality".to_string(),
+    /// Begins a clause.
+    fn add(&mut self, parts: &[&str]) {
+        self.ends.push(self.text.len());
+        if !self.text.is_empty() {
+            self.text.push_str(", ");
+        }
+        self.append(parts);
+    }
+
+    /// Continues the last clause.
+    fn append(&mut self, parts: &[&str]) {
+        parts.iter().for_each(|part| self.text.push_str(part));
+    }
+
+    /// Replaces all clauses by those of the evidence.
+    fn describe(&mut self, evidence: &[Evidence], detail: Detail) {
+        self.text.clear();
+        self.ends.clear();
+        let of = |field: &'static str| evidence.iter().filter(move |part| part.field == field);
+        let numbers = |agrees: bool| {
+            evidence.iter().filter(move |part| {
+                matches!(part.field.as_str(), "document" | "plate" | "registration")
+                    && (part.agreement > Score::default()) == agrees
+            })
+        };
+        of(DOUBT).for_each(|part| self.add(&["only possible (", &part.note, ")"]));
+        numbers(true).for_each(|part| self.number(part));
+        of("name").for_each(|part| self.name(part, detail));
+        of("birth_date").for_each(|part| self.add(&[&birth_clause(&part.note)]));
+        of("nationality").for_each(|part| self.nationality(part));
+        numbers(false).for_each(|part| self.number(part));
+    }
+
+    fn number(&mut self, part: &Evidence) {
+        let short = if part.note.contains("short") { "short " } else { "" };
+        let which = match part.agreement {
+            Score::MAX => "same ",
+            agreement if agreement > Score::default() => "similar ",
+            _ => "other ",
+        };
+        let what = match part.field.as_str() {
+            "document" => "document number",
+            "registration" => "registration number",
+            other => other,
+        };
+        self.add(&[which, short, what]);
+    }
+
+    fn nationality(&mut self, part: &Evidence) {
+        match part.agreement {
+            Score::MAX => self.add(&["same nationality"]),
+            agreement if agreement > Score::default() => self.add(&["lived or was born in ", &part.found]),
+            _ => self.add(&["other nationality"]),
+        }
+    }
+
+    fn name(&mut self, part: &Evidence, detail: Detail) {
+        if part.note.starts_with("same number under another name") {
+            self.add(&["under another name"]);
+            return;
+        }
+        let of = |how: WordHow| part.words.iter().filter(move |word| word.how == how);
+        let [same, missing, extra] = [WordHow::Same, WordHow::Missing, WordHow::Extra].map(|how| of(how).count());
+        let mut ways = HOWS.into_iter().filter(|(how, _)| of(*how).next().is_some()).peekable();
+        match (ways.peek().is_some(), same) {
+            (true, _) => {}
+            (false, 0) => {
+                if part.words.is_empty() {
+                    self.add(&["name: ", &part.note])
+                } else {
+                    self.add(&["other name"])
+                }
+                return;
+            }
+            // One shared word, or unmatched words on both sides, is not the same name.
+            (false, _) if (missing > 0 && extra > 0) || (same == 1 && missing + extra > 0) => {
+                self.add(&["part of the name"]);
+                self.in_brackets(of(WordHow::Same), detail, |this, word| this.append(&[&word.asked]));
+            }
+            (false, _) => self.add(&["same name"]),
+        }
+        for (at, (how, way)) in ways.enumerate() {
+            let are_several = of(how).count() > 1 || of(how).any(|word| word.edits > 1);
+            let way = if are_several && how == WordHow::TypingError { "with typing errors" } else { way };
+            self.add(&[if at == 0 { "name " } else { "" }, way]);
+            self.in_brackets(of(how), detail, |this, word| {
+                this.shortened(&word.asked, detail);
+                this.append(&["~"]);
+                this.shortened(&word.found, detail);
+            });
+        }
+        if part.words.iter().any(|word| word.swapped) {
+            self.append(&[" in other order"]);
+        }
+        if missing > 0 {
+            self.add(&["without "]);
+            self.listed(of(WordHow::Missing).map(|word| word.asked.as_str()), missing, detail);
+        }
+        if extra > 0 {
+            self.add(&["record adds "]);
+            self.listed(of(WordHow::Extra).map(|word| word.found.as_str()), extra, detail);
+        }
+        if part.note.contains("weak alias") {
+            self.add(&["a weak alias"]);
+        }
+    }
+
+    /// Appends the first few pairs or words in brackets.
+    fn in_brackets<'a>(
+        &mut self,
+        mut words: impl Iterator<Item = &'a WordMet>,
+        detail: Detail,
+        write: impl Fn(&mut Self, &WordMet),
+    ) {
+        if detail.listed == 0 {
+            return;
+        }
+        for (at, word) in words.by_ref().take(detail.listed).enumerate() {
+            self.append(&[if at == 0 { " (" } else { ", " }]);
+            write(self, word);
+        }
+        self.append(&[if words.next().is_some() { " ...)" } else { ")" }]);
+    }
+
+    /// Appends the first few of `count` words, and how many more there are.
+    fn listed<'a>(&mut self, words: impl Iterator<Item = &'a str>, count: usize, detail: Detail) {
+        for (at, word) in words.take(detail.listed).enumerate() {
+            self.append(&[if at == 0 { "" } else { " " }]);
+            self.shortened(word, detail);
+        }
+        match (detail.listed, count.saturating_sub(detail.listed)) {
+            (_, 0) => {}
+            (0, 1) => self.append(&["a word"]),
+            (0, more) => self.append(&[&more.to_string(), " words"]),
+            (_, more) => self.append(&[" and ", &more.to_string(), " more"]),
+        }
+    }
+
+    fn shortened(&mut self, word: &str, detail: Detail) {
+        let kept = cut(word, detail.letters);
+        self.append(&[kept, if kept.len() < word.len() { "..." } else { "" }]);
     }
 }
 
 /// The clause for a note of `compare::birth`.
-fn birth_clause(note: &str) -> String {
+fn birth_clause(note: &str) -> Cow<'static, str> {
     let described = match note {
         "same date" => "same date of birth",
         "same date, but 1 January often stands for the year" => "same year of birth (1 January)",
@@ -92,9 +215,9 @@ fn birth_clause(note: &str) -> String {
         "just outside the range" => "date of birth just outside the range",
         "a date of birth is doubtful, and counts as unknown" => "date of birth doubtful",
         "dates of birth differ" => "other date of birth",
-        other => return format!("date of birth: {other}"),
+        other => return format!("date of birth: {other}").into(),
     };
-    described.to_string()
+    described.into()
 }
 
 /// The kinds of inexact word match, in the order in which they are listed.
@@ -107,83 +230,6 @@ const HOWS: [(WordHow, &str); 7] = [
     (WordHow::Cut, "cut short"),
     (WordHow::Initial, "with an initial"),
 ];
-
-fn name_clauses(part: &Evidence, detail: Detail, clauses: &mut Vec<String>) {
-    if part.note.starts_with("same number under another name") {
-        clauses.push("under another name".to_string());
-        return;
-    }
-    let of = |how: WordHow| -> Vec<&WordMet> { part.words.iter().filter(|word| word.how == how).collect() };
-    let (same, missing, extra) = (of(WordHow::Same), of(WordHow::Missing), of(WordHow::Extra));
-    let mut ways = HOWS.iter().map(|(how, way)| (of(*how), way)).filter(|(words, _)| !words.is_empty()).peekable();
-    match (ways.peek().is_some(), same.is_empty()) {
-        (true, _) => {}
-        (false, true) => {
-            clauses.push(if part.words.is_empty() { format!("name: {}", part.note) } else { "other name".to_string() });
-            return;
-        }
-        // One shared word, or unmatched words on both sides, is not the same name.
-        (false, false)
-            if !missing.is_empty() && !extra.is_empty() || same.len() == 1 && missing.len() + extra.len() > 0 =>
-        {
-            clauses
-                .push(format!("part of the name{}", in_brackets(same.iter().map(|word| word.asked.as_str()), detail)));
-        }
-        (false, false) => clauses.push("same name".to_string()),
-    }
-    for (at, (words, way)) in ways.enumerate() {
-        let pairs: Vec<String> = words
-            .iter()
-            .map(|word| format!("{}~{}", cut(&word.asked, detail.letters), cut(&word.found, detail.letters)))
-            .collect();
-        let name = if at == 0 { "name " } else { "" };
-        let are_several = words.len() > 1 || words.iter().any(|word| word.edits > 1);
-        let way = if are_several && *way == "with a typing error" { "with typing errors" } else { way };
-        clauses.push(format!("{name}{way}{}", in_brackets(pairs.iter().map(String::as_str), detail)));
-    }
-    if part.words.iter().any(|word| word.swapped)
-        && let Some(last) = clauses.last_mut()
-    {
-        last.push_str(" in other order");
-    }
-    if !missing.is_empty() {
-        clauses.push(format!("without {}", listed(missing.iter().map(|word| word.asked.as_str()), detail)));
-    }
-    if !extra.is_empty() {
-        clauses.push(format!("record adds {}", listed(extra.iter().map(|word| word.found.as_str()), detail)));
-    }
-    if part.note.contains("weak alias") {
-        clauses.push("a weak alias".to_string());
-    }
-}
-
-/// The first few pairs or words in brackets. The caller has already shortened the pairs.
-fn in_brackets<'a>(all: impl ExactSizeIterator<Item = &'a str>, detail: Detail) -> String {
-    if detail.listed == 0 {
-        return String::new();
-    }
-    let more = if all.len() > detail.listed { " ..." } else { "" };
-    format!(" ({}{more})", all.take(detail.listed).collect::<Vec<_>>().join(", "))
-}
-
-/// The first few words, and how many more there are.
-fn listed<'a>(words: impl ExactSizeIterator<Item = &'a str>, detail: Detail) -> String {
-    let more = words.len().saturating_sub(detail.listed);
-    let described: Vec<String> = words.take(detail.listed).map(|word| cut(word, detail.letters)).collect();
-    match (described.is_empty(), more) {
-        (true, 1) => "a word".to_string(),
-        (true, _) => format!("{more} words"),
-        (false, 0) => described.join(" "),
-        (false, _) => format!("{} and {more} more", described.join(" ")),
-    }
-}
-
-fn cut(word: &str, letters: usize) -> String {
-    match word.char_indices().nth(letters) {
-        Some((at, _)) => format!("{}...", &word[..at]),
-        None => word.to_string(),
-    }
-}
 
 #[cfg(test)]
 #[path = "sentence_test.rs"]

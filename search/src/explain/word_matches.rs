@@ -7,7 +7,8 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::compare::align::{Alignment, Met, carries, first, last, overlap};
 use crate::compare::copy::Slip;
-use crate::compare::pair::{How, QueryWord, Shape, variant};
+use crate::compare::distance::edits_between;
+use crate::compare::pair::{How, Shape, are_spelt_alike, variant};
 use crate::explain::written::written;
 use crate::normalise::script::{self, Script};
 use crate::normalise::tokens::{OF_PARTICLES, Token};
@@ -198,14 +199,14 @@ fn how(met: &Met, asked: (&[Token], &str), held: (&[Token], &str), tables: &Tabl
 
 /// Classifies two different words of one script.
 fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u32) {
-    let edits = || strsim::osa_distance(&asked.text, &held.text) as u32;
+    let edits = || edits_between(&asked.text, &held.text) as u32;
     if asked.script != Script::Latin {
         return (WordHow::TypingError, edits());
     }
     let other = Shape::of(held);
     if asked.folded == held.folded || variant(asked, other, tables).is_some() {
         (WordHow::Spelling, 0)
-    } else if how == How::Spelt && QueryWord::new(asked.clone(), false, tables).is_spelt_like(other) {
+    } else if how == How::Spelt && are_spelt_alike(Shape::of(asked), other) {
         (WordHow::TypingError, edits())
     } else {
         (WordHow::SoundsAlike, 0)
@@ -214,6 +215,9 @@ fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u3
 
 /// Classifies two words that normalise to the same token.
 fn same(asked: &str, held: &str) -> (WordHow, u32) {
+    if asked.eq_ignore_ascii_case(held) {
+        return (WordHow::Same, 0);
+    }
     let (one, other) = (bare(asked), bare(held));
     let apart = |text: &str| text.chars().filter(|c| script::role(*c) == script::Role::Break).count();
     if one == other {
@@ -229,7 +233,11 @@ fn same(asked: &str, held: &str) -> (WordHow, u32) {
 
 /// The letters of a word without case and diacritics.
 fn bare(text: &str) -> String {
-    let mut bare = String::new();
+    let mut bare = String::with_capacity(text.len());
+    if text.is_ascii() {
+        bare.extend(text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()));
+        return bare;
+    }
     for c in text.nfkd().filter(|c| !script::mark(*c) && c.is_alphanumeric()).flat_map(char::to_lowercase) {
         match Script::of(c) {
             Script::Latin => script::latin(c, &mut bare),

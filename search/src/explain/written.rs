@@ -3,8 +3,9 @@
 
 use unicode_normalization::UnicodeNormalization;
 
+use crate::normalise::common;
 use crate::normalise::script::{self, Role};
-use crate::normalise::tokens::{Token, piece};
+use crate::normalise::tokens::{Token, is_read_as, piece};
 use crate::tables::frozen::Tables;
 
 /// The most pieces in one token: `Abd al-Rahman`, `S.p.A.`.
@@ -46,7 +47,7 @@ fn pieces(text: &str) -> Vec<Piece> {
             _ => {}
         }
         inside = !breaks;
-        part += usize::from(c.nfkc().eq([',']));
+        part += usize::from(if c.is_ascii() || common::is_letter(c) { c == ',' } else { c.nfkc().eq([',']) });
     }
     pieces
 }
@@ -56,6 +57,12 @@ fn along(text: &str, pieces: &[Piece], tokens: &[Token], tables: &Tables) -> Vec
     let (mut words, mut at) = (Vec::with_capacity(tokens.len()), 0);
     while let Some(rest) = tokens.get(words.len()..).filter(|rest| !rest.is_empty()) {
         let ahead = &pieces[at..pieces.len().min(at + AHEAD_MAX)];
+        let next = ahead.first().map(|next| &text[next.from..next.to]);
+        if let Some(next) = next.filter(|next| is_read_as(next, &rest[0].text, tables)) {
+            words.push(Some(next.to_string()));
+            at += 1;
+            continue;
+        }
         let found = (1..=PIECES_MAX.min(ahead.len())).find_map(|length| {
             let mut runs = ahead.windows(length).enumerate();
             runs.find_map(|(from, run)| Some((from + length, read(&text_of(text, run), rest, tables)?)))

@@ -1,5 +1,7 @@
 //! A record's birth dates in four bytes, kept in every posting, so that most records are ruled out without being read.
 
+use std::ops::Range;
+
 use model::base::date::BirthDate;
 use model::identity::birth_date::is_doubtful_in_record;
 
@@ -8,6 +10,8 @@ use crate::compare::birth;
 const FIRST_YEAR: i32 = 1850;
 /// From this distance, one date may be the other in another century.
 const CENTURY: u8 = 99;
+/// The most years beyond the first that a short span has, such as that of an approximate year.
+const SHORT_SPAN: u8 = 4;
 
 /// The years that the dates span, and the month and day if exactly one of them is complete.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,13 +66,35 @@ impl Hint {
         self.day != 0 && self.day == other.day && (self.month ^ other.month) & 15 == 0
     }
 
-    /// Ethiopian years begin in September, and count seven or eight less.
+    /// A hash of the month and day; 0 if there is none.
+    fn birthday(self) -> u8 {
+        if self.day == 0 { 0 } else { 1 + ((u16::from(self.month & 15) * 31 + u16::from(self.day)) % 255) as u8 }
+    }
+
+    /// Years from the first of both spans to the last.
+    #[inline]
+    fn reach(self, other: Self) -> u8 {
+        self.last.max(other.last) - self.first.min(other.first)
+    }
+
     #[inline]
     fn may_be_ethiopian(self, other: Self) -> bool {
-        self.gap(other) <= 8
-            && self.last.max(other.last) - self.first.min(other.first) >= 7
-            && self.day.min(other.day) != 0
-            && matches!((self.month & 15).abs_diff(other.month & 15), 3 | 4 | 8 | 9)
+        self.gap(other) <= 8 && (self.may_be_ethiopian_for(other) || other.may_be_ethiopian_for(self))
+    }
+
+    /// Ethiopian years begin on 11 or 12 September and count seven or eight less. Their months have 30 days.
+    fn may_be_ethiopian_for(self, gregorian: Self) -> bool {
+        let later = |own: u8, other: u8| i16::from(other) - i16::from(own);
+        later(self.first, gregorian.last) >= 7
+            && self.day.min(gregorian.day) != 0
+            && matches!(later(self.month & 15, gregorian.month & 15), 8 | 9 | -4 | -3)
+            && matches!(later(self.day, gregorian.day), 6..=11 | -25..=-19)
+    }
+
+    /// The order of a segment's records. Neighbours in it span nearly the same years.
+    pub fn rank(self) -> (u8, u8) {
+        let span = self.last - self.first;
+        (u8::from(span > 0) + u8::from(span > SHORT_SPAN), self.first)
     }
 
     /// If `false`, certainly no pair of the dates supports a match.
@@ -89,7 +115,46 @@ impl Hint {
         self.gap(other) >= 2
             && !self.has_birthday_of(other)
             && !self.may_be_ethiopian(other)
-            && self.last.max(other.last) - self.first.min(other.first) < CENTURY
+            && self.reach(other) < CENTURY
+    }
+}
+
+/// A summary of consecutive hints, by which a scan skips those that conflict with a query.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Block {
+    first: u8,
+    last: u8,
+    birthdays: [u8; Block::LEN],
+}
+
+impl Block {
+    pub const LEN: usize = 16;
+
+    /// Takes at most [`Self::LEN`] hints.
+    pub fn of(hints: impl Iterator<Item = Hint>) -> Self {
+        let mut block = Self { first: u8::MAX, last: 0, birthdays: [0; Self::LEN] };
+        for (hint, at) in hints.zip(0..Self::LEN) {
+            (block.first, block.last) = (block.first.min(hint.first), block.last.max(hint.last));
+            block.birthdays[at] = hint.birthday();
+        }
+        block
+    }
+
+    /// The positions outside of which every hint conflicts with this one.
+    #[inline]
+    pub fn unconflicting(&self, asked: Hint) -> Option<Range<usize>> {
+        let all = Hint { first: self.first, last: self.last, ..Hint::ANY };
+        let (gap, reach) = (asked.gap(all), asked.reach(all));
+        if gap < 2 || reach >= CENTURY || (asked.day != 0 && gap <= 8 && reach >= 7) {
+            return Some(0..Self::LEN);
+        }
+        let own = asked.birthday();
+        // Without an early exit, this is one vector comparison.
+        if own == 0 || !self.birthdays.iter().fold(false, |any, other| any | (*other == own)) {
+            return None;
+        }
+        let is_own = |other: &u8| *other == own;
+        Some(self.birthdays.iter().position(is_own)?..self.birthdays.iter().rposition(is_own)? + 1)
     }
 }
 
@@ -115,6 +180,24 @@ mod tests {
                 prop_assert!(gain <= 0 || one.may_gain(other), "{:?} {:?}", query, listed);
                 let differ = gain == birth::CONFLICT.gain && Dates::best(query, listed.iter().copied()) == Dates::Different;
                 prop_assert!(differ || !one.conflicts(other), "{:?} {:?}", query, listed);
+            }
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn a_block_skips_only_hints_that_conflict(
+            texts in proptest::collection::vec(prop_oneof![DATE, "(19|19|20)(1[0-9]|20)-(01|02|09|10)-(0[2-4]|1[0-2])"], 40),
+            length in 1usize..=Block::LEN,
+        ) {
+            let mut hints: Vec<Hint> = texts.iter().map(|text| Hint::of(text.parse().into_iter())).collect();
+            hints.sort_by_key(|hint| hint.rank());
+            for (asked, some) in hints.iter().flat_map(|asked| hints.chunks(length).map(move |some| (*asked, some))) {
+                let kept = Block::of(some.iter().copied()).unconflicting(asked).unwrap_or_default();
+                for (at, hint) in some.iter().enumerate() {
+                    prop_assert!(kept.contains(&at) || asked.conflicts(*hint), "{:?} {:?}", asked, hint);
+                    prop_assert!(!(asked.may_gain(*hint) && asked.conflicts(*hint)), "{:?} {:?}", asked, hint);
+                }
             }
         }
     }

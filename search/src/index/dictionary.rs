@@ -8,17 +8,21 @@ use std::sync::{Arc, OnceLock};
 use model::base::known_bugs::{KnownBug, planted};
 
 use crate::compare::pair::{self, Likeness, QueryWord, Shape};
-use crate::index::key_table::KeyTable;
+use crate::index::key_table::{Hash, KeyTable, hash};
 use crate::index::keys::{self, Key};
 use crate::index::merging;
+use crate::index::sum_filter::SumFilter;
 use crate::normalise::script::Script;
 use crate::normalise::sound::Marks;
+use crate::normalise::text::{equal, equal_bytes};
 use crate::normalise::tokens::{TOKEN_CHARS_MAX, Token};
 use crate::query::words::Word;
 use crate::tables::frozen::{Class, Tables};
 
 /// Words per page. Adding words copies the last page.
 const PAGE: WordId = 256;
+/// The keys per word that there is room for at first.
+const KEYS_USUAL: usize = 80;
 
 pub type WordId = u32;
 
@@ -55,6 +59,8 @@ pub struct Dictionary {
     count: WordId,
     /// One for each batch of words, until they are merged.
     keys: Vec<Arc<KeyTable>>,
+    /// The sums of the listed names. Snapshots share the filter, and may see later sums.
+    pub sums: Arc<SumFilter>,
 }
 
 /// Key tables, and the one that replaces them.
@@ -62,25 +68,30 @@ pub struct Merge(Vec<Arc<KeyTable>>, KeyTable);
 
 impl Page {
     fn push(&mut self, token: &Token, tables: &Tables) {
-        let Token { text, script, class, rarity, letters_rarity, folded, print, sounds, .. } = token;
+        let Token { text, script, class, rarity, letters_rarity, folded, print, sounds, skeleton, .. } = token;
         let print = print.as_deref().unwrap_or_default();
         const { assert!(4 * TOKEN_CHARS_MAX <= u8::MAX as usize) };
         let (from, length) = (self.letters.len() as u32, |form: &str| form.len() as u8);
+        [&**text, &**folded, print].into_iter().for_each(|form| self.letters.push_str(form));
         // Skeletons are slow to compute, and every query with a similar word needs them.
-        let bones: String = token.bones(tables).iter().flat_map(|bones| [bones, " "]).collect();
-        [text, folded, print, &bones].into_iter().for_each(|form| self.letters.push_str(form));
+        let all = if *script == Script::Latin { std::slice::from_ref(skeleton) } else { token.bones(tables) };
+        let before = self.letters.len();
+        for bones in all {
+            self.letters.push_str(bones);
+            self.letters.push(' ');
+        }
         self.words.push(Known {
             from,
             text: length(text),
             folded: length(folded),
             ocr_folded: length(print),
-            bones: bones.len() as u16,
+            bones: (self.letters.len() - before) as u16,
             script: *script,
             class: *class,
             rarity: *rarity,
             letters_rarity: *letters_rarity,
             has_variants: !token.variants.is_empty(),
-            sounds: *sounds,
+            sounds: sounds.marks(),
             token: OnceLock::new(),
         });
     }
@@ -93,21 +104,24 @@ impl Dictionary {
     }
 
     pub fn number(&self, text: &str) -> Option<WordId> {
-        let key = keys::of_text(text);
-        self.keys.iter().flat_map(|table| table.get(key)).find(|id| self.shape(*id).text == text)
+        let key = hash(keys::of_text(text));
+        self.keys.iter().flat_map(|table| table.get(key)).find(|id| equal(self.shape(*id).text, text))
     }
 
     /// Adds distinct words that it does not hold.
     pub fn add(&mut self, texts: &[&str], tables: &Tables) {
-        let step = if planted(KnownBug::KeyMissing) { 2 } else { 1 };
-        let table = KeyTable::new(texts.iter().flat_map(|text| {
+        let mut entries: Vec<(Hash, WordId)> = Vec::with_capacity(KEYS_USUAL * texts.len());
+        for text in texts {
             let (token, id) = (Token::of(text, tables), self.count);
             self.pages.resize_with((id / PAGE) as usize + 1, Arc::default);
             Arc::make_mut(&mut self.pages[(id / PAGE) as usize]).push(&token, tables);
             self.count += 1;
-            keys::of_listed(&token, tables).into_iter().step_by(step).map(move |key| (key, id))
-        }));
-        self.keys.push(Arc::new(table));
+            entries.extend(keys::of_listed(&token, tables).into_iter().map(|key| (hash(key), id)));
+        }
+        if planted(KnownBug::KeyMissing) {
+            entries.retain(|(hash, _)| hash >> 16 & 1 == 0);
+        }
+        self.keys.push(Arc::new(KeyTable::new(&entries)));
     }
 
     /// Merges the key tables that are due, for [`Self::finish`].
@@ -126,11 +140,20 @@ impl Dictionary {
 
     /// The ids of the words with any of these keys, sorted and distinct. May include false positives.
     pub fn found(&self, keys: &[Key]) -> Vec<WordId> {
-        let mut found = Vec::new();
+        let mut found = Vec::with_capacity(2 * keys.len());
         for table in &self.keys {
-            table.prefetch(keys);
-            keys.iter().for_each(|key| found.extend(table.get(*key)));
+            table.get_all(keys.iter().copied().map(hash), |_, id| found.push(id));
         }
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
+
+    /// The Latin names with this folded form.
+    pub fn with_folded(&self, folded: &[u8]) -> Vec<WordId> {
+        let key = hash(keys::of_folded(folded));
+        let mut found: Vec<WordId> =
+            self.keys.iter().flat_map(|table| table.get(key)).filter(|id| self.folds_to(*id, folded)).collect();
         found.sort_unstable();
         found.dedup();
         found
@@ -206,15 +229,15 @@ impl Dictionary {
         let token = &asked.asked.token;
         let latin = known.script == Script::Latin && token.script == Script::Latin;
         // Avoid building a token when the stored forms are enough.
-        if latin && known.class.compared() && token.class.compared() && !pair::equal(&token.text, shape.text) {
+        if latin && known.class.compared() && token.class.compared() && !equal(&token.text, shape.text) {
             return asked.likeness_in_latin(shape, tables);
         }
         asked.likeness(self.token(id, tables), tables)
     }
 
     /// Whether a word is a Latin name with this folded form.
-    pub fn folds_to(&self, id: WordId, folded: &str) -> bool {
+    fn folds_to(&self, id: WordId, folded: &[u8]) -> bool {
         let word = self.word(id).0;
-        word.script == Script::Latin && word.class.compared() && self.shape(id).folded == folded
+        word.script == Script::Latin && word.class.compared() && equal_bytes(self.shape(id).folded.as_bytes(), folded)
     }
 }

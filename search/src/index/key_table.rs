@@ -1,65 +1,143 @@
-//! An immutable multimap from hashed keys to numbers. It keeps 32 bits of each key, so callers verify what it finds.
+//! An immutable multimap from 32-bit hashes to values. Two keys may have one hash, so callers verify what it finds.
 
 use crate::index::keys::Key;
 
-/// Average entries per bucket.
-const BUCKET: usize = 4;
+pub type Hash = u32;
 
-/// Entries sorted by hash, so that tables merge without computing their keys again.
-#[derive(Debug)]
-pub struct KeyTable {
-    /// The hash in the upper half, the value in the lower.
-    entries: Vec<u64>,
-    /// Where each bucket starts, and where the last one ends.
-    starts: Vec<u32>,
+/// Average entries per bucket.
+const BUCKET: usize = 3;
+/// The hashes whose cache misses overlap.
+const BATCH: usize = 64;
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Bucket {
+    /// Where its entries start.
+    start: u32,
+    /// A Bloom filter with two bits per entry. Most hashes that are looked up are absent, and touch nothing else.
+    filter: u32,
 }
 
-impl KeyTable {
-    pub fn new(entries: impl Iterator<Item = (Key, u32)>) -> Self {
-        Self::sorted(entries.map(|(key, value)| hash(key) << 32 | u64::from(value)).collect())
+/// The entries are grouped by the upper bits of their hashes, so tables merge without their keys and without sorting.
+#[derive(Debug)]
+pub struct KeyTable<V = u32> {
+    entries: Vec<(Hash, V)>,
+    /// One more than are used, for the end of the last.
+    buckets: Vec<Bucket>,
+}
+
+impl<V: Copy + Default> KeyTable<V> {
+    pub fn new(entries: &[(Hash, V)]) -> Self {
+        Self::of_parts(&[entries])
     }
 
     /// One table with the entries of all.
     pub fn merged(tables: &[&Self]) -> Self {
-        Self::sorted(tables.iter().map(|table| &table.entries[..]).collect::<Vec<_>>().concat())
+        Self::of_parts(&tables.iter().map(|table| &table.entries[..]).collect::<Vec<_>>())
     }
 
-    fn sorted(mut entries: Vec<u64>) -> Self {
-        // The stable sort merges sorted runs in linear time.
-        entries.sort();
-        entries.shrink_to_fit();
-        let buckets = entries.len() / BUCKET + 1;
-        let mut starts = vec![0; buckets + 1];
-        entries.iter().for_each(|entry| starts[bucket(entry >> 32, buckets) + 1] += 1);
-        (0..buckets).for_each(|at| starts[at + 1] += starts[at]);
-        Self { entries, starts }
+    fn of_parts(parts: &[&[(Hash, V)]]) -> Self {
+        let count: usize = parts.iter().map(|part| part.len()).sum();
+        let used = count / BUCKET + 1;
+        let (mut entries, mut buckets) = (vec![(0, V::default()); count], vec![Bucket::default(); used + 1]);
+        for (hash, _) in parts.iter().copied().flatten() {
+            let bucket = &mut buckets[place(*hash, used)];
+            bucket.start += 1;
+            bucket.filter |= marks(*hash);
+        }
+        let mut end = 0;
+        for bucket in &mut buckets {
+            end += bucket.start;
+            bucket.start = end;
+        }
+        // Each bucket is filled from its end.
+        for entry in parts.iter().copied().flatten() {
+            let bucket = &mut buckets[place(entry.0, used)];
+            bucket.start -= 1;
+            entries[bucket.start as usize] = *entry;
+        }
+        Self { entries, buckets }
     }
 
     pub fn entries(&self) -> usize {
         self.entries.len()
     }
 
-    fn bucket(&self, key: Key) -> &[u64] {
-        let at = bucket(hash(key), self.starts.len() - 1);
-        &self.entries[self.starts[at] as usize..self.starts[at + 1] as usize]
+    #[inline]
+    fn may_have(&self, hash: Hash) -> bool {
+        !self.buckets[place(hash, self.buckets.len() - 1)].filter & marks(hash) == 0
     }
 
-    /// The values of a key, and rarely those of another.
-    pub fn get(&self, key: Key) -> impl Iterator<Item = u32> {
-        self.bucket(key).iter().filter(move |entry| *entry >> 32 == hash(key)).map(|entry| *entry as u32)
+    #[inline]
+    fn bucket(&self, hash: Hash) -> &[(Hash, V)] {
+        let at = place(hash, self.buckets.len() - 1);
+        &self.entries[self.buckets[at].start as usize..self.buckets[at + 1].start as usize]
     }
 
-    /// Touches the buckets of keys, so that their cache misses overlap.
-    pub fn prefetch(&self, keys: &[Key]) {
-        std::hint::black_box(keys.iter().filter_map(|key| self.bucket(*key).first()).fold(0, |all, entry| all ^ entry));
+    /// The values of a hash, in no order.
+    #[inline]
+    pub fn get(&self, hash: Hash) -> impl Iterator<Item = V> {
+        let bucket = if self.may_have(hash) { self.bucket(hash) } else { &[] };
+        bucket.iter().filter(move |entry| entry.0 == hash).map(|entry| entry.1)
+    }
+
+    /// Calls `each` with every entry that has one of these hashes.
+    pub fn get_all(&self, hashes: impl Iterator<Item = Hash>, mut each: impl FnMut(Hash, V)) {
+        let mut hashes = hashes.peekable();
+        while hashes.peek().is_some() {
+            // These two passes have no unpredictable branch, so their cache misses overlap.
+            let (mut passed, mut count) = ([0; BATCH], 0);
+            for hash in hashes.by_ref().take(BATCH) {
+                passed[count] = hash;
+                count += usize::from(self.may_have(hash));
+            }
+            let firsts = passed[..count].iter().filter_map(|hash| self.bucket(*hash).first());
+            std::hint::black_box(firsts.fold(0, |all, entry| all ^ entry.0));
+            for &hash in &passed[..count] {
+                self.bucket(hash).iter().filter(|entry| entry.0 == hash).for_each(|entry| each(hash, entry.1));
+            }
+        }
     }
 }
 
 /// FNV spreads the last letters badly; one more multiplication fixes that.
-fn hash(key: Key) -> u64 {
-    key.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32
+#[inline]
+pub fn hash(key: Key) -> Hash {
+    (key.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as Hash
 }
 
-fn bucket(hash: u64, buckets: usize) -> usize {
-    ((hash * buckets as u64) >> 32) as usize
+/// One of `places`, by the upper bits of a hash.
+#[inline]
+pub fn place(hash: Hash, places: usize) -> usize {
+    ((u64::from(hash) * places as u64) >> Hash::BITS) as usize
+}
+
+#[inline]
+fn marks(hash: Hash) -> u32 {
+    1 << (hash % u32::BITS) | 1 << (hash / u32::BITS % u32::BITS)
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_merged_table_gives_exactly_the_values_of_each_hash(keys in proptest::collection::vec(0u64..150, 0..300), cut in 0usize..300) {
+            let entries: Vec<(Hash, u32)> = keys.iter().map(|key| hash(*key)).zip(0..).collect();
+            let (one, other) = entries.split_at(cut.min(entries.len()));
+            let table = KeyTable::merged(&[&KeyTable::new(one), &KeyTable::new(other)]);
+            let (mut at_once, mut singly, mut expected) = (Vec::new(), Vec::new(), entries.clone());
+            table.get_all((0..200).map(hash), |hash, value| at_once.push((hash, value)));
+            for hash in (0..200).map(hash) {
+                table.get(hash).for_each(|value| singly.push((hash, value)));
+            }
+            for all in [&mut at_once, &mut singly, &mut expected] {
+                all.sort_unstable();
+            }
+            prop_assert_eq!(&at_once, &expected);
+            prop_assert_eq!(&singly, &expected);
+        }
+    }
 }

@@ -2,7 +2,8 @@
 //! that are near (`compare::pair`) share a key, which a property test checks. Every word found is then compared, so a
 //! hash collision costs time but changes no result.
 //!
-//! Keys are deterministic. Raise `Tables::VERSION` with any change.
+//! Keys are deterministic. Rows store those of numbers and countries, so raise `Tables::VERSION` if [`of_text`] or
+//! [`of_number`] changes. The others are only in memory.
 
 use model::identity::number::{NumberForm, NumberKey};
 
@@ -11,7 +12,6 @@ use crate::compare::pair::{
 };
 use crate::normalise::script::Script;
 use crate::normalise::skeleton;
-use crate::normalise::sound::{self, SOUNDS_FROM};
 use crate::normalise::tokens::Token;
 use crate::tables::frozen::Tables;
 
@@ -43,35 +43,76 @@ enum Kind {
     Sound,
 }
 
+/// The keys that there is room for at first.
+const KEYS_USUAL: usize = 96;
+
+/// A random factor for each position in a word, from SplitMix64.
+const WEIGHTS: &[u64; 64] = &{
+    let (mut weights, mut at) = ([0; 64], 0);
+    while at < 64 {
+        let weight = (at as u64 + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        let weight = (weight ^ weight >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let weight = (weight ^ weight >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        weights[at] = weight ^ weight >> 31;
+        at += 1;
+    }
+    weights
+};
+
+/// The key of the empty text.
+fn empty(kind: Kind) -> Key {
+    0xcbf2_9ce4_8422_2325 ^ (kind as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
 /// FNV-1a.
 fn key(kind: Kind, text: &str) -> Key {
-    more(0xcbf2_9ce4_8422_2325 ^ (kind as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15), text)
+    more(empty(kind), text.bytes())
 }
 
 /// Extends a key with more text.
-fn more(begun: Key, text: &str) -> Key {
-    text.bytes().fold(begun, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+fn more(begun: Key, text: impl IntoIterator<Item = u8>) -> Key {
+    text.into_iter().fold(begun, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
-/// The keys of the text and of every variant with up to `deletes` letters deleted.
-fn neighbours(kind: Kind, text: &str, deletes: usize, keys: &mut Vec<Key>) {
-    fn without(begun: Key, rest: &str, deletes: usize, keys: &mut Vec<Key>) {
-        keys.push(more(begun, rest));
-        if deletes > 0 {
-            for (at, letter) in rest.char_indices() {
-                without(more(begun, &rest[..at]), &rest[at + letter.len_utf8()..], deletes - 1, keys);
+fn weighted(letter: u64, at: usize) -> u64 {
+    letter.wrapping_mul(WEIGHTS[at % WEIGHTS.len()])
+}
+
+/// The key of a word with deletions: a sum over its letters, so that each variant follows from the last in one step.
+fn of_neighbour<T: Copy + Into<u64>>(kind: Kind, letters: &[T]) -> Key {
+    letters.iter().zip(0..).fold(empty(kind), |key, (letter, at)| key.wrapping_add(weighted((*letter).into(), at)))
+}
+
+/// The keys of a word and of every variant with up to `deletes` letters deleted, which is at most two.
+fn neighbours<T: Copy + Into<u64>>(kind: Kind, letters: &[T], deletes: usize, keys: &mut Vec<Key>) {
+    let letter = |at: usize| -> u64 { letters[at].into() };
+    // The key after the letter at `place` has changed from `letters[old]` to `letters[new]`.
+    let changed = |key: Key, place: usize, old: usize, new: usize| {
+        key.wrapping_add(weighted(letter(new).wrapping_sub(letter(old)), place))
+    };
+    keys.push(of_neighbour(kind, letters));
+    for gap in 1..=deletes.min(letters.len()) {
+        // Without the `gap` letters from `first` on.
+        let mut adjacent = of_neighbour(kind, &letters[gap..]);
+        for first in 0..=letters.len() - gap {
+            keys.push(adjacent);
+            if gap == 2 {
+                let mut apart = adjacent;
+                for second in first + 1..letters.len() - 1 {
+                    apart = changed(apart, second - 1, second + 1, second);
+                    keys.push(apart);
+                }
+            }
+            if first + gap < letters.len() {
+                adjacent = changed(adjacent, first, first + gap, first);
             }
         }
     }
-    without(key(kind, ""), text, deletes, keys);
 }
 
-/// The keys of a word of a record, sorted.
+/// The keys of a word of a record, possibly repeated.
 pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
-    let mut keys = vec![key(Kind::Text, &token.text)];
-    if token.script == Script::Latin && token.class.compared() {
-        keys.push(key(Kind::Folded, &token.folded));
-    }
+    let mut keys = begun(token);
     if token.class.compared() {
         match token.script {
             Script::Latin => {
@@ -79,11 +120,10 @@ pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
                 of_sounds(token, &mut keys);
                 of_variants(token, &mut keys);
                 spelt(token, &mut keys);
-                keys.push(key(Kind::Folded, token.ocr_folded()));
-                let bones = &token.bones(tables)[0];
-                of_skeleton(token, bones, &mut keys);
+                keys.extend([&*token.folded, token.ocr_folded()].map(|folded| key(Kind::Folded, folded)));
+                of_skeleton(token, &mut keys);
                 // For queries in other scripts, where the first letter is uncertain.
-                keys.push(key(Kind::StoodFor, bones));
+                keys.push(key(Kind::StoodFor, &token.skeleton));
                 beginnings(token).for_each(|beginning| keys.push(key(Kind::Beginning, beginning)));
             }
             _ => {
@@ -96,9 +136,9 @@ pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
     finish(keys)
 }
 
-/// The keys under which a word of a query is looked up, sorted.
+/// The keys under which a word of a query is looked up, possibly repeated.
 pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -> Vec<Key> {
-    let mut keys = vec![key(Kind::Text, &token.text)];
+    let mut keys = begun(token);
     if token.class.compared() {
         match token.script {
             Script::Latin => {
@@ -107,14 +147,14 @@ pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -
                 of_sounds(token, &mut keys);
                 keys.push(key(Kind::Folded, token.ocr_folded()));
                 of_variants(token, &mut keys);
-                of_skeleton(token, &token.bones(tables)[0], &mut keys);
+                of_skeleton(token, &mut keys);
                 beginnings(token).for_each(|beginning| keys.push(key(Kind::Text, beginning)));
                 if token.text.len() >= CUT_FROM {
                     keys.push(key(Kind::Beginning, &token.text));
                 }
-                keys.extend(respelt.iter().map(|form| of_folded(form)));
+                keys.extend(respelt.iter().map(of_folded));
                 // Listed words in other scripts that may stand for this one.
-                keys.push(key(Kind::StandsFor, &token.bones(tables)[0]));
+                keys.push(key(Kind::StandsFor, &token.skeleton));
                 keys.push(key(Kind::StandsFor, &token.text));
             }
             Script::Han => {
@@ -138,7 +178,7 @@ pub fn of_number(number: &NumberKey) -> Key {
         NumberForm::Exact => " ",
         NumberForm::Alike => "~",
     };
-    more(more(of_text(number.kind.code()), form), &number.text)
+    more(more(of_text(number.kind.code()), form.bytes()), number.text.bytes())
 }
 
 /// The key of a word's exact text.
@@ -147,51 +187,51 @@ pub fn of_text(text: &str) -> Key {
 }
 
 /// The key of the listed words with this folded form.
-pub fn of_folded(folded: &str) -> Key {
-    key(Kind::Folded, folded)
+pub fn of_folded(folded: &[u8]) -> Key {
+    more(empty(Kind::Folded), folded.iter().copied())
 }
 
 /// Adds deletion variants of both the folded form and the text, because an edit may change how a word is folded.
 fn spelt(token: &Token, keys: &mut Vec<Key>) {
     let edits = edits(Shape::of(token));
-    neighbours(Kind::Neighbour, &token.folded, edits, keys);
+    neighbours(Kind::Neighbour, token.folded.as_bytes(), edits, keys);
     if token.text != token.folded {
-        neighbours(Kind::Neighbour, &token.text, edits.min(1), keys);
+        neighbours(Kind::Neighbour, token.text.as_bytes(), edits.min(1), keys);
     }
 }
 
 /// Two consonants select too little, so their key includes the first letter.
-fn of_skeleton(token: &Token, bones: &str, keys: &mut Vec<Key>) {
+fn of_skeleton(token: &Token, keys: &mut Vec<Key>) {
+    let bones = &*token.skeleton;
     if bones.len() == SKELETON_FROM {
-        keys.push(key(Kind::ShortSkeleton, &format!("{}{bones}", &token.folded[..1])));
+        keys.push(more(empty(Kind::ShortSkeleton), token.folded.bytes().take(1).chain(bones.bytes())));
     }
     if bones.len() > SKELETON_FROM {
         keys.push(key(Kind::Skeleton, bones));
     }
     if bones.len() >= SKELETON_EDIT_FROM {
-        neighbours(Kind::SkeletonNeighbour, bones, 1, keys);
+        neighbours(Kind::SkeletonNeighbour, bones.as_bytes(), 1, keys);
     }
 }
 
 fn of_consonants(token: &Token, keys: &mut Vec<Key>) {
-    let consonants = skeleton::consonants(&token.text);
-    if consonants.len() >= CONSONANTS_FROM {
-        keys.push(key(Kind::Consonants, &consonants));
+    if skeleton::consonants(&token.text).count() >= CONSONANTS_FROM {
+        keys.push(more(empty(Kind::Consonants), skeleton::consonants(&token.text)));
     }
 }
 
 fn of_sounds(token: &Token, keys: &mut Vec<Key>) {
-    let sounds = sound::sounds(&token.text).into_iter().filter(|sound| sound.len() >= SOUNDS_FROM);
-    keys.extend(sounds.map(|sound| key(Kind::Sound, &String::from_utf8_lossy(&sound))));
+    keys.extend(token.sounds.distinctive().map(|hash| empty(Kind::Sound) ^ hash));
 }
 
 fn of_variants(token: &Token, keys: &mut Vec<Key>) {
-    keys.extend(token.variants.iter().map(|(class, _)| key(Kind::Variant, &class.to_string())));
+    keys.extend(token.variants.iter().map(|(class, _)| more(empty(Kind::Variant), class.to_le_bytes())));
 }
 
 fn natively(token: &Token, keys: &mut Vec<Key>) {
-    if token.text.chars().count() >= NATIVE_EDIT_FROM {
-        neighbours(Kind::NativeNeighbour, &token.text, 1, keys);
+    let letters: Vec<char> = token.text.chars().collect();
+    if letters.len() >= NATIVE_EDIT_FROM {
+        neighbours(Kind::NativeNeighbour, &letters, 1, keys);
     }
 }
 
@@ -200,14 +240,23 @@ fn beginnings(token: &Token) -> impl Iterator<Item = &str> {
     (CUT_FROM..token.text.len()).map(|to| &token.text[..to])
 }
 
+/// The key that every word has.
+fn begun(token: &Token) -> Vec<Key> {
+    let mut keys = Vec::with_capacity(KEYS_USUAL);
+    keys.push(of_text(&token.text));
+    keys
+}
+
+/// Most repeats come from doubled letters, and are adjacent.
 fn finish(mut keys: Vec<Key>) -> Vec<Key> {
-    keys.sort_unstable();
     keys.dedup();
     keys
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::normalise::tokens::normalise;
     use proptest::prelude::*;
@@ -239,7 +288,13 @@ mod tests {
         let listed = of_listed(listed, Tables::shared());
         of_query(&QueryWord::new(query.clone(), false, Tables::shared()), Tables::shared())
             .iter()
-            .any(|key| listed.binary_search(key).is_ok())
+            .any(|key| listed.contains(key))
+    }
+
+    /// Rows on disk hold such keys.
+    #[test]
+    fn the_key_of_a_text_is_stable() {
+        assert_eq!(of_text("EGY"), 0xe5a8_07e4_7334_1e73);
     }
 
     #[test]
@@ -275,6 +330,21 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn neighbours_are_the_words_with_letters_deleted(word in "[a-e]{0,12}", deletes in 0usize..3) {
+            let mut words = vec![word.clone().into_bytes()];
+            for _ in 0..deletes {
+                let shorter = words.iter().flat_map(|word| (0..word.len()).map(move |at| [&word[..at], &word[at + 1..]].concat()));
+                let shorter: Vec<Vec<u8>> = shorter.collect();
+                words.extend(shorter);
+            }
+            let expected: BTreeSet<Key> = words.iter().map(|word| of_neighbour(Kind::Neighbour, &word[..])).collect();
+            let mut keys = Vec::new();
+            neighbours(Kind::Neighbour, word.as_bytes(), deletes, &mut keys);
+            prop_assert_eq!(expected.len(), BTreeSet::from_iter(words).len());
+            prop_assert_eq!(BTreeSet::from_iter(keys), expected);
+        }
+
         #[test]
         fn words_that_are_near_are_found(a in "[a-d]{2,9}|[m-z]{2,12}", edits in proptest::collection::vec((0usize..12, 0u8..4, 0u8..26), 0..4)) {
             let (a, b) = two_tokens(&a, edits);

@@ -28,11 +28,13 @@ pub enum Sought<'a> {
 
 /// Encodes labels for the index: dataset, owner, kind of visibility, and its classes or users. Codes contain no spaces.
 pub fn written(labels: &Labels) -> String {
-    let mut text = format!("{} {}", labels.dataset, labels.owner);
+    let mut text = String::with_capacity(32);
+    text.push_str(labels.dataset.code());
     let mut add = |word: &str| {
         text.push(' ');
         text.push_str(word);
     };
+    add(labels.owner.as_str());
     match &labels.visibility {
         Visibility::LevelOne => add("1"),
         Visibility::Classes(classes) => {

@@ -5,7 +5,6 @@ pub(crate) mod blocking_keys;
 pub(crate) mod compartments;
 pub(crate) mod dictionary;
 pub(crate) mod files;
-pub(crate) mod fingerprints;
 pub(crate) mod key_table;
 pub(crate) mod keys;
 pub(crate) mod labelled;
@@ -14,6 +13,7 @@ pub(crate) mod merging;
 pub(crate) mod replica;
 pub(crate) mod row;
 pub(crate) mod segment;
+pub(crate) mod sum_filter;
 pub(crate) mod vocabulary;
 
 pub use replica::{Index, IndexChange, IndexError, Place, View};

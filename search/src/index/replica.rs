@@ -12,10 +12,12 @@ use model::access::labels::Labels;
 use model::base::ids::RecordId;
 use tantivy::TantivyError;
 
+use crate::compare::sums::Sum;
+use crate::index::birth_hint::Hint;
 use crate::index::files::{Files, Payload, Pending};
 use crate::index::labelled::Sought;
 use crate::index::merging;
-use crate::index::row::Row;
+use crate::index::row::{Body, Row};
 use crate::index::segment::{Entry, Live, Segment};
 use crate::index::vocabulary::Vocabulary;
 use crate::lookup::leads::{Lead, Leads};
@@ -323,18 +325,21 @@ impl View {
         Ok(Met { shown: in_order(candidates(leads.shown)), hidden: candidates(leads.hidden) })
     }
 
-    /// A segment of rows, if there are any. Their words are added to the dictionary.
+    /// A segment of rows, if there are any. Their words and sums are added to the dictionary.
     fn segment_of(&self, rows: Vec<(RecordId, &Row)>) -> Result<Option<Live>, IndexError> {
         if rows.is_empty() {
             return Ok(None);
         }
         let ids = self.vocabulary.ids(rows.iter().flat_map(|(_, row)| row.words()), &self.tables);
-        let mut rest = &ids[..];
-        let entries = rows.into_iter().map(|(id, row)| {
-            let words = rest.split_off(..row.words().count()).unwrap_or_default();
-            Entry { id, labels: &row.labels, words, body: &row.body }
-        });
-        Ok(Some(Live::new(Segment::new(entries.collect())?)))
+        let (mut rest, mut sums) = (&ids[..], Vec::<Sum>::with_capacity(2 * rows.len()));
+        let mut entries = Vec::with_capacity(rows.len());
+        for (id, row) in rows {
+            let (words, body) = (rest.split_off(..row.word_count()).unwrap_or_default(), Body::read(&row.body));
+            sums.extend(body.sums());
+            entries.push(Entry { id, labels: &row.labels, words, body: &row.body, born: Hint::of(body.born()) });
+        }
+        self.vocabulary.add_sums(&sums);
+        Ok(Some(Live::new(Segment::new(entries)?)))
     }
 }
 

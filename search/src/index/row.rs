@@ -7,10 +7,11 @@ use model::base::date::{BirthDate, PartialDate};
 use model::records::lookout::{Action, Lookout, NameKind};
 
 use crate::compare::copy::{Fingerprint, Letters};
+use crate::compare::sums::{self, Sum};
 use crate::index::keys::{self, Key};
 use crate::index::labelled;
 use crate::normalise::tokens::Token;
-use crate::query::prepared::{PreparedName, PreparedRecord, Traits};
+use crate::query::prepared::{ListedName, PreparedRecord, Traits};
 use crate::score::outline::Outline;
 use crate::tables::frozen::Tables;
 
@@ -30,7 +31,7 @@ impl Row {
     }
 
     pub(crate) fn of(record: &PreparedRecord, labels: &Labels) -> Self {
-        let (words, mut out) = (record.words(), Writer(Vec::with_capacity(192)));
+        let (words, mut out) = (record.words(), Writer(Vec::with_capacity(96 + 48 * record.names.len())));
         let Traits { action, is_person, number_kinds, countries, spellings } = &record.traits;
         let is_irregular = record.names.iter().flat_map(|name| &name.tokens).any(|token| !token.follows_from_text());
         out.number(action.number().into());
@@ -45,18 +46,26 @@ impl Row {
             out.number(u128::from(name.family) << 1 | u128::from(name.kind == NameKind::WeakAlias));
             out.number(name.tokens.len() as u128);
             for token in &name.tokens {
-                let word = words.partition_point(|word| word.text < token.text);
+                let word = words.partition_point(|word| word.text.bytes().lt(token.text.bytes()));
                 out.number((word as u128) << 1 | u128::from(token.carries));
             }
             out.bytes(name.letters.as_ref().map_or(&[], |letters| &letters.row));
             out.number(name.letters.as_ref().map_or(0, |letters| letters.begins));
         }
-        let words = words.iter().flat_map(|word| [&word.text, " "]).collect();
-        Self { labels: labelled::written(labels), words, body: out.0 }
+        let mut texts = String::with_capacity(words.iter().map(|word| word.text.len() + 1).sum());
+        for word in words {
+            texts.push_str(&word.text);
+            texts.push(' ');
+        }
+        Self { labels: labelled::written(labels), words: texts, body: out.0 }
     }
 
     pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
         self.words.split_terminator(' ')
+    }
+
+    pub(crate) fn word_count(&self) -> usize {
+        self.words.bytes().filter(|byte| *byte == b' ').count()
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -106,7 +115,7 @@ impl<'a> Body<'a> {
             spellings: reader.list(),
             numbers: reader.list(),
             fingerprints: reader.list(),
-            outline: Outline::unpack(reader.number() as u64),
+            outline: Outline::unpack(reader.number()),
             names: reader.0,
         }
     }
@@ -133,25 +142,59 @@ impl<'a> Body<'a> {
         self.fingerprints.iter().map(|fingerprint| Fingerprint::unpack(u64::from_le_bytes(*fingerprint)))
     }
 
-    /// The names. `token` gets a word's position among the row's words, and whether it is significant.
-    pub fn names<T>(&self, mut token: impl FnMut(usize, bool) -> T) -> Vec<PreparedName<T>> {
-        let (mut reader, mut fingerprints, mut names) = (Reader(self.names), self.fingerprints(), Vec::new());
-        while !reader.0.is_empty() {
+    fn written_names(&self) -> impl Iterator<Item = WrittenName<'a>> + use<'a> {
+        let (mut reader, mut fingerprints) = (Reader(self.names), self.fingerprints());
+        std::iter::from_fn(move || {
+            if reader.0.is_empty() {
+                return None;
+            }
             let (flags, count) = (reader.number(), reader.number() as usize);
-            let tokens = (0..count).map(|_| reader.number() as usize).map(|word| token(word >> 1, word & 1 != 0));
-            let (tokens, row, begins) = (tokens.collect(), reader.bytes(), reader.number());
+            let tokens = reader;
+            for _ in 0..count {
+                reader.number();
+            }
+            let (row, begins) = (reader.bytes(), reader.wide_number());
             let fingerprint = if row.is_empty() { None } else { fingerprints.next() };
-            names.push(PreparedName {
-                tokens,
-                family: (flags >> 1) as u32,
-                letters: fingerprint.map(|fingerprint| Letters { row: row.into(), begins, fingerprint }),
-                kind: if flags & 1 == 0 { NameKind::Primary } else { NameKind::WeakAlias },
-                name: 0,
-                original: false,
-            });
+            let letters = fingerprint.map(|fingerprint| Letters { row, begins, fingerprint });
+            Some(WrittenName { flags, count, tokens, letters })
+        })
+    }
+
+    /// The sum of each name that has a fingerprint.
+    pub fn sums(&self) -> impl Iterator<Item = Sum> + use<'a> {
+        self.written_names().filter_map(|name| Some(sums::sum(name.letters?.row)))
+    }
+
+    /// The tokens of all names. `token` gets a word's position among the row's words, and whether it is significant.
+    pub fn tokens<T>(&self, mut token: impl FnMut(usize, bool) -> T) -> Vec<T> {
+        let mut all = Vec::with_capacity(16);
+        for WrittenName { count, mut tokens, .. } in self.written_names() {
+            all.extend((0..count).map(|_| tokens.number() as usize).map(|word| token(word >> 1, word & 1 != 0)));
+        }
+        all
+    }
+
+    /// The names, given their [`Self::tokens`].
+    pub fn names<'t, T>(&self, mut tokens: &'t [T]) -> Vec<ListedName<'t, T>>
+    where
+        'a: 't,
+    {
+        let mut names = Vec::with_capacity(4);
+        for WrittenName { flags, count, letters, .. } in self.written_names() {
+            let tokens = tokens.split_off(..count).unwrap_or_default();
+            names.push(ListedName { tokens, family: (flags >> 1) as u32, letters, is_weak: flags & 1 == 1, name: 0 });
         }
         names
     }
+}
+
+/// A name in a row's body.
+struct WrittenName<'a> {
+    flags: u64,
+    /// How many tokens it has, and where they begin.
+    count: usize,
+    tokens: Reader<'a>,
+    letters: Option<Letters<&'a [u8]>>,
 }
 
 struct Writer(Vec<u8>);
@@ -171,17 +214,29 @@ impl Writer {
         self.0.extend(bytes);
     }
 
-    fn list<const N: usize>(&mut self, items: impl Iterator<Item = [u8; N]>) {
-        self.bytes(items.collect::<Vec<_>>().as_flattened());
+    fn list<const N: usize>(&mut self, items: impl Iterator<Item = [u8; N]> + Clone) {
+        self.number((N * items.clone().count()) as u128);
+        items.for_each(|item| self.0.extend_from_slice(&item));
     }
 }
 
 /// Reads what [`Writer`] wrote. The files' checksums are verified before their rows get here.
+#[derive(Clone, Copy)]
 struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
     #[inline]
-    fn number(&mut self) -> u128 {
+    fn number(&mut self) -> u64 {
+        match self.0 {
+            [small @ 0..0x80, rest @ ..] => {
+                self.0 = rest;
+                u64::from(*small)
+            }
+            _ => self.wide_number() as u64,
+        }
+    }
+
+    fn wide_number(&mut self) -> u128 {
         let (mut number, mut shift) = (0, 0);
         while let Some(byte) = self.0.split_off_first() {
             number |= u128::from(byte & 0x7f).wrapping_shl(shift);

@@ -1,16 +1,17 @@
-//! An immutable batch of an index's records in memory: columns in id order, and inverted lists by word, fingerprint and
-//! number.
+//! An immutable batch of an index's records in memory: columns in the order of the birth dates, and inverted lists by
+//! word, fingerprint, number and id.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use model::base::ids::RecordId;
 use rustc_hash::FxHashMap;
 use tantivy::DocId;
 
-use crate::index::birth_hint::Hint;
+use crate::compare::copy::Fingerprint;
+use crate::index::birth_hint::{Block, Hint};
 use crate::index::dictionary::WordId;
-use crate::index::fingerprints::Fingerprints;
-use crate::index::key_table::KeyTable;
+use crate::index::key_table::{Hash, KeyTable, hash};
 use crate::index::keys::Key;
 use crate::index::labelled::Labelled;
 use crate::index::lists::Lists;
@@ -42,11 +43,21 @@ pub struct Posting {
     pub born: Hint,
 }
 
+impl Posting {
+    /// The marks of the other words. Most records fill at most half of the slots.
+    #[inline]
+    pub fn others(&self) -> &[Mark] {
+        let half = OTHER_WORDS_MAX / 2;
+        if self.other_words[half] == NO_WORD { &self.other_words[..half] } else { &self.other_words }
+    }
+}
+
 /// Where a record's words and body start.
 #[derive(Debug, Clone, Copy)]
 struct Head {
-    words: usize,
     body: usize,
+    words: u32,
+    born: Hint,
     outline: Outline,
 }
 
@@ -56,6 +67,8 @@ pub struct Entry<'a> {
     pub labels: &'a str,
     pub words: &'a [WordId],
     pub body: &'a [u8],
+    /// The hint of the body's birth dates.
+    pub born: Hint,
 }
 
 pub struct Segment {
@@ -67,34 +80,41 @@ pub struct Segment {
     /// Where each word's list lies in `postings`.
     lists: Lists,
     postings: Vec<Posting>,
+    /// A summary of every [`Block::LEN`] postings.
+    blocks: Vec<Block>,
+    by_id: KeyTable,
     numbers: KeyTable,
-    pub fingerprints: Fingerprints,
+    /// By the sum of a name: the rest of its fingerprint, and its record.
+    fingerprints: KeyTable<(u32, DocId)>,
     pub labelled: Labelled,
 }
 
 impl Segment {
     /// The entries must have distinct ids.
     pub fn new(mut entries: Vec<Entry<'_>>) -> Result<Self, IndexError> {
-        entries.sort_by_key(|entry| u128::from_be_bytes(entry.id.0));
+        entries.sort_by_key(|entry| entry.born.rank());
         let mut words = Vec::with_capacity(entries.iter().map(|entry| entry.words.len()).sum());
         let mut bodies = Vec::with_capacity(entries.iter().map(|entry| entry.body.len()).sum());
-        let (mut heads, mut born) = (Vec::with_capacity(entries.len() + 1), Vec::with_capacity(entries.len()));
-        let (mut fingerprints, mut numbers) = (Vec::new(), Vec::new());
+        let mut heads = Vec::with_capacity(entries.len() + 1);
+        let mut fingerprints: Vec<(Hash, (u32, DocId))> = Vec::with_capacity(2 * entries.len());
+        let mut numbers: Vec<(Hash, DocId)> = Vec::with_capacity(entries.len());
         for (entry, record) in entries.iter().zip(0..) {
             let body = Body::read(entry.body);
-            heads.push(Head { words: words.len(), body: bodies.len(), outline: body.outline });
+            heads.push(Head { body: bodies.len(), words: words.len() as u32, born: entry.born, outline: body.outline });
             words.extend_from_slice(entry.words);
             bodies.extend_from_slice(entry.body);
-            born.push(Hint::of(body.born()));
-            fingerprints.extend(body.fingerprints().map(|fingerprint| (fingerprint, record)));
-            numbers.extend(body.numbers().map(|key| (key, record)));
+            fingerprints.extend(body.fingerprints().map(|Fingerprint { sum, pairs }| (sum, (pairs, record))));
+            numbers.extend(body.numbers().map(|key| (hash(key), record)));
         }
-        heads.push(Head { words: words.len(), body: bodies.len(), outline: Outline::default() });
-        let (ids, labelled) = (entries.iter().map(|entry| entry.id).collect(), labels(&entries)?);
+        let (born, outline) = (Hint::NO_DATE, Outline::default());
+        heads.push(Head { body: bodies.len(), words: words.len() as u32, born, outline });
+        let (ids, labelled): (Vec<RecordId>, _) = (entries.iter().map(|entry| entry.id).collect(), labels(&entries)?);
         drop(entries);
-        let (fingerprints, numbers) = (Fingerprints::of(fingerprints.into_iter()), KeyTable::new(numbers.into_iter()));
-        let (lists, postings) = invert(&heads, &words, &born);
-        Ok(Self { ids, heads, words, bodies, lists, postings, numbers, fingerprints, labelled })
+        let by_id: Vec<(Hash, DocId)> = ids.iter().copied().map(hash_of_id).zip(0..).collect();
+        let (by_id, numbers, fingerprints) = (table(by_id), table(numbers), table(fingerprints));
+        let (lists, postings) = invert(&heads, &words);
+        let blocks = postings.chunks(Block::LEN).map(|some| Block::of(some.iter().map(|it| it.born))).collect();
+        Ok(Self { ids, heads, words, bodies, lists, postings, blocks, by_id, numbers, fingerprints, labelled })
     }
 
     /// How many records it holds, including deleted ones.
@@ -112,9 +132,18 @@ impl Segment {
         &self.postings[self.lists.place(word)]
     }
 
+    /// Runs of a word's postings that include all whose birth dates do not conflict with these.
+    pub fn postings_born(&self, word: WordId, born: Hint) -> impl Iterator<Item = &[Posting]> {
+        let Range { start, end } = self.lists.place(word);
+        (start / Block::LEN..end.div_ceil(Block::LEN)).filter_map(move |at| {
+            let (kept, first) = (self.blocks[at].unconflicting(born)?, at * Block::LEN);
+            self.postings.get(start.max(first + kept.start)..end.min(first + kept.end))
+        })
+    }
+
     /// A record's distinct words, in the order that its body refers to.
     pub fn words(&self, record: DocId) -> &[WordId] {
-        &self.words[self.heads[record as usize].words..self.heads[record as usize + 1].words]
+        &self.words[self.heads[record as usize].words as usize..self.heads[record as usize + 1].words as usize]
     }
 
     fn bytes(&self, record: DocId) -> &[u8] {
@@ -129,6 +158,10 @@ impl Segment {
         self.heads[record as usize].outline
     }
 
+    pub fn born(&self, record: DocId) -> Hint {
+        self.heads[record as usize].born
+    }
+
     /// Touches the words and bodies of records, so that their cache misses overlap.
     pub fn prefetch(&self, records: &[DocId]) {
         std::hint::black_box(records.iter().fold(0, |all, record| all ^ self.heads[*record as usize].words));
@@ -138,8 +171,24 @@ impl Segment {
 
     /// The records that hold a number.
     pub fn of_number(&self, key: Key) -> impl Iterator<Item = DocId> {
-        self.numbers.get(key).filter(move |record| self.body(*record).numbers().any(|held| held == key))
+        self.numbers.get(hash(key)).filter(move |record| self.body(*record).numbers().any(|held| held == key))
     }
+
+    /// Calls `each` with every name that has one of these sums, by its record and fingerprint.
+    pub fn of_sums(&self, sums: &[u32], mut each: impl FnMut(DocId, Fingerprint)) {
+        self.fingerprints
+            .get_all(sums.iter().copied(), |sum, (pairs, record)| each(record, Fingerprint { sum, pairs }));
+    }
+}
+
+/// Frees the entries as soon as their table is built.
+fn table<V: Copy + Default>(entries: Vec<(Hash, V)>) -> KeyTable<V> {
+    KeyTable::new(&entries)
+}
+
+fn hash_of_id(id: RecordId) -> Hash {
+    let id = u128::from_be_bytes(id.0);
+    hash(((id >> 64) as u64).wrapping_mul(0xbf58_476d_1ce4_e5b9) ^ id as u64)
 }
 
 fn labels(entries: &[Entry<'_>]) -> Result<Labelled, IndexError> {
@@ -155,14 +204,21 @@ fn labels(entries: &[Entry<'_>]) -> Result<Labelled, IndexError> {
 }
 
 /// Builds the list of each word by a counting sort.
-fn invert(heads: &[Head], words: &[WordId], born: &[Hint]) -> (Lists, Vec<Posting>) {
-    let mut left = vec![0u32; words.iter().max().map_or(0, |last| *last as usize + 1)];
-    words.iter().for_each(|word| left[*word as usize] += 1);
-    let lists = Lists::of((0..).zip(left.iter().map(|count| *count as usize)).filter(|(_, count)| *count > 0));
+fn invert(heads: &[Head], words: &[WordId]) -> (Lists, Vec<Posting>) {
+    // First the length of each list, then where its next posting goes.
+    let mut next = vec![0u32; words.iter().max().map_or(0, |last| *last as usize + 1)];
+    words.iter().for_each(|word| next[*word as usize] += 1);
+    let mut start = 0;
+    let lengths = next.iter_mut().zip(0..).filter(|(count, _)| **count > 0).map(|(count, word)| {
+        let length = std::mem::replace(count, start);
+        start += length;
+        (word, length as usize)
+    });
+    let lists = Lists::of(lengths);
     let mut postings =
         vec![Posting { record: 0, other_words: [NO_WORD; OTHER_WORDS_MAX], born: Hint::NO_DATE }; words.len()];
-    for ((ends, born), record) in heads.windows(2).zip(born).zip(0..) {
-        let own = &words[ends[0].words..ends[1].words];
+    for (ends, record) in heads.windows(2).zip(0..) {
+        let own = &words[ends[0].words as usize..ends[1].words as usize];
         for word in own {
             let mut other_words = [NO_WORD; OTHER_WORDS_MAX];
             if own.len() > OTHER_WORDS_MAX + 1 {
@@ -171,9 +227,9 @@ fn invert(heads: &[Head], words: &[WordId], born: &[Hint]) -> (Lists, Vec<Postin
                 let others = own.iter().filter(|other| *other != word);
                 other_words.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
             }
-            postings[lists.place(*word).end - left[*word as usize] as usize] =
-                Posting { record, other_words, born: *born };
-            left[*word as usize] -= 1;
+            let place = &mut next[*word as usize];
+            postings[*place as usize] = Posting { record, other_words, born: ends[0].born };
+            *place += 1;
         }
     }
     (lists, postings)
@@ -198,8 +254,7 @@ impl Live {
     }
 
     pub fn find(&self, id: RecordId) -> Option<DocId> {
-        let at = self.segment.ids.binary_search_by_key(&u128::from_be_bytes(id.0), |id| u128::from_be_bytes(id.0));
-        at.ok().map(|at| at as DocId).filter(|record| self.has(*record))
+        self.segment.by_id.get(hash_of_id(id)).find(|record| self.segment.id(*record) == id && self.has(*record))
     }
 
     /// Returns whether the record was here.
@@ -225,6 +280,7 @@ impl Live {
             labels: segment.labelled.text(record),
             words: segment.words(record),
             body: segment.bytes(record),
+            born: segment.born(record),
         })
     }
 }

@@ -5,18 +5,22 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use rustc_hash::FxHashMap;
 
+use crate::compare::sums::Sum;
 use crate::index::dictionary::{Dictionary, WordId};
+use crate::index::sum_filter::SumFilter;
 use crate::tables::frozen::Tables;
 
 #[derive(Default)]
 pub struct Vocabulary {
     current: RwLock<Arc<Dictionary>>,
+    /// The sums in the dictionary's filter, to fill a larger one with. Locked before `writing`.
+    sums: Mutex<Vec<Sum>>,
     writing: Mutex<()>,
     merging: Mutex<()>,
 }
 
 impl Vocabulary {
-    /// Holds the words of every segment that was built before.
+    /// Holds the words and sums of every segment that was built before.
     pub fn snapshot(&self) -> Arc<Dictionary> {
         self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -38,6 +42,21 @@ impl Vocabulary {
             }
             ids
         })
+    }
+
+    /// Adds the sums of names. A segment with these names must be published only afterwards.
+    pub fn add_sums(&self, new: &[Sum]) {
+        let mut all = self.sums.lock().unwrap_or_else(PoisonError::into_inner);
+        all.extend_from_slice(new);
+        let filter = self.snapshot().sums.clone();
+        if all.len() <= filter.room() {
+            filter.add(new);
+            return;
+        }
+        all.sort_unstable();
+        all.dedup();
+        let filter = Arc::new(SumFilter::of(&all));
+        self.change(|dictionary| Arc::make_mut(dictionary).sums = filter);
     }
 
     /// Merges the key tables that are due, concurrently with readers and writers. Returns whether there were any.
@@ -63,6 +82,7 @@ mod tests {
 
     use super::*;
     use crate::compare::pair::QueryWord;
+    use crate::compare::sums::mixed;
     use crate::index::keys;
     use crate::normalise::tokens::{TOKEN_CHARS_MAX, Token, normalise};
 
@@ -95,6 +115,23 @@ mod tests {
             let misspelt = QueryWord::new(Token::of(&format!("{text}x"), tables), false, tables);
             assert!(words.snapshot().found(&keys::of_query(&misspelt, tables)).contains(&id), "{text}");
         }
+    }
+
+    #[test]
+    fn the_filter_keeps_every_sum_as_it_grows_and_passes_few_others() {
+        let words = Vocabulary::default();
+        let sum = |n: u32| u64::from(mixed(n + 1)) << 32 | u64::from(mixed(!n));
+        let sums: Vec<Sum> = (0..5_000).map(sum).collect();
+        for (round, some) in sums.chunks(100).enumerate() {
+            // Records that are indexed again add the same sums.
+            words.add_sums(some);
+            words.add_sums(&sums[..100]);
+            let filter = words.snapshot().sums.clone();
+            assert!(sums[..100 * (round + 1)].iter().all(|sum| filter.may_have(*sum)), "{round}");
+        }
+        let filter = words.snapshot().sums.clone();
+        assert!((5_000..10_000).map(sum).filter(|sum| filter.may_have(*sum)).count() < 150);
+        assert!(filter.room() < 3 * sums.len());
     }
 
     proptest! {

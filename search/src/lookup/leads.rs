@@ -37,6 +37,8 @@ pub struct Lead {
     pub may_hit: bool,
     /// Whether it may hold a number of the query. Only the stored record tells what that means.
     pub by_number: bool,
+    /// The bound that the lookup gave, which scoring leaves as it is.
+    bound: Score,
     source: u32,
     segment: u32,
     record: DocId,
@@ -113,7 +115,18 @@ impl<'a> Leads<'a> {
                 let (id, body) = (segment.id(record), segment.body(record));
                 let may_hit = !query.is_graded || Dates::best(&query.birth_dates, body.born()) != Dates::Different;
                 let (group, segment, may_hit) = (groups[at], at as u32, may_hit || by_number);
-                let lead = Lead { id, group, action: body.action, most, may_hit, by_number, source, segment, record };
+                let lead = Lead {
+                    id,
+                    group,
+                    action: body.action,
+                    most,
+                    may_hit,
+                    by_number,
+                    bound: most,
+                    source,
+                    segment,
+                    record,
+                };
                 if is_shown { self.shown.push(lead) } else { self.hidden.push(lead) }
             };
             let lookup = Lookup { query, dictionary: &dictionary, tables, still_wanted };
@@ -138,22 +151,27 @@ impl<'a> Leads<'a> {
         if lead.by_number || body.is_irregular {
             return Some(lead);
         }
-        let names = body.names(|word, carries| {
+        let date = query.date_gain(body.born());
+        if scorer.rules_out(&body, lead.bound, date) {
+            return None;
+        }
+        let tokens = body.tokens(|word, carries| {
             let (id, shared) = (words[word], dictionary.token(words[word], tables));
             Listed { id, shared, own: (carries != shared.carries).then(|| Box::new(shared.carrying(carries))) }
         });
+        let names = body.names(&tokens);
         let compare = |reading: usize, word: usize, held: &Listed<'_>| {
             let known = matches[reading][word].likeness(held.id);
             known.unwrap_or_else(|| query.readings[reading].words[word].likeness(held.shared, tables))
         };
-        let (score, name, is_compatriot) = scorer.score_row(&body, &names, compare)?;
+        let (score, name, is_compatriot) = scorer.score_row((&body, date), &names, compare)?;
         let grade = list_size.map_or(Grade::Nothing, |list_size| {
             let dates = Dates::best(&query.birth_dates, body.born());
             let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
-            grader.by_any_date(&name, &names[name.prepared].tokens, facts, || body.born())
+            grader.by_any_date(&name, names[name.prepared].tokens, facts, || body.born())
         });
         let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
         (may_hit || grade != Grade::Nothing).then_some(Lead { most: score, may_hit, ..lead })

@@ -32,6 +32,11 @@ pub struct Matches {
 }
 
 impl Matches {
+    /// Whether no record matches the word, except by an initial.
+    pub fn is_empty(&self) -> bool {
+        self.held.is_empty() && self.apart.is_empty()
+    }
+
     /// Its likeness to a word, if that is known without comparing them.
     pub fn likeness(&self, word: WordId) -> Option<Option<Likeness>> {
         if self.near.binary_search(&word).is_err() {
@@ -108,10 +113,13 @@ impl Near<'_> {
             self.dictionary.fetch(&own);
             let compare = |id: &WordId| (*id, self.dictionary.likeness(*id, &reading.words[at], self.tables));
             all[at].compared = own.iter().map(compare).collect();
-            all[at].held =
-                all[at].compared.iter().filter_map(|(id, likeness)| Some((*id, Found::of((*likeness)?)))).collect();
-            all[at].held.sort_unstable_by_key(|(id, found)| u64::from(found.bits) << WordId::BITS | u64::from(*id));
-            near[at] = all[at].held.iter().map(|(id, _)| *id).collect();
+            let Matches { held, compared, .. } = &mut all[at];
+            held.reserve_exact(compared.iter().filter(|(_, likeness)| likeness.is_some()).count());
+            held.extend(compared.iter().filter_map(|(id, likeness)| Some((*id, Found::of((*likeness)?)))));
+            held.sort_unstable_by_key(|(id, found)| u64::from(found.bits) << WordId::BITS | u64::from(*id));
+            own.clear();
+            own.extend(held.iter().map(|(id, _)| *id));
+            near[at] = own;
         }
         Some(all)
     }
@@ -135,31 +143,29 @@ impl Near<'_> {
     fn keep_accompanied(&self, words: &mut Vec<WordId>, others: &Marks) {
         let born = Hint::of(self.query.birth_dates.iter().copied());
         let more =
-            |posting: &Posting| posting.other_words.iter().any(|mark| others.has(*mark)) || born.may_gain(posting.born);
-        let mut kept: Vec<bool> = words.iter().map(|word| others.has(mark(*word))).collect();
+            |posting: &Posting| posting.others().iter().any(|mark| others.has(*mark)) || born.may_gain(posting.born);
+        let mut lone: Vec<WordId> = Vec::with_capacity(words.len());
+        lone.extend(words.iter().filter(|word| !others.has(mark(**word))));
         for segment in &self.segments {
             // Touch all lists first, so that their cache misses overlap.
-            let lists: Vec<&[Posting]> = words.iter().map(|word| segment.postings(*word)).collect();
-            std::hint::black_box(lists.iter().filter_map(|list| list.first()).fold(0, |all, first| all ^ first.record));
-            for (kept, list) in kept.iter_mut().zip(lists) {
-                *kept = *kept || list.len() > FEW || list.iter().any(more);
-            }
+            let firsts = lone.iter().filter_map(|word| segment.postings(*word).first());
+            std::hint::black_box(firsts.fold(0, |all, first| all ^ first.record));
+            lone.retain(|word| {
+                let list = segment.postings(*word);
+                list.len() <= FEW && !list.iter().any(more)
+            });
         }
-        let mut kept = kept.into_iter();
-        words.retain(|_| kept.next() == Some(true));
+        let mut lone = lone.iter().peekable();
+        words.retain(|word| lone.next_if(|next| *next == word).is_none());
     }
 
     /// The matches of a word when split in two, and by its initial.
     fn in_other_ways(&self, word: &Word) -> Matches {
-        let held = |folded: &str| {
-            let mut found = self.dictionary.found(&[keys::of_folded(folded)]);
-            found.retain(|id| self.dictionary.folds_to(*id, folded));
-            Some(found).filter(|found| !found.is_empty())
-        };
-        let apart = word.parts.iter().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
-        let initial = word.asked.token.text.chars().next().filter(char::is_ascii_lowercase).map(String::from);
+        let held = |folded: &[u8]| Some(self.dictionary.with_folded(folded)).filter(|found| !found.is_empty());
+        let apart = word.parts.pairs().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
+        let initial = word.asked.token.text.get(..1).filter(|first| first.as_bytes()[0].is_ascii_lowercase());
         let initial = initial.filter(|initial| word.begins_with(initial));
-        Matches { apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)), ..Matches::default() }
+        Matches { apart, initial: initial.and_then(|initial| self.dictionary.number(initial)), ..Matches::default() }
     }
 }
 

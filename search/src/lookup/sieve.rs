@@ -8,19 +8,42 @@ pub const BITS: usize = 64;
 /// The indices of the empty bit set and the full one. The full one covers unknown words and a full table.
 const NONE: u8 = 0;
 const ALL: u8 = 1;
+/// The marks in a page.
+const PAGE: usize = 64;
 
-/// The bit set of each mark, stored as a one-byte index so that the table stays in the CPU cache.
+/// The bit set of each mark, stored as a one-byte index so that the table stays in the CPU cache. Few marks have a
+/// bit, so only their pages exist.
 pub struct Sieve {
-    places: Box<[u8; 1 << Mark::BITS]>,
+    /// The index in `pages` for every [`PAGE`] marks. The first page stays empty.
+    directory: Box<[u16; (1 << Mark::BITS) / PAGE]>,
+    pages: Vec<[u8; PAGE]>,
     bits: Vec<u64>,
 }
 
 impl Sieve {
-    /// A sieve in which no word matches.
-    pub fn new() -> Self {
-        let mut places = Box::new([NONE; 1 << Mark::BITS]);
-        places[usize::from(MANY_WORDS)] = ALL;
-        Self { places, bits: vec![0, u64::MAX] }
+    /// A sieve in which no word matches, with room for some that will.
+    pub fn new(words: usize) -> Self {
+        let mut pages = Vec::with_capacity(words.min((1 << Mark::BITS) / PAGE) + 2);
+        pages.push([NONE; PAGE]);
+        let mut bits = Vec::<u64>::with_capacity(32);
+        bits.extend([0, u64::MAX]);
+        let mut sieve = Self { directory: Box::new([0; _]), pages, bits };
+        sieve.set(MANY_WORDS, ALL);
+        sieve
+    }
+
+    #[inline]
+    fn place(&self, mark: Mark) -> u8 {
+        self.pages[usize::from(self.directory[usize::from(mark) / PAGE])][usize::from(mark) % PAGE]
+    }
+
+    fn set(&mut self, mark: Mark, place: u8) {
+        let page = &mut self.directory[usize::from(mark) / PAGE];
+        if *page == 0 {
+            *page = self.pages.len() as u16;
+            self.pages.push([NONE; PAGE]);
+        }
+        self.pages[usize::from(*page)][usize::from(mark) % PAGE] = place;
     }
 
     /// Gives a mark one more bit.
@@ -31,17 +54,19 @@ impl Sieve {
         if usize::from(place) == self.bits.len() {
             self.bits.push(bits);
         }
-        self.places[usize::from(mark)] = place;
+        self.set(mark, place);
     }
 
     /// Whether any of these has a bit.
+    #[inline]
     pub fn has_any(&self, marks: &[Mark]) -> bool {
-        marks.iter().fold(NONE, |any, mark| any | self.places[usize::from(*mark)]) != NONE
+        marks.iter().fold(NONE, |any, mark| any | self.place(*mark)) != NONE
     }
 
     /// The bits of a mark.
+    #[inline]
     pub fn bits_of(&self, mark: Mark) -> u64 {
-        self.bits[usize::from(self.places[usize::from(mark)])]
+        self.bits[usize::from(self.place(mark))]
     }
 }
 
@@ -54,7 +79,7 @@ mod tests {
     proptest! {
         #[test]
         fn no_mark_loses_a_bit_however_many_there_are(added in proptest::collection::vec((2..400u16, 0..BITS), 0..900)) {
-            let mut sieve = Sieve::new();
+            let mut sieve = Sieve::new(0);
             added.iter().for_each(|(mark, bit)| sieve.add(*mark, *bit));
             prop_assert!(added.iter().all(|(mark, bit)| sieve.bits_of(*mark) >> bit & 1 == 1 && sieve.has_any(&[0, *mark])));
             prop_assert!(!sieve.has_any(&[0, 400]));

@@ -2,6 +2,7 @@
 //! `Nasr Allah`. In canonical form each is one word with one rarity, and its parts do not match on their own.
 
 use crate::normalise::script::Script;
+use crate::normalise::text::{is_among, without_end};
 use crate::normalise::tokens::Word;
 
 const ARABIC_ARTICLE: &str = "ال";
@@ -66,13 +67,13 @@ pub(crate) fn in_one_word(word: &str) -> Option<String> {
     }
     let vowel_off = |text: &str| text.strip_suffix(['a', 'e', 'i', 'o', 'u']).map(str::to_string);
     for faith in ["dine", "din", "deen", "dean"] {
-        if let Some(stem) = word.strip_suffix(faith).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off)
+        if let Some(stem) = without_end(word, faith).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off)
         {
             return Some(stem).filter(|stem| stem.len() >= 3).map(|stem| stem + "uddin");
         }
     }
     for god in ["lah", "la"] {
-        if let Some(stem) = word.strip_suffix(god).and_then(|stem| stem.strip_suffix('l')).and_then(vowel_off) {
+        if let Some(stem) = without_end(word, god).and_then(|stem| stem.strip_suffix('l')).and_then(vowel_off) {
             return Some(stem).filter(|stem| stem.len() >= 4).map(|stem| stem + "ullah");
         }
     }
@@ -87,12 +88,15 @@ pub(crate) fn ends_with(compound: &str, name: &str) -> bool {
 /// Joins compounds that are written apart: `abd al rahman`, `shams ud din`, `nasr allah`. Also drops the article of a
 /// word in Arabic script, which is not part of the name.
 pub(crate) fn joined(words: Vec<Word>) -> Vec<Word> {
+    let is = |list: &[&str], word: &Word| is_among(&word.0, list);
+    if !words.iter().any(|word| word.1 == Script::Arabic || is(&SERVANT, word) || is(&FAITH, word) || is(&GOD, word)) {
+        return words;
+    }
     let mut made: Vec<Word> = Vec::with_capacity(words.len());
     let mut rest = words.into_iter().peekable();
     while let Some(mut word) = rest.next() {
-        let is = |list: &[&str], word: &Word| list.contains(&word.0.as_str());
         if word.1 == Script::Arabic {
-            if ARABIC_SERVANT.contains(&word.0.as_str())
+            if is(&ARABIC_SERVANT, &word)
                 && let Some(next) = rest.next_if(|next| next.1 == Script::Arabic)
             {
                 // Keep the article exactly once, however it is written.

@@ -7,6 +7,9 @@ use crate::tables::frozen::{Class, Tables};
 /// Canonicalises the legal forms and business words in one comma-separated part of a name. `alone` means that a name
 /// follows the comma. `marked` words have diacritics, which no legal form has.
 pub(crate) fn canonical_words(words: Vec<Word>, alone: bool, marked: &[String], tables: &Tables) -> Vec<Word> {
+    if !words.iter().any(|(text, _)| tables.is_of_firms(text)) {
+        return words;
+    }
     let mut made: Vec<Word> = Vec::with_capacity(words.len());
     let alone = alone && words.len() == 1;
     let mut at = 0;

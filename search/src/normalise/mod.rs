@@ -1,7 +1,9 @@
 //! Turns the text of a name into tokens, and derives its alternative spellings and comparison forms.
 
+pub(crate) mod common;
 pub(crate) mod compounds;
 pub(crate) mod firms;
+pub(crate) mod forms;
 pub(crate) mod placeholders;
 pub(crate) mod repair;
 pub(crate) mod rewrite;
@@ -9,6 +11,7 @@ pub mod script;
 pub(crate) mod skeleton;
 pub(crate) mod sound;
 pub(crate) mod spellings;
+pub(crate) mod text;
 pub(crate) mod tokens;
 
 pub use tokens::{READINGS_MAX, TOKEN_CHARS_MAX, TOKENS_MAX, Token, normalise, readings};

@@ -1,5 +1,7 @@
 //! Words that forms put where a person has no given or family name: FNU, `No Given Name`, `Last Name Unknown`.
 
+use crate::normalise::text::equal_bytes;
+
 const WORDS: [&str; 12] =
     ["fnu", "lnu", "mnu", "nfn", "nln", "nmn", "nmi", "xxx", "unknown", "nofirstname", "nolastname", "nogivenname"];
 const PARTS: [&str; 6] = ["first", "given", "middle", "last", "family", "second"];
@@ -14,9 +16,14 @@ fn length(words: &[&str]) -> usize {
     }
 }
 
+/// Whether a word may belong to a placeholder. Every placeholder has such a word.
+pub(crate) fn is_hint(word: &[u8]) -> bool {
+    equal_bytes(word, b"no") || WORDS.iter().any(|listed| equal_bytes(listed.as_bytes(), word))
+}
+
 /// Removes the placeholders from a lower-case name, and keeps its punctuation.
 pub(crate) fn without(name: String) -> String {
-    if !["nu", "nf", "nl", "nm", "xxx", "name", "unknown"].iter().any(|part| name.contains(part)) {
+    if !name.as_bytes().split(|byte| matches!(byte, b' ' | b',' | b'.' | b'/')).any(is_hint) {
         return name;
     }
     let signs = [' ', ',', '.', '/'];

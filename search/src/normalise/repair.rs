@@ -2,6 +2,7 @@
 
 use encoding_rs::{Encoding, IBM866, MACINTOSH, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1256};
 
+use crate::normalise::common::{is_alphabetic, is_letter};
 use crate::normalise::script::Script;
 
 /// Text is rarely corrupted more times than this.
@@ -21,8 +22,11 @@ pub(crate) fn repaired(text: &str) -> Option<String> {
 
 /// Whether letters of a name are lost or unreadable, so that finding nothing proves nothing.
 pub(crate) fn is_garbled(text: &str) -> bool {
+    if text.is_ascii() && !text.contains('?') {
+        return false;
+    }
     let chars: Vec<char> = std::iter::once(' ').chain(text.chars()).chain([' ']).collect();
-    let is_stray = |c: char| STRAY_SIGNS.contains(c) || matches!(c, '\u{2500}'..='\u{259f}');
+    let is_stray = |c: char| !is_letter(c) && (STRAY_SIGNS.contains(c) || matches!(c, '\u{2500}'..='\u{259f}'));
     let is_damage = |around: &[char]| match *around {
         [_, char::REPLACEMENT_CHARACTER | '\u{80}'..='\u{9f}', _] => true,
         [before, '?', after] => before.is_alphabetic() || after.is_alphabetic() || after == '?',
@@ -40,7 +44,7 @@ fn has_inverted_case(text: &str) -> bool {
         let rest = word.strip_prefix(|c| matches!(c, 'а'..='я')).unwrap_or_default();
         rest.chars().count() > 2 && rest.chars().all(|c| matches!(c, 'А'..='Я'))
     };
-    text.split(|c: char| !c.is_alphabetic()).any(is_inverted)
+    text.split(|c| !is_alphabetic(c)).any(is_inverted)
 }
 
 /// The likeliest original of a name that was read in a Western encoding instead of its own. It is only a guess.
@@ -50,7 +54,11 @@ pub(crate) fn guessed(text: &str) -> Option<String> {
 }
 
 fn has_accented_run(text: &str) -> bool {
-    text.split(|c| !matches!(c, '\u{c0}'..='\u{ff}')).any(|run| run.chars().count() >= ACCENTED_RUN)
+    let mut run = 0;
+    text.chars().any(|c| {
+        run = if matches!(c, '\u{c0}'..='\u{ff}') { run + 1 } else { 0 };
+        run >= ACCENTED_RUN
+    })
 }
 
 fn encoded(text: &str, encoding: &'static Encoding) -> Option<Vec<u8>> {
@@ -58,16 +66,35 @@ fn encoded(text: &str, encoding: &'static Encoding) -> Option<Vec<u8>> {
     (!has_failed).then(|| bytes.into_owned())
 }
 
+/// The encodings in which UTF-8 is misread, the likeliest first.
+fn encodings() -> [&'static Encoding; 6] {
+    [WINDOWS_1252, WINDOWS_1251, WINDOWS_1250, WINDOWS_1256, MACINTOSH, IBM866]
+}
+
 /// The whole text, or else some of its words, read again as UTF-8.
 fn decoded(text: &str) -> Option<String> {
-    if text.is_ascii() {
+    // A character of UTF-8 has at least two bytes beyond ASCII, and each became a character.
+    if text.chars().zip(text.chars().skip(1)).all(|(one, next)| one.is_ascii() || next.is_ascii()) {
         return None;
     }
-    let encodings = [WINDOWS_1252, WINDOWS_1251, WINDOWS_1250, WINDOWS_1256, MACINTOSH, IBM866];
-    encodings.into_iter().find_map(|encoding| as_utf8(text, encoding)).or_else(|| {
-        let words = text.split_inclusive([' ', ',']).map(|word| as_utf8(word, WINDOWS_1252).unwrap_or(word.into()));
-        Some(words.collect::<String>()).filter(|other| other != text)
-    })
+    let first = text.chars().find(|c| !c.is_ascii())?;
+    let mut encodings = encodings().into_iter().filter(|encoding| is_lead_byte(first, encoding));
+    // Windows-1252 shows each lead byte as the character with its number.
+    let has_lead_byte = || text.contains(|c| matches!(c, '\u{c2}'..='\u{f4}'));
+    encodings.find_map(|encoding| as_utf8(text, encoding)).or_else(|| has_lead_byte().then(|| by_words(text))?)
+}
+
+fn by_words(text: &str) -> Option<String> {
+    let words = text.split_inclusive([' ', ',']).map(|word| as_utf8(word, WINDOWS_1252).unwrap_or(word.into()));
+    Some(words.collect::<String>()).filter(|other| other != text)
+}
+
+/// Whether an encoding writes a character as a byte that can begin a sequence of UTF-8.
+fn is_lead_byte(c: char, encoding: &'static Encoding) -> bool {
+    let (mut source, mut bytes) = ([0; 4], [0; 4]);
+    let source = c.encode_utf8(&mut source);
+    let (_, _, written) = encoding.new_encoder().encode_from_utf8_without_replacement(source, &mut bytes, true);
+    written == 1 && matches!(bytes[0], 0xc2..=0xf4)
 }
 
 fn as_utf8(text: &str, encoding: &'static Encoding) -> Option<String> {
@@ -87,6 +114,9 @@ fn as_utf8(text: &str, encoding: &'static Encoding) -> Option<String> {
 }
 
 fn unescaped(text: &str) -> Option<String> {
+    if !text.bytes().any(|byte| matches!(byte, b'&' | b'%' | b'=' | b'\\' | b'_')) {
+        return None;
+    }
     let mut plain = text.to_string();
     if text.contains('&') && text.contains(';') {
         // Carriers write names in capitals, entities included.
@@ -124,7 +154,21 @@ fn without_codes(mut text: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
+
+    proptest! {
+        #[test]
+        fn no_shortcut_misses_a_wrong_encoding(
+            name in "[a-cé-üЖ-жب-د王 ,]{1,9}", rest in "( [aéàЖ]{1,3})?", encoding in 0usize..6, is_misread in any::<bool>(),
+        ) {
+            let misread = encodings()[encoding].decode_without_bom_handling(name.as_bytes()).0;
+            let text = format!("{}{rest}", if is_misread { &*misread } else { name.as_str() }).replace('\u{a0}', " ");
+            let expected = encodings().into_iter().find_map(|encoding| as_utf8(&text, encoding));
+            prop_assert_eq!(decoded(&text), expected.or_else(|| by_words(&text)));
+        }
+    }
 
     #[test]
     fn damage_is_undone_or_recognised_and_sound_names_are_left_alone() {

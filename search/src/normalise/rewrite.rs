@@ -3,6 +3,8 @@
 
 use model::base::limits::NAME_CHARS_MAX;
 
+use crate::normalise::common::is_alphanumeric;
+use crate::normalise::text::{cut, has_pair, is_among, without_end};
 use crate::tables::frozen::Tables;
 
 /// Titles that reservation systems join to the given name. No ordinary name ends in one of the first four.
@@ -65,13 +67,13 @@ const ARABIC: [(&str, char); 42] = [
 
 /// Further spellings of a person's name: at most six.
 pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
-    let name = name.trim().chars().take(NAME_CHARS_MAX).collect::<String>().to_uppercase();
+    let name = cut(name.trim(), NAME_CHARS_MAX).to_uppercase();
     let mut all = airline(&name);
-    if name.contains("NXX") || name.contains("UXX") {
+    if has_pair(&name, &[*b"XX"]) && (name.contains("NXX") || name.contains("UXX")) {
         all.push(name.replace("NXX", "N").replace("UXX", "U"));
     }
     all.extend(arabic(&name));
-    if ["LV", "NV", "YU", "AB"].iter().any(|part| name.contains(part)) {
+    if has_pair(&name, &[*b"LV", *b"NV", *b"YU", *b"AB"]) {
         let words = name.split_inclusive(|c: char| !c.is_alphabetic()).map(|word| respelt(word, tables));
         all.extend(Some(words.collect::<String>()).filter(|other| *other != name));
     }
@@ -92,7 +94,7 @@ fn respelt(piece: &str, tables: &Tables) -> String {
 }
 
 fn without<'a>(text: &'a str, suffix: &str) -> Option<&'a str> {
-    text.strip_suffix(suffix).map(str::trim_end).filter(|rest| rest.len() >= 2)
+    without_end(text, suffix).map(str::trim_end).filter(|rest| rest.len() >= 2)
 }
 
 /// `MOOREJR/KEVINMR` is `MOORE, KEVIN`.
@@ -124,19 +126,21 @@ fn arabic(name: &str) -> Option<String> {
 
 /// Further spellings of the name of a firm or vessel: at most two.
 pub(crate) fn of_thing(name: &str, tables: &Tables) -> Vec<String> {
-    let name = name.chars().take(NAME_CHARS_MAX).collect::<String>().to_lowercase().replace(['\'', '’'], "");
-    let words: Vec<&str> = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
-    let expanded: Vec<&str> = words.iter().map(|word| tables.expanded(word).unwrap_or(word)).collect();
-    let written = words.join(" ");
-    [expanded.join(" "), vessel(&words)].into_iter().filter(|other| *other != written).collect()
+    let mut name = cut(name, NAME_CHARS_MAX).to_lowercase();
+    name.retain(|c| !matches!(c, '\'' | '’'));
+    let words: Vec<&str> = name.split(|c| !is_alphanumeric(c)).filter(|word| !word.is_empty()).collect();
+    let expanded = || words.iter().map(|word| tables.expanded(word).unwrap_or(word)).collect::<Vec<_>>().join(" ");
+    let expanded = words.iter().any(|word| tables.expanded(word).is_some()).then(expanded);
+    expanded.into_iter().chain(vessel(&words)).filter(|other| *other != words.join(" ")).collect()
 }
 
-/// `M/V SALINA NO. VII` is `salina 7`.
-fn vessel(mut words: &[&str]) -> String {
+/// `M/V SALINA NO. VII` is `salina 7`. None if the name has neither a prefix nor a number.
+fn vessel(all: &[&str]) -> Option<String> {
+    let mut words = all;
     loop {
         words = match words {
-            [one, two, _, ..] if one.len() == 1 && VESSEL_PREFIXES.contains(&&*format!("{one}{two}")) => &words[2..],
-            [first, _, ..] if VESSEL_PREFIXES.contains(first) => &words[1..],
+            [one, two, _, ..] if one.len() == 1 && is_among(&format!("{one}{two}"), &VESSEL_PREFIXES) => &words[2..],
+            [first, _, ..] if is_among(first, &VESSEL_PREFIXES) => &words[1..],
             _ => break,
         };
     }
@@ -144,11 +148,11 @@ fn vessel(mut words: &[&str]) -> String {
         [name @ .., "no" | "nr" | "nº" | "number", last] | ["no", last, name @ ..] | [name @ .., last] => {
             (name, *last)
         }
-        [] => return String::new(),
+        [] => return None,
     };
     match numeral(last).filter(|_| !name.is_empty()) {
-        Some(number) => format!("{} {number}", name.join(" ")),
-        None => words.join(" "),
+        Some(number) => Some(format!("{} {number}", name.join(" "))),
+        None => (words.len() < all.len()).then(|| words.join(" ")),
     }
 }
 

@@ -4,6 +4,8 @@
 //! Assumes text after NFKC. The exception is `apostrophe`, which runs before it, because NFKC turns some apostrophes
 //! into a space.
 
+use crate::normalise::common;
+
 /// The role of a character in a word.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
@@ -101,8 +103,9 @@ pub fn apostrophe(c: char) -> bool {
 /// The role of a character.
 pub fn role(c: char) -> Role {
     match c {
+        _ if common::is_letter(c) => Role::Letter,
         // Whitespace controls end a word; the other controls could only hide something.
-        '\t' | '\n' | '\r' | '\u{b}' | '\u{c}' | '\u{85}' => Role::Break,
+        ' ' | '\t' | '\n' | '\r' | '\u{b}' | '\u{c}' | '\u{85}' => Role::Break,
         _ if c.is_control() => Role::Dropped,
         // Soft hyphen, joiners, bidi controls, word joiners, byte order mark, variation selectors, tags, Arabic
         // tatweel.

@@ -6,9 +6,14 @@
 /// The folded form: doubled letters become single, `ph` becomes `f`, `ou` and `oo` become `u`, `ee` and `y` become `i`,
 /// `ck`, `q` and most `c` become `k`, and `z` becomes `s`. An `h` is dropped after a consonant or if no vowel follows.
 pub fn fold(latin: &str) -> String {
-    let letters = latin.as_bytes();
-    let mut folded: Vec<u8> = Vec::with_capacity(letters.len());
-    let mut at = 0;
+    let mut folded = Vec::with_capacity(latin.len());
+    fold_into(latin.as_bytes(), &mut folded);
+    String::from_utf8(folded).unwrap_or_default()
+}
+
+/// Appends the folded form.
+pub fn fold_into(letters: &[u8], folded: &mut Vec<u8>) {
+    let (mut at, mut last) = (0, 0u8);
     while at < letters.len() {
         let (this, next) = (letters[at], letters.get(at + 1).copied().unwrap_or(0));
         let (letter, taken) = match (this, next) {
@@ -25,16 +30,13 @@ pub fn fold(latin: &str) -> String {
             _ => (this, 1),
         };
         at += taken;
-        let after_consonant = folded.last().is_some_and(|last| !vowel(*last) && last.is_ascii_lowercase());
-        let spoken = letters.get(at).is_some_and(|next| vowel(*next));
-        if (letter == b'h' && (after_consonant || !spoken))
-            || (folded.last() == Some(&letter) && letter.is_ascii_lowercase())
-        {
+        let is_silent = || (!vowel(last) && last.is_ascii_lowercase()) || !letters.get(at).is_some_and(|it| vowel(*it));
+        if (letter == b'h' && is_silent()) || (letter == last && letter.is_ascii_lowercase()) {
             continue;
         }
         folded.push(letter);
+        last = letter;
     }
-    String::from_utf8(folded).unwrap_or_default()
 }
 
 /// The folded form after undoing OCR errors: `rn` becomes `m`, `cl` becomes `d` and `vv` becomes `w`.
@@ -44,31 +46,44 @@ pub fn fold_ocr(latin: &str) -> String {
 
 /// The skeleton of a folded word: no vowels, no `w` and no repeated letters.
 pub fn bones(folded: &str) -> String {
-    let mut bones = String::new();
+    let mut bones = String::with_capacity(folded.len());
     skeleton_letters(folded.as_bytes()).for_each(|letter| bones.push(char::from(letter)));
     bones
 }
 
-fn skeleton_letters(folded: &[u8]) -> impl Iterator<Item = u8> {
-    let mut last = 0;
-    let bone = |letter: &u8| !vowel(*letter) && *letter != b'w';
-    folded.iter().copied().filter(bone).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
+/// Appends the skeleton of a word that is not folded yet.
+pub fn bones_into(latin: &[u8], bones: &mut Vec<u8>) {
+    let from = bones.len();
+    fold_into(latin, bones);
+    let mut to = from;
+    for at in from..bones.len() {
+        let letter = bones[at];
+        if is_bone(letter) && (to == from || bones[to - 1] != letter) {
+            bones[to] = letter;
+            to += 1;
+        }
+    }
+    bones.truncate(to);
 }
 
-/// The consonants of a word as written, without repeats. They separate short words that share a skeleton (`Wahbi`,
-/// `Wehbe`) from the rest.
-pub fn consonants(latin: &str) -> String {
-    let mut consonants = String::new();
-    letters_of_consonants(latin).for_each(|letter| consonants.push(char::from(letter)));
-    consonants
+fn is_bone(letter: u8) -> bool {
+    !vowel(letter) && letter != b'w'
+}
+
+fn skeleton_letters(folded: &[u8]) -> impl Iterator<Item = u8> {
+    let mut last = 0;
+    let bone = |letter: &u8| is_bone(*letter);
+    folded.iter().copied().filter(bone).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
 }
 
 /// Whether two words have the same consonants, and at least `least` of them.
 pub fn same_consonants(a: &str, b: &str, least: usize) -> bool {
-    letters_of_consonants(a).eq(letters_of_consonants(b)) && letters_of_consonants(a).count() >= least
+    consonants(a).eq(consonants(b)) && consonants(a).count() >= least
 }
 
-fn letters_of_consonants(latin: &str) -> impl Iterator<Item = u8> {
+/// The consonants of a word as written, without repeats. They separate short words that share a skeleton (`Wahbi`,
+/// `Wehbe`) from the rest.
+pub fn consonants(latin: &str) -> impl Iterator<Item = u8> {
     let mut last = 0;
     let consonant = |letter: &u8| !vowel(*letter);
     latin.bytes().filter(consonant).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
@@ -102,6 +117,13 @@ mod tests {
         fn bones_are_no_longer_than_the_word(latin in "[a-z0-9]{0,60}") {
             let folded = fold(&latin);
             prop_assert!(folded.len() <= latin.len() && bones(&folded).len() <= folded.len());
+        }
+
+        #[test]
+        fn an_appended_skeleton_ignores_what_precedes_it(latin in "[abchkowy1]{0,12}", before in "[abk]?") {
+            let mut all = before.clone().into_bytes();
+            bones_into(latin.as_bytes(), &mut all);
+            prop_assert_eq!(all, format!("{before}{}", bones(&fold(&latin))).into_bytes());
         }
     }
 }

@@ -13,25 +13,33 @@ enum Reader {
     Central,
 }
 
+const READERS: [Reader; 2] = [Reader::Western, Reader::Central];
+
 /// The shortest code that is distinctive: `Hassan` and `Hussein` share one of five sounds.
-pub const SOUNDS_FROM: usize = 6;
+const SOUNDS_FROM: usize = 6;
 const VOWEL: u8 = b'a';
 
 /// The two codes of a word of `a` to `z`. For most words they are equal.
 pub fn sounds(latin: &str) -> [Vec<u8>; 2] {
-    [Reader::Western, Reader::Central].map(|reader| {
-        let (mut sound, mut rest) = (Vec::with_capacity(latin.len()), latin.as_bytes());
-        while !rest.is_empty() {
-            let (heard, taken) = next(rest, reader, sound.last().copied());
-            for one in heard {
-                if sound.last() != Some(one) {
-                    sound.push(*one);
-                }
-            }
-            rest = &rest[taken..];
-        }
-        sound
+    READERS.map(|reader| {
+        let mut code = Vec::with_capacity(latin.len());
+        hear(latin, reader, |sound| code.push(sound));
+        code
     })
+}
+
+/// Calls `each` with the sounds of a word's code.
+fn hear(latin: &str, reader: Reader, mut each: impl FnMut(u8)) {
+    let (mut last, mut rest) = (None, latin.as_bytes());
+    while !rest.is_empty() {
+        let (heard, taken) = next(rest, reader, last);
+        for &sound in heard {
+            if last.replace(sound) != Some(sound) {
+                each(sound);
+            }
+        }
+        rest = &rest[taken..];
+    }
 }
 
 /// The sounds of the next letters, given the previous sound, and the number of letters consumed.
@@ -68,17 +76,38 @@ fn next(rest: &[u8], reader: Reader, last: Option<u8>) -> (&[u8], usize) {
     }
 }
 
-/// A 16-bit hash of each code, which quickly rules out most pairs of words; 0 if the code is too short.
+/// A hash of each code; 0 if the code is too short.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Hashes([u64; 2]);
+
+impl Hashes {
+    /// The word must consist of `a` to `z`.
+    pub fn of(latin: &str) -> Self {
+        Self(READERS.map(|reader| {
+            let (mut hash, mut length) = (0u64, 0);
+            hear(latin, reader, |sound| {
+                hash = (hash.rotate_left(23) ^ u64::from(sound)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+                length += 1;
+            });
+            if length < SOUNDS_FROM { 0 } else { hash | 1 }
+        }))
+    }
+
+    /// Those of the codes that are long enough.
+    pub fn distinctive(self) -> impl Iterator<Item = u64> {
+        self.0.into_iter().filter(|hash| *hash != 0)
+    }
+
+    pub fn marks(self) -> Marks {
+        Marks(self.0.map(|hash| ((hash >> 48) | (hash & 1)) as u16))
+    }
+}
+
+/// Sixteen bits of each of the [`Hashes`], which quickly rule out most pairs of words.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Marks([u16; 2]);
 
 impl Marks {
-    /// The word must consist of `a` to `z`.
-    pub fn of(latin: &str) -> Self {
-        let mark = |sound: &[u8]| sound.iter().fold(0u16, |mark, one| mark.wrapping_mul(251) ^ u16::from(*one)).max(1);
-        Self(sounds(latin).map(|sound| if sound.len() < SOUNDS_FROM { 0 } else { mark(&sound) }))
-    }
-
     /// If `false`, the words certainly do not sound alike.
     pub fn may_be_alike(self, other: Self) -> bool {
         self.0.iter().any(|mark| *mark != 0 && other.0.contains(mark))
@@ -87,9 +116,13 @@ impl Marks {
 
 /// The length of the longest distinctive code that `other` shares with `one`.
 pub fn alike(one: &[Vec<u8>; 2], other: &str) -> Option<usize> {
-    let others = sounds(other);
-    let shared = one.iter().filter(|sound| others.contains(sound));
-    shared.map(Vec::len).filter(|length| *length >= SOUNDS_FROM).max()
+    let is_read = |code: &[u8], reader: Reader| {
+        let (mut rest, mut agrees) = (code.iter(), true);
+        hear(other, reader, |sound| agrees &= rest.next() == Some(&sound));
+        agrees && rest.next().is_none()
+    };
+    let distinctive = one.iter().filter(|code| code.len() >= SOUNDS_FROM);
+    distinctive.filter(|code| READERS.into_iter().any(|reader| is_read(code, reader))).map(Vec::len).max()
 }
 
 #[cfg(test)]
@@ -111,7 +144,7 @@ mod tests {
             ("jamaluddin", "djamaleddine"),
         ] {
             assert!(alike(&sounds(one), other).is_some(), "{one} {other}");
-            assert!(Marks::of(one).may_be_alike(Marks::of(other)), "{one} {other}");
+            assert!(Hashes::of(one).marks().may_be_alike(Hashes::of(other).marks()), "{one} {other}");
         }
         for (one, other) in [
             ("gorbachev", "gorbunov"),

@@ -3,8 +3,10 @@
 
 use model::base::limits::NAME_CHARS_MAX;
 
+use crate::normalise::common::is_alphabetic;
 use crate::normalise::repair;
 use crate::normalise::script::{self, Script};
+use crate::normalise::text::cut;
 use crate::tables::frozen::Tables;
 
 /// The most names taken from one text.
@@ -17,8 +19,8 @@ const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυ�
 
 /// The further spellings of a name.
 pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
-    let name = name.char_indices().nth(NAME_CHARS_MAX).map_or(name, |(end, _)| &name[..end]);
-    if name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b' ') && name.split(' ').count() < 4 {
+    let name = cut(name, NAME_CHARS_MAX);
+    if name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b' ') && count(name, b' ') < 3 {
         return Vec::new();
     }
     let repaired = repair::repaired(name).or_else(|| repair::guessed(name));
@@ -26,21 +28,33 @@ pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
     let mut all = parts(meant);
     if !meant.is_ascii() {
         all.extend(in_one_script(meant));
-        all.extend(Some(meant.chars().map(|c| tables.simplified(c)).collect::<String>()).filter(|it| it != meant));
+        if meant.chars().any(|c| tables.simplified(c) != c) {
+            all.push(meant.chars().map(|c| tables.simplified(c)).collect());
+        }
     }
     all.extend(repaired);
     all
 }
 
+fn count(text: &str, sign: u8) -> usize {
+    text.bytes().filter(|byte| *byte == sign).count()
+}
+
 /// The names in `A / B`, `A aka B` or `A, B, C`. A single word is taken for a part of one name.
 fn parts(text: &str) -> Vec<String> {
-    let mut separators = vec![';', '|', '(', ')', '\n'];
     // A single comma or slash separates family and given names.
-    separators.extend([',', '/'].into_iter().filter(|sign| text.matches(*sign).count() > 1 && !text.contains("/k/")));
-    let is_between =
-        |word: &&str| BETWEEN_NAMES.iter().any(|it| it.eq_ignore_ascii_case(word.trim_end_matches(['.', ':'])));
+    let [by_comma, by_slash] = [b',', b'/'].map(|sign| count(text, sign) > 1 && !text.contains("/k/"));
+    let separates =
+        |c: char| matches!(c, ';' | '|' | '(' | ')' | '\n') || (c == ',' && by_comma) || (c == '/' && by_slash);
+    let is_between = |word: &&str| {
+        let word = word.trim_end_matches(['.', ':']);
+        BETWEEN_NAMES.iter().any(|it| it.eq_ignore_ascii_case(word))
+    };
     let mut parts = Vec::new();
-    for piece in text.split(&separators[..]) {
+    if !text.contains(separates) && !text.split_whitespace().any(|word| is_between(&word)) {
+        return parts;
+    }
+    for piece in text.split(separates) {
         let words: Vec<&str> = piece.split_whitespace().collect();
         parts.extend(words.split(is_between).filter(|name| !name.is_empty()).map(|name| name.join(" ")));
     }
@@ -53,6 +67,12 @@ fn parts(text: &str) -> Vec<String> {
 /// Two spellings of a name whose words mix Latin with Cyrillic or Greek letters: one by their shapes, one by their
 /// sounds.
 fn in_one_script(name: &str) -> Vec<String> {
+    // In lower case, a letter of no learned script may become Latin or Greek: `K` (kelvin) or `Ω` (ohm).
+    let has = |scripts: &[Script]| name.chars().any(|c| scripts.contains(&Script::of(c)));
+    let may_be_latin = |c: char| matches!(Script::of(c), Script::Latin | Script::Other) && is_alphabetic(c);
+    if !name.contains(may_be_latin) || !has(&[Script::Cyrillic, Script::Greek, Script::Other]) {
+        return Vec::new();
+    }
     let table_of = |word: &str| {
         let other = word.chars().map(Script::of).find(|script| matches!(script, Script::Cyrillic | Script::Greek))?;
         let is_mixed = word.chars().any(|c| c.is_alphabetic() && Script::of(c) == Script::Latin);

@@ -14,13 +14,15 @@ use model::base::limits::NAME_CHARS_MAX;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::compare::copy::Letters;
-use crate::compare::pair::equal;
+use crate::normalise::common;
 use crate::normalise::compounds;
 use crate::normalise::firms;
 use crate::normalise::placeholders;
 use crate::normalise::script::{self, Role, Script};
 use crate::normalise::skeleton;
-use crate::normalise::sound::Marks;
+use crate::normalise::sound::Hashes;
+use crate::normalise::text::{cut, equal_bytes, has_pair};
+use crate::tables::channel::Target;
 use crate::tables::frozen::{Class, Tables};
 use crate::tables::learned::Variant;
 
@@ -49,7 +51,13 @@ pub struct Token {
     /// The folded form with OCR errors undone, if a Latin word has letters that OCR confuses.
     pub print: Option<Box<str>>,
     /// Hashes of a Latin word's phonetic codes.
-    pub(crate) sounds: Marks,
+    pub(crate) sounds: Hashes,
+    /// The skeleton of a Latin word; empty for other scripts.
+    pub(crate) skeleton: Box<str>,
+    /// The number of characters in `text`.
+    pub(crate) letters: u32,
+    /// See [`Token::target`].
+    target: Derived<Option<Box<Target>>>,
     /// See [`Token::bones`].
     bones: Derived<Box<[Box<str>]>>,
     /// The classes of equivalent names that the word belongs to.
@@ -73,20 +81,18 @@ impl Token {
     /// for Han, those words themselves. Computed lazily, because that takes a thousand times longer than the rest of a
     /// token.
     pub fn bones(&self, tables: &Tables) -> &[Box<str>] {
-        self.bones.0.get_or_init(|| {
-            let bones = match (self.script, tables.channel(self.script)) {
-                (_, None) => Vec::new(),
-                (Script::Han, Some(channel)) => channel.spellings(&self.text, |latin| latin.to_string()),
-                (_, Some(channel)) => channel.spellings(&self.text, |latin| skeleton::bones(&skeleton::fold(latin))),
-            };
-            bones.into_iter().map(String::into_boxed_str).collect()
+        self.bones.0.get_or_init(|| match (self.script, tables.channel(self.script)) {
+            (Script::Latin, _) => Box::from([self.skeleton.clone()]),
+            (_, None) => Box::default(),
+            (Script::Han, Some(channel)) => channel.forms(&self.text, &|latin, to| to.extend_from_slice(latin)),
+            (_, Some(channel)) => channel.forms(&self.text, &skeleton::bones_into),
         })
     }
 
-    /// The skeleton of a Latin word; empty for other scripts.
-    pub(crate) fn latin_skeleton(&self) -> &str {
-        let bones = self.bones.0.get().filter(|_| self.script == Script::Latin);
-        bones.and_then(|bones| bones.first()).map_or("", |bones| bones)
+    /// The word as the written side of its script's channel. Computed lazily, because most words are near no other.
+    pub(crate) fn target(&self, tables: &Tables) -> Option<&Target> {
+        let target = || tables.channel(self.script).map(|channel| Box::new(channel.target(&self.text)));
+        self.target.0.get_or_init(target).as_deref()
     }
 
     /// The token of a word that is already normalised.
@@ -98,8 +104,24 @@ impl Token {
     pub(crate) fn bare(text: String, script: Script, tables: &Tables) -> Self {
         let class = tables.class(&text);
         let (text, carries) = (text.into(), class.carries());
-        let (rarity, letters_rarity, folded, print, sounds, bones, variants) = Default::default();
-        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
+        let (rarity, letters_rarity, folded, print, sounds, skeleton, letters, target, bones, variants) =
+            Default::default();
+        Self {
+            text,
+            script,
+            class,
+            carries,
+            rarity,
+            letters_rarity,
+            folded,
+            print,
+            sounds,
+            skeleton,
+            letters,
+            target,
+            bones,
+            variants,
+        }
     }
 
     /// Whether [`Token::of`] recovers its script from its text.
@@ -125,20 +147,35 @@ impl Token {
         (letters_rarity, rarity): (u16, u16),
         tables: &Tables,
     ) -> Self {
-        let (folded, print, bones) = match script {
+        let (folded, print, skeleton, sounds) = match script {
             Script::Latin => {
                 let folded = skeleton::fold(&text);
-                let bones = [skeleton::bones(&folded).into_boxed_str()];
-                let confused = ["rn", "cl", "vv"].iter().any(|two| text.contains(two));
+                let bones = skeleton::bones(&folded).into_boxed_str();
+                let confused = has_pair(&text, &[*b"rn", *b"cl", *b"vv"]);
                 let print = confused.then(|| skeleton::fold_ocr(&text).into_boxed_str());
-                (folded.into(), print, Derived(OnceLock::from(Box::from(bones))))
+                (folded.into_boxed_str(), print, bones, Hashes::of(&text))
             }
-            _ => (text.clone(), None, Derived::default()),
+            _ => (text.clone(), None, Box::default(), Hashes::default()),
         };
         let variants = if class == Class::Name { tables.variants(&text).collect() } else { Box::default() };
-        let carries = class.carries();
-        let sounds = if script == Script::Latin { Marks::of(&text) } else { Marks::default() };
-        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
+        let (carries, letters) = (class.carries(), text.chars().count() as u32);
+        let (target, bones) = Default::default();
+        Self {
+            text,
+            script,
+            class,
+            carries,
+            rarity,
+            letters_rarity,
+            folded,
+            print,
+            sounds,
+            skeleton,
+            letters,
+            target,
+            bones,
+            variants,
+        }
     }
 
     /// Sets skeletons that were computed before.
@@ -151,13 +188,9 @@ impl Token {
         self.print.as_deref().unwrap_or(&self.folded)
     }
 
-    pub(crate) fn letters(&self) -> u32 {
-        self.text.chars().count() as u32
-    }
-
     /// Whether it is a Latin name with this folded form.
-    pub(crate) fn folds_to(&self, folded: &str) -> bool {
-        self.script == Script::Latin && self.class.compared() && equal(&self.folded, folded)
+    pub(crate) fn folds_to(&self, folded: &[u8]) -> bool {
+        self.script == Script::Latin && self.class.compared() && equal_bytes(self.folded.as_bytes(), folded)
     }
 
     /// Joins adjacent words into one.
@@ -170,30 +203,67 @@ impl Token {
 
 /// The tokens of a name's likeliest reading.
 pub fn normalise(name: &str, tables: &Tables) -> Vec<Token> {
-    readings(name, tables).swap_remove(0)
+    Plain::of(name, tables).likeliest(Token::new, tables)
 }
 
 /// The ways in which a name may be read, the likeliest first; at least one.
 pub fn readings(name: &str, tables: &Tables) -> Vec<Vec<Token>> {
-    readings_with(name, Token::new, tables)
+    Plain::of(name, tables).readings(Token::new, tables)
 }
 
 /// Makes the token of a word.
 pub(crate) type MakeToken = fn(String, Script, &Tables) -> Token;
 
-pub(crate) fn readings_with(name: &str, make: MakeToken, tables: &Tables) -> Vec<Vec<Token>> {
-    let (text, marked) = (plain(name), marked(name, tables));
-    let reading = |split| of_particles_alone(reading(&text, &marked, tables, split, make), tables);
-    let mut all = vec![reading(split_first as Split)];
-    if text.chars().any(script::syllabic) {
-        for split in [split_second, split_all] {
-            let other = reading(split);
-            if !all.contains(&other) {
-                all.push(other);
+/// A name whose characters are normalised, ready to be split into words.
+pub(crate) struct Plain {
+    /// See [`plain`].
+    text: String,
+    /// See [`marked`].
+    marked: Vec<String>,
+}
+
+impl Plain {
+    pub fn of(name: &str, tables: &Tables) -> Self {
+        Self { text: plain(name), marked: marked(name, tables) }
+    }
+
+    /// The first of its [`Self::readings`].
+    pub fn likeliest(&self, make: MakeToken, tables: &Tables) -> Vec<Token> {
+        self.read(split_first, make, tables)
+    }
+
+    /// See [`readings`].
+    pub fn readings(&self, make: MakeToken, tables: &Tables) -> Vec<Vec<Token>> {
+        let mut all = vec![self.likeliest(make, tables)];
+        if self.text.chars().any(script::syllabic) {
+            for split in [split_second, split_all] {
+                let other = self.read(split, make, tables);
+                if !all.contains(&other) {
+                    all.push(other);
+                }
             }
         }
+        all
     }
-    all
+
+    fn read(&self, split: Split, make: MakeToken, tables: &Tables) -> Vec<Token> {
+        of_particles_alone(reading(&self.text, &self.marked, tables, split, make), tables)
+    }
+
+    /// The letters of an all-Latin name as written, including titles, legal forms and compounds. The part after the
+    /// first comma comes first.
+    pub fn letters(&self) -> Option<Letters> {
+        if self.text.chars().any(|c| Script::of(c) != Script::Latin) {
+            return None;
+        }
+        let (family, given) = self.text.split_once(',').unwrap_or((&self.text, ""));
+        let (mut row, mut begins) = (String::with_capacity(self.text.len()), 0u128);
+        for word in [given, family].into_iter().flat_map(|part| part.split([' ', '.', '/', ','])) {
+            begins |= 1u128.checked_shl(row.len() as u32).unwrap_or(0);
+            word.chars().for_each(|c| script::latin(c, &mut row));
+        }
+        Letters::new(row.into_bytes().into(), begins)
+    }
 }
 
 /// The prefix of a token made only of particles. It occurs in no name.
@@ -227,29 +297,22 @@ fn split_all(_: usize, syllables: usize, _: bool, _: bool) -> bool {
 }
 
 fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: MakeToken) -> Vec<Token> {
-    let whole = text.split([' ', ',']).filter(|word| word.chars().any(script::syllabic)).count() == 1;
-    let mut parts: Vec<Vec<Word>> = Vec::new();
-    for part in text.split(',').filter(|part| !part.trim().is_empty()) {
+    let is_syllabic = |word: &&str| word.chars().any(script::syllabic);
+    let whole = !text.is_ascii() && text.split([' ', ',']).filter(is_syllabic).count() == 1;
+    let words_of = |part: &str| {
         let mut words = Vec::new();
-        for word in part.split_whitespace() {
-            read_word(word, tables, split, whole, &mut words);
-        }
-        parts.push(words);
-    }
-    let turned = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
-    let mut parts: Vec<Vec<Word>> = (parts.into_iter().zip(0..))
-        .map(|(words, at)| firms::canonical_words(words, turned && at == 0, marked, tables))
-        .collect();
-    let family_alone = turned && parts[0].len() == 1;
-    if turned {
-        parts.swap(0, 1);
-    }
+        part.split_whitespace().for_each(|word| read_word(word, tables, split, whole, &mut words));
+        words
+    };
+    let (words, turned, family_alone) = if text.contains(',') {
+        in_order(text.split(',').filter(|part| !part.trim().is_empty()).map(words_of).collect(), marked, tables)
+    } else {
+        (firms::canonical_words(words_of(text), false, marked, tables), false, false)
+    };
     // Join after reordering: the compound in `REHMAN, Abdur` is `Abdur Rehman`.
-    let mut words = compounds::joined(parts.into_iter().flatten().collect());
+    let mut words = compounds::joined(words);
     for (text, _) in &mut words {
-        if let Some((end, _)) = text.char_indices().nth(TOKEN_CHARS_MAX) {
-            text.truncate(end);
-        }
+        text.truncate(cut(text, TOKEN_CHARS_MAX).len());
     }
     let mut tokens: Vec<Token> = words.into_iter().map(|(text, script)| make(text, script, tables)).collect();
     let is_title = |token: &Token| tables.is_dropped(&token.text);
@@ -267,21 +330,34 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: M
     tokens
 }
 
-/// The letters of an all-Latin name as written, including titles, legal forms and compounds. The part after the first
-/// comma comes first.
-pub(crate) fn letters(name: &str) -> Option<Letters> {
-    let text = plain(name);
-    let (family, given) = text.split_once(',').unwrap_or((&text, ""));
-    let mut words = Vec::new();
-    for word in [given, family].into_iter().flat_map(|part| part.split([' ', '.', '/', ','])) {
-        if word.chars().any(|c| Script::of(c) != Script::Latin) {
-            return None;
-        }
-        let mut latin = String::new();
-        word.chars().for_each(|c| script::latin(c, &mut latin));
-        words.push(latin);
+/// The words of a name's comma-separated parts, whether the given names were moved first, and whether the family name
+/// is then one word.
+fn in_order(parts: Vec<Vec<Word>>, marked: &[String], tables: &Tables) -> (Vec<Word>, bool, bool) {
+    let turned = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
+    let mut parts: Vec<Vec<Word>> = (parts.into_iter().zip(0..))
+        .map(|(words, at)| firms::canonical_words(words, turned && at == 0, marked, tables))
+        .collect();
+    let family_alone = turned && parts[0].len() == 1;
+    if turned {
+        parts.swap(0, 1);
     }
-    Letters::of(&words)
+    (parts.into_iter().flatten().collect(), turned, family_alone)
+}
+
+/// Whether a name has no token.
+pub(crate) fn is_blank(name: &str) -> bool {
+    plain(name).bytes().all(|byte| matches!(byte, b' ' | b'.' | b'/' | b','))
+}
+
+/// If `true`, [`piece`] certainly makes one token with this text of a word.
+pub(crate) fn is_read_as(word: &str, text: &str, tables: &Tables) -> bool {
+    word.eq_ignore_ascii_case(text)
+        && (1..=TOKEN_CHARS_MAX).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_lowercase())
+        && matches!(letters_by_case(word), Cow::Borrowed(_))
+        && !placeholders::is_hint(text.as_bytes())
+        && compounds::in_one_word(text).is_none()
+        && !tables.is_of_firms(text)
 }
 
 /// The bare tokens of a piece of a name, which need not be a name by itself.
@@ -298,10 +374,7 @@ fn of_particles_alone(tokens: Vec<Token>, tables: &Tables) -> Vec<Token> {
     }
     let mut text = String::from(OF_PARTICLES);
     tokens.iter().for_each(|token| text.push_str(&token.text));
-    if let Some((end, _)) = text.char_indices().nth(TOKEN_CHARS_MAX) {
-        text.truncate(end);
-    }
-    vec![Token::of(&text, tables)]
+    vec![Token::of(cut(&text, TOKEN_CHARS_MAX), tables)]
 }
 
 /// The positions of particles that serve as a family name: those with diacritics (`Lê`), the last word, or the first of
@@ -329,9 +402,10 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
     if name.is_ascii() {
         return Vec::new();
     }
-    let words = name.split(|c: char| !c.is_alphanumeric() && !script::mark(c));
-    let words = words.filter(|word| word.chars().nfd().any(script::mark));
-    words.map(|word| plain(word).trim().to_string()).filter(|word| tables.may_be_name(word)).collect()
+    let words = name.split(|c: char| !common::is_alphanumeric(c) && !script::mark(c));
+    let words = words.filter(|word| !word.is_ascii()).map(|word| (word, plain(word)));
+    let words = words.filter(|(word, plain)| tables.may_be_name(plain.trim()) && word.chars().nfd().any(script::mark));
+    words.map(|(_, plain)| plain.trim().to_string()).collect()
 }
 
 /// The text in lower case, without diacritics, placeholders and invisible characters. Separators become spaces, except
@@ -341,22 +415,29 @@ fn plain(name: &str) -> String {
     if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
         return placeholders::without(name.to_ascii_lowercase());
     }
-    let visible = name.chars().take(NAME_CHARS_MAX).filter(|c| !script::apostrophe(*c));
-    let unmarked: String = if name.is_ascii() { visible.collect() } else { unmarked(visible) };
-    let mut text = String::with_capacity(unmarked.len());
-    for c in unmarked.chars().flat_map(char::to_lowercase) {
-        match script::role(c) {
+    let add = |c: char, text: &mut String| {
+        common::lowercase(c, |c| match script::role(c) {
             Role::Letter => text.push(c),
             Role::Dropped => {}
             Role::Break if matches!(c, '.' | '/' | ',') => text.push(c),
             Role::Break => text.push(' '),
-        }
+        });
+    };
+    let visible = || name.chars().filter(|c| !script::apostrophe(*c));
+    let mut text = String::with_capacity(name.len());
+    for c in visible() {
+        let Some(c) = common::unmarked(c) else {
+            text.clear();
+            unmarked(visible()).chars().for_each(|c| add(c, &mut text));
+            break;
+        };
+        add(c, &mut text);
     }
     placeholders::without(text)
 }
 
 /// The text in NFKC, without the diacritics that are optional in its script.
-fn unmarked(text: impl Iterator<Item = char>) -> String {
+pub(super) fn unmarked(text: impl Iterator<Item = char>) -> String {
     let mut base = ' ';
     let stays = |c: &char| {
         let mark = script::mark(*c) || matches!(c, '\u{3099}' | '\u{309a}');
@@ -379,6 +460,10 @@ pub(crate) type Word = (String, Script);
 
 /// Reads one word without spaces: `L.L.C.` and `A/S` are one token when they are a legal form, else they split.
 fn read_word(word: &str, tables: &Tables, split: Split, whole: bool, words: &mut Vec<Word>) {
+    if word.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        push(word, words);
+        return;
+    }
     if word.contains(['.', '/']) {
         let joined: String = word.chars().filter(|c| !matches!(c, '.' | '/')).collect();
         if tables.legal_form(&joined).is_some() {
@@ -404,11 +489,35 @@ fn push(word: &str, words: &mut Vec<Word>) {
     if word.is_empty() || words.len() > 2 * TOKENS_MAX {
         return;
     }
-    let letters = word.chars().take(TOKEN_CHARS_MAX);
-    let mixed = letters.clone().any(|c| c.is_ascii_alphabetic());
-    let mut latin = String::new();
-    for c in letters.clone() {
-        match script::looks_latin(c).filter(|_| mixed) {
+    let word = cut(word, TOKEN_CHARS_MAX);
+    let mixed = word.bytes().any(|byte| byte.is_ascii_alphabetic());
+    let script = if mixed { None } else { word.chars().map(Script::of).find(|script| *script != Script::Latin) };
+    let latin = if matches!(script, None | Some(Script::Other)) { in_latin(word, mixed) } else { String::new() };
+    match script {
+        // Letters without a transliteration are kept as they are.
+        None if latin.is_empty() => words.push((word.to_string(), Script::Other)),
+        None => words.push((compounds::in_one_word(&latin).unwrap_or(latin), Script::Latin)),
+        // The script has no learned table, so use the transliteration.
+        Some(Script::Other) if !latin.is_empty() => words.push((latin, Script::Latin)),
+        Some(script) => {
+            let mut text = String::with_capacity(word.len());
+            word.chars().for_each(|c| script::folded(c, &mut text));
+            if text.is_empty() {
+                words.push((word.to_string(), script));
+            } else {
+                // The letter that gave the script may have been dropped (`ー`), and an index stores only the text.
+                let script = script_of(&text);
+                words.push((text, script));
+            }
+        }
+    }
+}
+
+/// A word in Latin letters and digits. `mixed` means that it already has some of `a` to `z`.
+fn in_latin(word: &str, mixed: bool) -> String {
+    let mut latin = String::with_capacity(word.len());
+    for c in word.chars() {
+        match (mixed && !c.is_ascii()).then(|| script::looks_latin(c)).flatten() {
             Some(letter) => latin.push(letter),
             None => script::latin(c, &mut latin),
         }
@@ -420,25 +529,7 @@ fn push(word: &str, words: &mut Vec<Word>) {
     if mixed {
         letters_for_digits(&mut latin);
     }
-    let script = letters.clone().map(Script::of).find(|script| *script != Script::Latin).filter(|_| !mixed);
-    match script {
-        // Letters without a transliteration are kept as they are.
-        None if latin.is_empty() => words.push((letters.collect(), Script::Other)),
-        None => words.push((compounds::in_one_word(&latin).unwrap_or(latin), Script::Latin)),
-        // The script has no learned table, so use the transliteration.
-        Some(Script::Other) if !latin.is_empty() => words.push((latin, Script::Latin)),
-        Some(script) => {
-            let mut text = String::new();
-            letters.clone().for_each(|c| script::folded(c, &mut text));
-            if text.is_empty() {
-                words.push((letters.collect(), script));
-            } else {
-                // The letter that gave the script may have been dropped (`ー`), and an index stores only the text.
-                let script = script_of(&text);
-                words.push((text, script));
-            }
-        }
-    }
+    latin
 }
 
 /// Prefixes that a capital may follow: `McIntyre`.
@@ -446,7 +537,7 @@ const BEFORE_CAPITAL: [&str; 12] = ["Mc", "Mac", "De", "Di", "Da", "La", "Le", "
 
 /// Fixes a misread `I` among small letters and `l` among capitals: `CaIhoun`, `CORPORATlON`.
 fn letters_by_case(name: &str) -> Cow<'_, str> {
-    let name = name.char_indices().nth(NAME_CHARS_MAX).map_or(name, |(end, _)| &name[..end]);
+    let name = cut(name, NAME_CHARS_MAX);
     let bytes = name.as_bytes();
     let at = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
     let word = |to: usize| &name[bytes[..to].iter().rposition(|b| !b.is_ascii_alphabetic()).map_or(0, |at| at + 1)..to];
@@ -582,6 +673,18 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn the_shortcuts_agree_with_reading_the_text(
+            word in "[a-zIl]{1,8}|[A-Zl]{2,8}|FNU|No|Limited|Banco|Abdelrahman|Abd|Dr", rest in "[ ,.'é\\-]{0,3}",
+        ) {
+            let (tables, text) = (Tables::shared(), word.to_ascii_lowercase());
+            let read: Vec<String> = piece(&word, tables).into_iter().map(|token| token.text.into()).collect();
+            prop_assert!(!is_read_as(&word, &text, tables) || read == [text.clone()], "{:?}", read);
+            for name in [format!("{word}{rest}"), rest] {
+                prop_assert_eq!(is_blank(&name), piece(&name, tables).is_empty(), "{}", name);
+            }
+        }
+
         #[test]
         fn t22_any_text_gives_bounded_tokens(text in any::<String>(), wild in proptest::collection::vec(any::<char>(), 0..700), latin in "([a-zé]{1,6}|van|bin|al|du|ltd|Ж|[,.'-]| ){1,8}") {
             let tables = Tables::shared();

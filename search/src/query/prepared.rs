@@ -10,12 +10,14 @@ use model::identity::number::{Number, NumberKey};
 use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
 use model::screening::screen::Query;
 
-use crate::compare::copy::{Fingerprint, Letters, Originals, mixed};
+use crate::compare::copy::{Fingerprint, Letters, Originals};
+use crate::compare::sums::mixed;
+use crate::normalise::common::{self, is_alphanumeric};
 use crate::normalise::compounds;
 use crate::normalise::repair;
 use crate::normalise::rewrite;
 use crate::normalise::spellings;
-use crate::normalise::tokens::{MakeToken, TOKENS_MAX, Token, letters, readings, readings_with};
+use crate::normalise::tokens::{MakeToken, Plain, TOKENS_MAX, Token, readings};
 use crate::query::words::{Kind, Reading};
 use crate::score::numbers;
 use crate::score::scorer;
@@ -55,7 +57,8 @@ impl PreparedQuery {
     /// Prepares a query.
     pub fn new(query: &Query, tables: &Tables) -> Self {
         let name = query.name.as_deref().unwrap_or_default();
-        let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name, tables));
+        let (plain, of_person) = (Plain::of(name, tables), rewrite::of_person(name, tables));
+        let mut read = plain.readings(Token::new, tables);
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
         let meant = spellings::of(name, tables);
@@ -66,7 +69,7 @@ impl PreparedQuery {
         let without_titles = |tokens: &Vec<Token>| -> String {
             tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
         };
-        let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_words(name).concat());
+        let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_letters(name));
         let written = spelt.chain(read.iter().map(without_titles)).collect();
         add_readings(&mut read, &rewrite::of_thing(name, tables), Token::new, tables);
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
@@ -79,8 +82,9 @@ impl PreparedQuery {
         // An airline joins any number of given names, which only the letters can match.
         let is_airline = name.contains('/') && name.split_whitespace().count() <= 2;
         let repaired = repair::repaired(name);
-        let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref()).or(query.name.as_ref());
-        let originals = spelt.and_then(|name| letters(name)).map(|letters| Originals::of(letters, has_unattested));
+        let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref());
+        let letters = spelt.map_or(plain, |name| Plain::of(name, tables)).letters();
+        let originals = letters.map(|letters| Originals::of(letters, has_unattested));
         let (enough, country_most) =
             (scorer::enough(query.threshold, originals.is_some()), scorer::country_most(query));
         let rarity = readings.first().map_or(0, |reading| rarity(&reading.tokens));
@@ -134,15 +138,34 @@ fn keyed_country(code: impl AsRef<str>) -> (String, u32) {
     (code.as_ref().to_string(), scorer::country_key(code.as_ref()))
 }
 
+fn words_as_written(name: &str) -> impl Iterator<Item = &str> {
+    name.split(|c| !is_alphanumeric(c)).filter(|word| !word.is_empty())
+}
+
 /// The words of a name in lower case, otherwise as written.
 pub(crate) fn written_words(name: &str) -> Vec<String> {
-    name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+    words_as_written(name).map(str::to_lowercase).collect()
+}
+
+/// The [`written_words`] without spaces.
+fn written_letters(name: &str) -> String {
+    if !name.is_ascii() {
+        return written_words(name).concat();
+    }
+    let mut letters = name.to_ascii_lowercase();
+    letters.retain(|c| c.is_ascii_alphanumeric());
+    letters
 }
 
 /// `sunil` for `Sunil Sunil`: forms that need two names make people repeat their only one.
 pub(crate) fn repeated_word(name: &str) -> Option<String> {
-    let [one, other] = <[String; 2]>::try_from(written_words(name)).ok()?;
-    (one == other).then_some(one)
+    let mut words = words_as_written(name);
+    let (one, other) = (words.next()?, words.next()?);
+    let differ_plainly = name.is_ascii() && !one.eq_ignore_ascii_case(other);
+    if differ_plainly || words.next().is_some() {
+        return None;
+    }
+    Some(one.to_lowercase()).filter(|one| *one == other.to_lowercase())
 }
 
 /// A listed name, prepared for comparison.
@@ -158,6 +181,23 @@ pub struct PreparedName<T = Token> {
     pub(crate) name: u16,
     /// Whether it is that name in its original script.
     pub(crate) original: bool,
+}
+
+impl PreparedName {
+    pub(crate) fn borrowed(&self) -> ListedName<'_, Token> {
+        let (letters, is_weak) = (self.letters.as_ref().map(Letters::borrowed), self.kind == NameKind::WeakAlias);
+        ListedName { tokens: &self.tokens, family: self.family, letters, is_weak, name: self.name }
+    }
+}
+
+/// What scoring needs of a [`PreparedName`], or of a name in an index row.
+pub(crate) struct ListedName<'a, T> {
+    pub tokens: &'a [T],
+    pub family: u32,
+    pub letters: Option<Letters<&'a [u8]>>,
+    /// Whether it is a weak alias.
+    pub is_weak: bool,
+    pub name: u16,
 }
 
 /// A record, prepared for comparison with queries.
@@ -186,7 +226,13 @@ pub(crate) struct Traits {
 impl Traits {
     fn of(lookout: &Lookout) -> Self {
         let names = lookout.names.iter().flat_map(|name| std::iter::once(&name.full).chain(&name.original));
-        let sum = |name: &String| letter_sum(name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase));
+        let sum = |name: &String| {
+            let mut sum = 0u32;
+            for c in name.chars().filter(|c| is_alphanumeric(*c)) {
+                common::lowercase(c, |c| sum = sum.wrapping_add(letter_term(c)));
+            }
+            sum
+        };
         let countries =
             lookout.countries.iter().map(|it| (scorer::is_nationality(it.role), scorer::country_key(&it.code)));
         Self {
@@ -201,8 +247,12 @@ impl Traits {
 
 /// A hash of lower-case letters that ignores their order.
 pub(crate) fn letter_sum(letters: impl Iterator<Item = char>) -> u32 {
+    letters.map(letter_term).fold(0, u32::wrapping_add)
+}
+
+fn letter_term(c: char) -> u32 {
     // Lower-casing a word and its single letters differ in the final sigma.
-    letters.map(|c| mixed(if c == 'ς' { 'σ' } else { c }.into())).fold(0, u32::wrapping_add)
+    mixed(if c == 'ς' { 'σ' } else { c }.into())
 }
 
 impl PreparedRecord {
@@ -212,14 +262,24 @@ impl PreparedRecord {
     }
 
     pub(crate) fn with(lookout: &Lookout, make: MakeToken, tables: &Tables) -> Self {
-        let mut names = Vec::with_capacity(lookout.names.len());
+        let originals = lookout.names.iter().filter(|name| name.original.is_some()).count();
+        let (mut names, mut read) = (Vec::with_capacity(lookout.names.len() + originals), Vec::new());
         for (at, name) in lookout.names.iter().enumerate() {
-            let mut add = |tokens: Box<[Token]>, family, original| {
-                let letters = if original { None } else { letters(&name.full) };
-                names.push(PreparedName { tokens, family, letters, kind: name.kind, name: at as u16, original });
+            let mut add = |tokens: Vec<Token>, family, letters, original| {
+                if !tokens.is_empty() {
+                    names.push(PreparedName {
+                        tokens: tokens.into(),
+                        family,
+                        letters,
+                        kind: name.kind,
+                        name: at as u16,
+                        original,
+                    });
+                }
             };
-            let (tokens, mut family) = full_tokens(name, make, tables);
-            let mut read = vec![tokens];
+            let plain = Plain::of(&name.full, tables);
+            let (tokens, mut family) = full_tokens(name, &plain, make, tables);
+            read.push(tokens);
             let others = match lookout.subject {
                 SubjectKind::Person => {
                     rewrite::of_person(&name.full, tables).into_iter().chain(repeated_word(&name.full)).collect()
@@ -229,13 +289,16 @@ impl PreparedRecord {
             add_readings(&mut read, &others, make, tables);
             add_readings(&mut read, &spellings::of(&name.full, tables), make, tables);
             // The family name is known only in the first reading.
-            read.into_iter().for_each(|tokens| add(tokens.into(), std::mem::take(&mut family), false));
-            let originals = name.original.iter().flat_map(|it| [vec![it.clone()], spellings::of(it, tables)].concat());
-            for original in originals.flat_map(|original| readings_with(&original, make, tables)) {
-                add(original.into(), 0, true);
+            read.drain(..).for_each(|tokens| add(tokens, std::mem::take(&mut family), plain.letters(), false));
+            if let Some(original) = &name.original {
+                for spelling in std::iter::once(original).chain(&spellings::of(original, tables)) {
+                    Plain::of(spelling, tables)
+                        .readings(make, tables)
+                        .into_iter()
+                        .for_each(|it| add(it, 0, None, true));
+                }
             }
         }
-        names.retain(|name| !name.tokens.is_empty());
         let birth_dates = lookout.birth_dates.clone().into();
         Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates, traits: Traits::of(lookout) }
     }
@@ -247,22 +310,25 @@ impl PreparedRecord {
     }
 
     /// The fingerprints of its names.
-    pub(crate) fn fingerprints(&self) -> impl Iterator<Item = Fingerprint> {
+    pub(crate) fn fingerprints(&self) -> impl Iterator<Item = Fingerprint> + Clone {
         self.names.iter().filter_map(|name| Some(name.letters.as_ref()?.fingerprint))
     }
 
     /// The words of all names, each once, sorted.
     pub(crate) fn words(&self) -> Vec<&Token> {
-        let mut words: Vec<&Token> = self.names.iter().flat_map(|name| &name.tokens).collect();
-        words.sort_by(|a, b| a.text.cmp(&b.text));
-        words.dedup_by(|a, b| a.text == b.text);
+        let mut words: Vec<&Token> = Vec::with_capacity(self.names.iter().map(|name| name.tokens.len()).sum());
+        for token in self.names.iter().flat_map(|name| &name.tokens) {
+            if let Err(at) = words.binary_search_by(|word| word.text.bytes().cmp(token.text.bytes())) {
+                words.insert(at, token);
+            }
+        }
         words
     }
 }
 
 /// Adds the spellings that read differently from all before.
 fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], make: MakeToken, tables: &Tables) {
-    spellings.iter().for_each(|name| add_new(read, readings_with(name, make, tables).swap_remove(0)));
+    spellings.iter().for_each(|name| add_new(read, Plain::of(name, tables).likeliest(make, tables)));
 }
 
 fn add_new(read: &mut Vec<Vec<Token>>, tokens: Vec<Token>) {
@@ -278,10 +344,9 @@ pub(crate) fn rarity<T: Borrow<Token>>(tokens: &[T]) -> u32 {
 
 /// The tokens of a name, and a bit for each that belongs to the family name. A family name missing from the full name
 /// is appended, because sources differ in what they call full.
-fn full_tokens(name: &Name, make: MakeToken, tables: &Tables) -> (Vec<Token>, u32) {
-    let normalise = |text: &String| readings_with(text, make, tables).swap_remove(0);
-    let mut tokens = normalise(&name.full);
-    let family: Vec<Token> = name.family.iter().flat_map(normalise).collect();
+fn full_tokens(name: &Name, full: &Plain, make: MakeToken, tables: &Tables) -> (Vec<Token>, u32) {
+    let mut tokens = full.likeliest(make, tables);
+    let family = name.family.as_ref().map(|text| Plain::of(text, tables).likeliest(make, tables)).unwrap_or_default();
     // `REHMAN, Abdur` is one word.
     let holds = |token: &Token, word: &Token| token.text == word.text || compounds::ends_with(&token.text, &word.text);
     for word in &family {

@@ -18,7 +18,7 @@ use model::screening::primary::{Checklist, LANE_HITS};
 use model::screening::screen::Query;
 
 use crate::normalise::repair;
-use crate::normalise::tokens::piece;
+use crate::normalise::tokens::is_blank;
 use crate::query::prepared::repeated_word;
 use crate::query::travel_document::fill;
 use crate::score::grade::Issued;
@@ -140,7 +140,7 @@ impl Presented {
                 Err(error) => this.leave_out(field, error.reason),
             }
         }
-        this.check_name(tables);
+        this.check_name();
         this.add_number_readings();
         let scan = this.zone(mrz.trim(), at, tables)?;
         this.check_birth_date(at);
@@ -174,7 +174,7 @@ impl Presented {
     }
 
     /// Notes a name that was repaired, or of which nothing reliable is left.
-    fn check_name(&mut self, tables: &Tables) {
+    fn check_name(&mut self) {
         let Some(name) = &self.main.query.name else { return };
         let repaired = repair::repaired(name);
         if repair::is_garbled(repaired.as_ref().unwrap_or(name)) {
@@ -182,19 +182,20 @@ impl Presented {
         } else if repaired.is_some() {
             self.warnings
                 .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
-        } else if piece(name, tables).is_empty() {
+        } else if is_blank(name) {
             self.checklist.fail("name", "is only a placeholder");
         }
     }
 
     /// Notes a date that cannot be true. Scoring knows the impossible ones, but not which lie in the future.
     fn check_birth_date(&mut self, at: UnixMillis) {
-        let Query { name, birth_date: Some(date), nationality, limit, .. } = self.main.query.clone() else { return };
+        let Some(date) = self.main.query.birth_date else { return };
         let is_future = |date: &BirthDate| at.day().is_some_and(|today| today.is_over(date.from));
         if !birth_date::is_impossible(date) && !is_future(&date) {
             return;
         }
         self.warnings.push(birth_date::warning("birth_date"));
+        let Query { name, nationality, limit, .. } = self.main.query.clone();
         if name.is_some() && !birth_date::is_impossible(date) {
             let dates = birth_date::readings(date).into_iter().filter(|it| !is_future(it)).map(Some).chain([None]);
             let query = Query { name, nationality, limit, ..Query::default() };
@@ -204,8 +205,8 @@ impl Presented {
 
     /// Probes `Sunil Sunil` as `Sunil`.
     fn add_single_name(&mut self) {
-        let Query { name: Some(name), birth_date, nationality, limit, .. } = self.main.query.clone() else { return };
-        if let name @ Some(_) = repeated_word(&name) {
+        if let name @ Some(_) = self.main.query.name.as_deref().and_then(repeated_word) {
+            let Query { birth_date, nationality, limit, .. } = self.main.query.clone();
             let query = Query { name, birth_date, nationality, limit, ..Query::default() };
             self.others.extend(query.validate().is_ok().then(|| query.into()));
         }
@@ -353,17 +354,21 @@ impl Presented {
     /// Notes a value that is not one number, and probes each number in it.
     fn check_number(&mut self, field: &'static str, text: &str, query: fn(Option<String>) -> Query) {
         let is_label = |word: &str| DocumentKind::from_code(&word.to_lowercase()).is_some();
-        if PLACEHOLDERS.contains(&normalise_number(text).as_str()) || is_label(text) {
+        let normalised = normalise_number(text);
+        if PLACEHOLDERS.contains(&normalised.as_str()) || is_label(text) {
             self.checklist.fail(field, "is a word, not a number");
-        } else if field == "document" && ['0', 'X'].iter().any(|it| normalise_number(text).chars().all(|c| c == *it)) {
+        } else if field == "document" && ['0', 'X'].iter().any(|it| normalised.chars().all(|c| c == *it)) {
             self.checklist.fail(field, "is a placeholder, not a number");
-        } else if text.to_uppercase().contains("E+") {
+        } else if text.contains('+') && text.to_uppercase().contains("E+") {
             self.checklist.fail(field, ROUNDED);
         } else if text.contains(['?', '*', '\u{fffd}']) {
             self.checklist.fail(field, UNREADABLE);
         }
+        if text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+            return;
+        }
         let is_number =
-            |piece: &&str| normalise_number(piece).len() >= NUMBER_CHARS_MIN && piece.contains(char::is_numeric);
+            |piece: &&str| piece.contains(char::is_numeric) && normalise_number(piece).len() >= NUMBER_CHARS_MIN;
         let mut pieces: Vec<&str> = text.split([';', ',', '|', ':']).map(str::trim).collect();
         if pieces.len() > 1 && field != "registration" && !pieces.iter().all(is_number) {
             self.checklist.fail(field, "has several parts; give one number");
@@ -378,8 +383,10 @@ impl Presented {
     }
 
     fn zone(&mut self, text: &str, at: UnixMillis, tables: &Tables) -> Result<Option<Scan>, Invalid> {
+        if text.is_empty() {
+            return Ok(None);
+        }
         let scan = match mrz::scan(text, at) {
-            _ if text.is_empty() => return Ok(None),
             Ok(scan) => scan,
             Err(error) if text.chars().count() > MRZ_CHARS_MAX => return Err(error),
             Err(error) => {
@@ -465,6 +472,9 @@ type Parser = fn(&mut Presented, &str) -> Result<(), Invalid>;
 /// nationality can confirm it.
 fn issuers(zone: &mrz::Mrz) -> Vec<String> {
     let Some(issuer) = &zone.issuing_state else { return Vec::new() };
+    if zone.nationality == zone.issuing_state {
+        return vec![issuer.clone()];
+    }
     // `UK<` is read as GBR, and may be UKR with a letter lost.
     let is_cut = |code: &str| code != issuer && code.get(..2).and_then(country::code_of) == Some(issuer.as_str());
     // A dropped or added letter shifts the line: `AUT` before `GARCIA` is read as `ATG`.
@@ -478,7 +488,7 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
             || is_shifted(code)
             || code.chars().zip(issuer.chars()).filter(|(one, other)| one != other).count() == 1
     };
-    let near = country::all().map(|(code, _)| code).filter(|_| zone.nationality != zone.issuing_state).filter(is_near);
+    let near = country::all().map(|(code, _)| code).filter(is_near);
     std::iter::once(issuer.as_str()).chain(near).map(str::to_string).collect()
 }
 

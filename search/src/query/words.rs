@@ -7,8 +7,9 @@ use crate::compare::align;
 use crate::compare::pair;
 use crate::compare::pair::{How, Likeness, QueryWord, Shape};
 use crate::normalise::compounds;
+use crate::normalise::forms::Forms;
 use crate::normalise::script::Script;
-use crate::normalise::skeleton;
+use crate::normalise::text::{equal, without_start};
 use crate::normalise::tokens::Token;
 use crate::tables::frozen::{Class, Tables};
 
@@ -48,8 +49,8 @@ pub struct Word {
     pub loss: u32,
     /// Whether it is a significant word of the query. If none is, all count as significant.
     pub counts: bool,
-    /// The ways to split it in two, folded.
-    pub parts: Box<[(Box<str>, Box<str>)]>,
+    /// The ways to split it in two, as pairs of folded parts.
+    pub parts: Forms,
     /// The words derived from any of its occurrences, alone or joined.
     pub made_into: Box<[usize]>,
 }
@@ -61,16 +62,18 @@ pub struct Reading {
     pub words: Vec<Word>,
     /// The index in `words` of each token.
     pub single: Vec<usize>,
+    /// The position of the first significant token.
+    pub first: usize,
 }
 
 impl Reading {
     /// The words of a name's tokens.
     pub fn new(tokens: Vec<Token>, tables: &Tables) -> Self {
-        let mut words: Vec<Word> = Vec::new();
+        let mut words: Vec<Word> = Vec::with_capacity(2 * tokens.len());
         let mut single = Vec::with_capacity(tokens.len());
         let none_carries = !tokens.iter().any(|token| token.carries);
         for (from, token) in tokens.iter().enumerate() {
-            if let Some(at) = words.iter().position(|word| word.asked.token.text == token.text) {
+            if let Some(at) = words.iter().position(|word| equal(&word.asked.token.text, &token.text)) {
                 single.push(at);
                 continue;
             }
@@ -96,11 +99,12 @@ impl Reading {
         }
         for at in 0..words.len() {
             let text = &words[at].asked.token.text;
-            let holds = |word: &Word| tokens[word.from..word.from + word.len].iter().any(|token| token.text == *text);
+            let holds =
+                |word: &Word| tokens[word.from..word.from + word.len].iter().any(|token| equal(&token.text, text));
             let made = words.iter().enumerate().filter(|(_, word)| word.kind != Kind::Single && holds(word));
             words[at].made_into = made.map(|(other, _)| other).collect();
         }
-        Self { tokens, words, single }
+        Self { first: align::first(&tokens).0, tokens, words, single }
     }
 }
 
@@ -114,7 +118,7 @@ impl Word {
             len,
             loss: align::JOINED,
             counts: false,
-            parts: Box::default(),
+            parts: Forms::default(),
             made_into: Box::default(),
         }
     }
@@ -146,7 +150,7 @@ impl Word {
         let most = self.apart_most()?;
         let [one, other] = both else { return None };
         let (one, other): (&Token, &Token) = (one.borrow(), other.borrow());
-        let fits = self.parts.iter().any(|(first, second)| one.folds_to(first) && other.folds_to(second));
+        let fits = self.parts.pairs().any(|(first, second)| one.folds_to(first) && other.folds_to(second));
         let joined = fits.then(|| Token::joined(both, tables))?;
         let likeness = pair::likeness(&self.asked, &joined, tables)?;
         let bits = likeness.bits.saturating_sub(align::JOINED).min(most);
@@ -155,18 +159,19 @@ impl Word {
 }
 
 /// The ways to split a word in two, folded.
-fn parts(token: &Token) -> Box<[(Box<str>, Box<str>)]> {
+fn parts(token: &Token) -> Forms {
     if token.script != Script::Latin || token.class != Class::Name {
-        return Box::default();
+        return Forms::default();
     }
-    let ends = token.text.len().saturating_sub(PART_FROM);
-    // A part may be a compound, which records hold in canonical form.
-    let folded = |part: &str| match compounds::in_one_word(part) {
-        Some(compound) => skeleton::fold(&compound).into(),
-        None => skeleton::fold(part).into(),
-    };
-    let parts = (PART_FROM..=ends).map(|at| token.text.split_at(at));
-    parts.map(|(one, other)| (folded(one), folded(other))).collect()
+    let splits = PART_FROM..=token.text.len().saturating_sub(PART_FROM);
+    let mut parts = Forms::with_capacity(splits.clone().count() * (token.text.len() + 2));
+    for (one, other) in splits.map(|at| token.text.split_at(at)) {
+        for part in [one, other] {
+            // A part may be a compound, which records hold in canonical form.
+            parts.push_folded(compounds::in_one_word(part).as_deref().unwrap_or(part).as_bytes());
+        }
+    }
+    parts
 }
 
 /// The start and length of every run of tokens that may be one word.
@@ -195,17 +200,17 @@ fn stripped(token: &Token, tables: &Tables) -> Option<Token> {
     if token.script != Script::Latin || token.class != Class::Name {
         return None;
     }
-    let rest = WRITTEN_TOGETHER.iter().find_map(|particle| token.text.strip_prefix(particle))?;
-    Some(Token::of(rest, tables)).filter(|token| rest.len() >= STRIPPED_FROM && token.class == Class::Name)
+    let rest = WRITTEN_TOGETHER.iter().find_map(|particle| without_start(&token.text, particle))?;
+    (rest.len() >= STRIPPED_FROM && tables.class(rest) == Class::Name).then(|| Token::of(rest, tables))
 }
 
 /// `Abdul Majid` for `Majid`, if that name is attested. It weighs no more than the queried word.
 fn with_abdul(token: &Token, tables: &Tables) -> Option<Token> {
-    let text = format!("abdul{}", token.text);
-    if token.script != Script::Latin || token.text.len() < STRIPPED_FROM || !tables.is_attested(&text) {
+    if token.script != Script::Latin || token.text.len() < STRIPPED_FROM || !tables.is_attested_after_abdul(&token.text)
+    {
         return None;
     }
-    let mut longer = Token::of(&text, tables);
+    let mut longer = Token::of(&format!("abdul{}", token.text), tables);
     longer.rarity = longer.rarity.min(token.rarity);
     longer.letters_rarity = longer.rarity;
     Some(longer)

@@ -4,7 +4,7 @@
 //! Each query word contributes at most its best match in the record, and each listed word matches one query word. For
 //! many records the bound equals the score, so nothing is rounded before the end.
 
-use crate::compare::align::{self, INITIAL};
+use crate::compare::align::INITIAL;
 use crate::normalise::tokens::TOKENS_MAX;
 use crate::query::words::{Kind, Reading, Word};
 use crate::score::candidate::Found;
@@ -92,7 +92,7 @@ impl Together {
             .filter(|(word, found)| word.kind == Kind::Joined && found.bits > 0)
             .map(|(word, found)| (word.from, word.from + word.len, weighted(found.bits)))
             .collect();
-        let (mut all, (first, _)) = (Self::default(), align::first(&reading.tokens));
+        let mut all = Self::default();
         // For each prefix of the tokens, taken singly or joined: its best weight, `in_full` and `in_all`.
         let mut so_far = [(0, 0, 0); TOKENS_MAX + 1];
         for (at, single) in reading.single.iter().enumerate() {
@@ -112,7 +112,7 @@ impl Together {
             });
             all.beside += if own.apart { weight(word, own).max(initial) } else { initial };
             let with_others = joined.iter().any(|(from, to, _)| (*from..*to).contains(&at));
-            all.count(word, own, with_others, at == first);
+            all.count(word, own, with_others, at == reading.first);
         }
         (all.weight, all.in_full, all.in_all) = so_far[reading.tokens.len()];
         all
@@ -120,7 +120,7 @@ impl Together {
 
     fn count(&mut self, word: &Word, own: Found, with_others: bool, first: bool) {
         let takes = u32::from(!own.initial && word.asked.token.class != Class::Business);
-        self.letters += word.asked.token.letters();
+        self.letters += word.asked.token.letters;
         match (word.counts, own.bits > 0 || with_others) {
             (false, _) => self.words += u32::from(with_others),
             (true, true) => {

@@ -193,6 +193,9 @@ impl PreparedQuery {
 
     /// The best evidence from the birth dates, before it is capped by the weight of the name.
     pub(crate) fn date_gain(&self, listed: impl Iterator<Item = model::base::date::BirthDate>) -> Option<i32> {
+        if self.birth_dates.is_empty() {
+            return None;
+        }
         listed.flat_map(|listed| self.birth_dates.iter().map(move |asked| birth::compare(*asked, listed).gain)).max()
     }
 }
@@ -228,13 +231,13 @@ pub(crate) fn find_all(
     tables: &Tables,
 ) -> (Vec<Found>, RecordWords) {
     // A single `Li` does not match `Lili`.
-    let holds = |(one, other): &(Box<str>, Box<str>)| {
+    let holds = |(one, other): (&[u8], &[u8])| {
         let follows = |first: &&Token| {
             words.iter().any(|listed| listed.folds_to(other) && (outline.repeats || listed.text != first.text))
         };
         words.iter().filter(|listed| listed.folds_to(one)).any(follows)
     };
-    let apart = |word: &Word| word.parts.iter().any(holds).then(|| find_apart(word));
+    let apart = |word: &Word| word.parts.pairs().any(holds).then(|| find_apart(word));
     let mut all: Vec<Found> = reading.words.iter().map(|word| apart(word).unwrap_or_default()).collect();
     let mut listed = RecordWords::of(outline);
     for token in words {

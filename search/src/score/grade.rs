@@ -16,6 +16,7 @@ use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 
 use crate::compare::align::{Met, overlap};
 use crate::compare::birth;
+use crate::compare::distance::edits_between;
 use crate::compare::kinship::Kinship;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
@@ -27,6 +28,9 @@ const WITH_SAME_DATE: i32 = -250;
 const WITH_MISTYPED_DATE: i32 = 800;
 const WITH_SAME_YEAR: i32 = 550;
 const WITHOUT_DATE: i32 = 770;
+/// Kinship matters only without a complete date, where a lighter name is no hit anyway.
+pub(crate) const KINSHIP_FROM: i32 = WITH_SAME_YEAR;
+const _: () = assert!(KINSHIP_FROM <= WITHOUT_DATE - SAME_NATIONALITY);
 /// The extra weight needed each time the list doubles; more if each name has a word that the other lacks.
 const PER_DOUBLING: i32 = 100;
 const PER_DOUBLING_WITH_OTHER_WORD: i32 = 150;
@@ -255,7 +259,7 @@ impl Grader<'_> {
         let is_whole = laid.whole.is_some() || name.copy.is_some();
         let is_similar = score >= THRESHOLD_DEFAULT;
         if dates == Dates::Different || !is_similar {
-            // `bound::may_be_namesake` depends on this rule.
+            // `bound::may_be_namesake` and `Scorer::rules_out` depend on this rule.
             let is_namesake = is_exact || (is_similar && (is_whole || laid.words > 2));
             let differs = matches!(dates, Dates::Different | Dates::Mistyped);
             return if is_namesake && differs { Grade::Possible(Doubt::OtherBirthDate) } else { Grade::Nothing };
@@ -302,7 +306,7 @@ impl Grader<'_> {
     fn is_within(&self, edits: usize, lookout: &Lookout) -> bool {
         let is_near = |held: &str| {
             let is_comparable = |asked: &&String| asked.chars().count().abs_diff(held.chars().count()) <= edits;
-            self.prepared.written.iter().filter(is_comparable).any(|asked| strsim::osa_distance(asked, held) <= edits)
+            self.prepared.written.iter().filter(is_comparable).any(|asked| edits_between(asked, held) <= edits)
         };
         lookout.names.iter().flat_map(|name| [Some(&name.full), name.original.as_ref()]).flatten().any(|held| {
             let mut words = written_words(held);

@@ -98,14 +98,22 @@ fn confusions(pairs: &[(char, char)]) -> String {
     said.join(", ")
 }
 
-/// Adds the best match of each queried number. Returns the reported state of an exactly matching document.
-pub(crate) fn add(
-    query: &Query,
+/// A queried number, with the record's first of that kind if none of them matches.
+pub(crate) struct Missing<'a> {
+    kind: NumberKind,
+    asked: &'a str,
+    found: Cow<'a, str>,
+}
+
+/// Adds the best match of each queried number. Returns the reported state of an exactly matching document, and the
+/// kinds of which the record has only other numbers.
+pub(crate) fn add<'a>(
+    query: &'a Query,
     prepared: &PreparedQuery,
-    lookout: &Lookout,
+    lookout: &'a Lookout,
     tally: &mut Tally,
-) -> Option<DocumentState> {
-    let mut reported = None;
+) -> (Option<DocumentState>, Vec<Missing<'a>>) {
+    let (mut reported, mut missing) = (None, Vec::new());
     for ((kind, text), asked) in query.numbers().into_iter().zip(&prepared.numbers) {
         let listed = listed(kind, lookout);
         let likenesses = listed.iter().filter_map(|listed| Some((listed, asked.likeness(&listed.number)?)));
@@ -117,7 +125,11 @@ pub(crate) fn add(
             };
             if order(&next) > order(&best) { next } else { best }
         });
-        let Some((found, (alone, agreement, mut note), likeness)) = best else { continue };
+        let Some((found, (alone, agreement, mut note), likeness)) = best else {
+            let first = listed.first().filter(|_| !asked.written().is_empty());
+            missing.extend(first.map(|first| Missing { kind, asked: text, found: first.text.clone() }));
+            continue;
+        };
         match found.state {
             Some(state) if likeness == Likeness::Same => {
                 note = format!("{note}, document reported {state}");
@@ -142,7 +154,7 @@ pub(crate) fn add(
             tally.hold();
         }
     }
-    reported
+    (reported, missing)
 }
 
 /// A bit for each kind of number that a lookout has.
@@ -164,12 +176,9 @@ pub(crate) fn all_missing(kinds: u8) -> i32 {
 }
 
 /// Adds a penalty for each queried kind of which the record has only other numbers.
-pub(crate) fn add_missing(query: &Query, prepared: &PreparedQuery, lookout: &Lookout, tally: &mut Tally) {
-    for ((kind, text), asked) in query.numbers().into_iter().zip(&prepared.numbers) {
-        let listed = listed(kind, lookout);
-        let met = listed.iter().any(|listed| asked.likeness(&listed.number).is_some());
-        let Some(first) = listed.first().filter(|_| !met && !asked.written().is_empty()) else { continue };
+pub(crate) fn add_missing(missing: &[Missing<'_>], tally: &mut Tally) {
+    for Missing { kind, asked, found } in missing {
         let note = "another number".to_string();
-        tally.add(NUMBER_OTHER, Field { name: kind.code(), asked: text, found: &first.text, agreement: 0, note });
+        tally.add(NUMBER_OTHER, Field { name: kind.code(), asked, found, agreement: 0, note });
     }
 }

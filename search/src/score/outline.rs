@@ -1,6 +1,7 @@
 //! A summary of a record's names. It tightens the score bound without reading the names.
 
 use crate::compare::align::carries;
+use crate::normalise::text::equal;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::PreparedRecord;
 use crate::tables::frozen::Class;
@@ -38,7 +39,7 @@ impl PreparedRecord {
                 name.tokens.iter().filter(|token| carries(&name.tokens, token) && token.class != Class::Business);
             counted.count() as u8
         });
-        let twice = |tokens: &[Token], at: usize| tokens[..at].iter().any(|token| token.text == tokens[at].text);
+        let twice = |tokens: &[Token], at: usize| tokens[..at].iter().any(|token| equal(&token.text, &tokens[at].text));
         let repeats = self.names.iter().any(|name| (1..name.tokens.len()).any(|at| twice(&name.tokens, at)));
         Outline { letters, words: words.min().unwrap_or(0), repeats }
     }

@@ -5,12 +5,12 @@
 //! Scoring is pure and uses only integers. `prepared` and `record` must come from `query` and `lookout` with these
 //! tables.
 
-use std::borrow::Borrow;
+use std::borrow::{Borrow, Cow};
 use std::cmp::Reverse;
 
 use model::base::date::BirthDate;
-use model::records::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
-use model::screening::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
+use model::records::lookout::{CountryRole, DocumentState, Lookout, SubjectKind};
+use model::screening::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
 
 use crate::compare::align::{Alignment, JOINED, Known, Met, align_with};
 use crate::compare::birth;
@@ -20,8 +20,9 @@ use crate::compare::pair::{How, Likeness};
 use crate::index::keys;
 use crate::index::row::Body;
 use crate::normalise::tokens::Token;
-use crate::query::prepared::{PreparedName, PreparedQuery, PreparedRecord, rarity};
+use crate::query::prepared::{ListedName, PreparedName, PreparedQuery, PreparedRecord, rarity};
 use crate::score::evidence::{Field, Tally, name_note};
+use crate::score::grade::KINSHIP_FROM;
 use crate::score::numbers;
 use crate::tables::frozen::{Class, Tables};
 
@@ -92,6 +93,8 @@ const RARITY_MAX: u32 = 5_000;
 /// The most that a typo can add to a name's rarity: never enough to outweigh the name without it.
 const TYPO_RARITY: u32 = 1_100;
 const COPY_TURN: i32 = -130;
+// The bound of an exact copy is no lower than that of a whole match, which `Scorer::rules_out` relies on.
+const _: () = assert!(COPY[0] - RARITY_FREQUENT * COPY_RARITY / 100 >= WHOLE_LEAST);
 /// Copies are ranked by their words: this percentage of their spelling cost is subtracted, and a match that is not
 /// whole costs [`BROKEN`].
 const COPY_COST: u32 = 2;
@@ -135,6 +138,7 @@ pub struct NameFound {
     pub(crate) explained_as_copy: bool,
     /// Its weight, in hundredths of a bit.
     pub bits: i32,
+    /// Never set below [`KINSHIP_FROM`].
     pub(crate) kinship: Option<Kinship>,
     /// The weight of the record's best name that has no kinship.
     pub(crate) bits_without_kinship: i32,
@@ -235,10 +239,10 @@ impl PreparedQuery {
     }
 
     /// How the query is a copy of a name.
-    fn copy_of<T: Borrow<Token>>(&self, name: &PreparedName<T>) -> Option<Copied> {
+    fn copy_of<T: Borrow<Token>>(&self, name: &ListedName<'_, T>) -> Option<Copied> {
         let (asked, held) = self.originals.as_ref().zip(name.letters.as_ref())?;
         let (slip, turned) = asked.typo_from(held)?;
-        let rarity = self.rarity.min(rarity(&name.tokens) + if slip == Slip::None { 0 } else { TYPO_RARITY });
+        let rarity = self.rarity.min(rarity(name.tokens) + if slip == Slip::None { 0 } else { TYPO_RARITY });
         Some(Copied { slip, turned, letters: asked.letters.count().min(held.count()), rarity })
     }
 }
@@ -297,7 +301,7 @@ impl<'a> Scorer<'a> {
     /// Scores a record; the same as [`score`].
     pub fn score(&mut self, lookout: &Lookout, record: &PreparedRecord) -> Scored {
         let (query, mut tally) = (self.query, Tally::default());
-        let document_state = numbers::add(query, self.prepared, lookout, &mut tally);
+        let (document_state, missing) = numbers::add(query, self.prepared, lookout, &mut tally);
         let by_number = tally.bits() > 0;
         let born = self.prepared.birth_dates.iter();
         let born = born.filter_map(|asked| Some((*asked, birth::best(*asked, &lookout.birth_dates)?)));
@@ -307,7 +311,7 @@ impl<'a> Scorer<'a> {
         let name = self.name(lookout, record, conflict, &mut tally);
         let bits = name.as_ref().map_or(0, |name| name.bits);
         if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0 || name.explained_as_copy) {
-            numbers::add_missing(query, self.prepared, lookout, &mut tally);
+            numbers::add_missing(&missing, &mut tally);
             if let Some((asked, (found, verdict))) = born {
                 birth_date(
                     asked,
@@ -327,19 +331,21 @@ impl<'a> Scorer<'a> {
         Scored { score, evidence, name, document_state }
     }
 
-    /// [`Self::score`] without evidence, for an index row that shares no number with the query. Also returns the best
-    /// name, and whether the nationality agrees.
-    pub(crate) fn score_row<T: Borrow<Token>>(
-        &mut self,
-        body: &Body<'_>,
-        names: &[PreparedName<T>],
-        compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
-    ) -> Option<(Score, NameFound, bool)> {
-        let date = self.prepared.date_gain(body.born());
-        let name = self.best_name(names, (body.is_person, date.is_some_and(|gain| gain < 0)), compare)?;
-        if name.alignment.words == 0 && !name.explained_as_copy {
-            return Some((scaled(name.bits), name, false));
-        }
+    /// Whether an index row is certainly no match, because its countries and numbers add less than its `bound` assumed.
+    /// The row must share no number with the query, and `date` is the evidence from its birth dates.
+    pub(crate) fn rules_out(&self, body: &Body<'_>, bound: Score, date: Option<i32>) -> bool {
+        let prepared = self.prepared;
+        let lacks = prepared.country_most
+            - self.country_of_row(body)
+            - numbers::all_missing(prepared.number_kinds & body.number_kinds);
+        // Below both thresholds only an exact name with another date is a match, and its bound would be higher.
+        (THRESHOLD_COMPLETE..=THRESHOLD_DEFAULT).contains(&self.query.threshold)
+            && bound < prepared.most_with(prepared.need(None) + lacks, None)
+            && date.is_none_or(|gain| gain >= 0 && bound < prepared.most_with(WHOLE_LEAST, date))
+    }
+
+    /// The evidence from the countries of an index row.
+    fn country_of_row(&self, body: &Body<'_>) -> i32 {
         let asked = &self.prepared.countries;
         let of_country = |(is_own, held): (bool, u32)| match (is_own, asked.iter().any(|(_, key)| *key == held)) {
             (true, true) => Some(COUNTRY_SAME),
@@ -347,7 +353,22 @@ impl<'a> Scorer<'a> {
             (true, false) => (!asked.is_empty()).then_some(COUNTRY_OTHER),
             (false, false) => None,
         };
-        let country = body.countries().filter_map(of_country).max().unwrap_or(0);
+        body.countries().filter_map(of_country).max().unwrap_or(0)
+    }
+
+    /// [`Self::score`] without evidence, for an index row that shares no number with the query. Also returns the best
+    /// name, and whether the nationality agrees.
+    pub(crate) fn score_row<T: Borrow<Token>>(
+        &mut self,
+        (body, date): (&Body<'_>, Option<i32>),
+        names: &[ListedName<'_, T>],
+        compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
+    ) -> Option<(Score, NameFound, bool)> {
+        let name = self.best_name(names, (body.is_person, date.is_some_and(|gain| gain < 0)), compare)?;
+        if name.alignment.words == 0 && !name.explained_as_copy {
+            return Some((scaled(name.bits), name, false));
+        }
+        let country = self.country_of_row(body);
         let bits = name.bits
             + numbers::all_missing(self.prepared.number_kinds & body.number_kinds)
             + date.map_or(0, |gain| gain.min(date_most(name.bits)))
@@ -359,26 +380,31 @@ impl<'a> Scorer<'a> {
     /// The best matching name. `compare` takes a reading, one of its words and a listed word.
     fn best_name<T: Borrow<Token>>(
         &mut self,
-        names: &[PreparedName<T>],
+        names: &[ListedName<'_, T>],
         (is_person, conflict): (bool, bool),
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
         let (mut best, mut bits_without_kinship) = (None::<NameFound>, NOTHING);
-        let counts = |name: &PreparedName<T>| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
-        let in_common =
-            |name: &PreparedName<T>| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
+        let counts = |name: &ListedName<'_, T>| !(self.query.without_weak_aliases && name.is_weak);
+        let in_common = |name: &ListedName<'_, T>| Some(self.prepared.originals.as_ref()?.in_common(name.letters?.row));
         let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
         let readings = self.prepared.readings.iter().take(if is_person { self.prepared.personal } else { usize::MAX });
         for (at, (reading, known)) in readings.zip(&mut self.known).enumerate() {
             for (prepared, name) in names.iter().enumerate().filter(|(_, name)| counts(name)) {
-                let alignment = align_with(reading, name, known, |word, held| compare(at, word, held), self.tables);
-                let weak = name.kind == NameKind::WeakAlias;
+                let alignment = align_with(
+                    reading,
+                    (name.tokens, name.family),
+                    known,
+                    |word, held| compare(at, word, held),
+                    self.tables,
+                );
+                let weak = name.is_weak;
                 let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
-                let kinship = (is_person && copy.is_none())
-                    .then(|| kinship::of(&alignment, &reading.tokens, &name.tokens))
+                let kinship = (is_person && copy.is_none() && bits >= KINSHIP_FROM && bits > bits_without_kinship)
+                    .then(|| kinship::of(&alignment, &reading.tokens, name.tokens))
                     .flatten();
                 if kinship.is_none() {
                     bits_without_kinship = bits_without_kinship.max(bits);
@@ -399,6 +425,8 @@ impl<'a> Scorer<'a> {
                         kinship,
                         bits_without_kinship,
                     });
+                } else {
+                    known.reuse(alignment);
                 }
             }
         }
@@ -416,7 +444,8 @@ impl<'a> Scorer<'a> {
         let asked = self.query.name.as_ref()?;
         let (readings, tables) = (&self.prepared.readings, self.tables);
         let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
-        let found = self.best_name(&record.names, (lookout.subject == SubjectKind::Person, conflict), compare)?;
+        let names: Vec<_> = record.names.iter().map(PreparedName::borrowed).collect();
+        let found = self.best_name(&names, (lookout.subject == SubjectKind::Person, conflict), compare)?;
         let (name, bits, by_number) = (&record.names[found.prepared], found.bits, tally.bits() > 0);
         let mut note = name_note(&found);
         let counted = match by_number {
@@ -522,17 +551,17 @@ fn birth_date(asked: BirthDate, found: BirthDate, verdict: birth::Verdict, most:
 /// Adds the nationality that agrees best.
 fn nationality(asked: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
     let Some((first, _)) = asked.first() else { return };
-    let (owned, other): (Vec<_>, Vec<_>) = lookout.countries.iter().partition(|country| is_nationality(country.role));
-    let shared = |countries: &[&model::records::lookout::Country]| {
+    let listed = |is_own: bool| lookout.countries.iter().filter(move |held| is_nationality(held.role) == is_own);
+    let shared = |is_own: bool| {
         let mut codes = asked.iter().map(|(text, _)| (text, country(text)));
-        codes.find(|(_, code)| countries.iter().any(|held| country(&held.code) == *code))
+        codes.find(|(text, code)| listed(is_own).any(|held| held.code == **text || country(&held.code) == *code))
     };
-    let (bits, agreement, (asked, found), note) = if let Some(same) = shared(&owned) {
+    let (bits, agreement, (asked, found), note) = if let Some(same) = shared(true) {
         (COUNTRY_SAME, 1_000_000, same, "same nationality")
-    } else if let Some(same) = shared(&other) {
+    } else if let Some(same) = shared(false) {
         (COUNTRY_LIVED, 600_000, same, "lived or was born there")
-    } else if let Some(held) = owned.first() {
-        (COUNTRY_OTHER, 0, (first, held.code.clone()), "another nationality")
+    } else if let Some(held) = listed(true).next() {
+        (COUNTRY_OTHER, 0, (first, Cow::Borrowed(held.code.as_str())), "another nationality")
     } else {
         return;
     };
@@ -549,8 +578,8 @@ pub(crate) fn country_key(text: &str) -> u32 {
 }
 
 /// Alpha-3 where a table knows the country, else the text as written.
-fn country(text: &str) -> String {
-    model::identity::country::code_of(text).map_or_else(|| text.trim().to_uppercase(), str::to_string)
+fn country(text: &str) -> Cow<'static, str> {
+    model::identity::country::code_of(text).map_or_else(|| text.trim().to_uppercase().into(), Cow::Borrowed)
 }
 
 #[cfg(test)]

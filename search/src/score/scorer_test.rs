@@ -2,7 +2,7 @@
 
 use model::base::date::BirthDate;
 use model::identity::number::NumberKind;
-use model::records::lookout::{Action, Country, Document, DocumentKind, Name, SubjectKind};
+use model::records::lookout::{Action, Country, Document, DocumentKind, Name, NameKind, SubjectKind};
 use model::screening::screen::THRESHOLD_DEFAULT;
 use proptest::prelude::*;
 

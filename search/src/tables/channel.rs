@@ -8,8 +8,6 @@
 mod latin;
 mod spellings;
 
-use std::collections::BTreeMap;
-
 use rustc_hash::FxHashMap;
 
 use crate::normalise::script::Script;
@@ -58,6 +56,26 @@ pub struct Target {
     profile: Option<Profile>,
 }
 
+/// What is known about a run without looking up a pair.
+#[derive(Debug, Clone, Copy, Default)]
+struct Partners {
+    /// A bit for each run of the other side that it pairs with, by the low bits of that run's id.
+    ids: u64,
+    /// Its joint cost with the empty run.
+    with_nothing: Option<u16>,
+}
+
+impl Partners {
+    fn add(&mut self, other: u16, is_empty: bool, cost: u16) {
+        self.ids |= 1 << (other % 64);
+        self.with_nothing = self.with_nothing.or(is_empty.then_some(cost));
+    }
+
+    fn may_include(self, other: u16) -> bool {
+        self.ids >> (other % 64) & 1 == 1
+    }
+}
+
 /// The channel of one script.
 #[derive(Debug)]
 pub struct Channel {
@@ -65,20 +83,23 @@ pub struct Channel {
     /// Whether the script leaves short vowels unwritten.
     abjad: bool,
     /// The script's letters that occur in pairs, numbered from 1. For Latin, `a` to `z` in order.
-    alphabet: BTreeMap<char, u16>,
+    alphabet: FxHashMap<char, u16>,
     /// The runs of either side, numbered from 1.
     sources: Runs,
     targets: FxHashMap<u32, u16>,
     /// The joint cost of two runs, by their ids.
     pairs: FxHashMap<(u16, u16), u16>,
-    /// The same as dense tables for Latin to Latin, the most frequent case.
+    /// By the id of a source run, and of a target run.
+    of_sources: Vec<Partners>,
+    of_targets: Vec<Partners>,
+    /// The pairs as dense tables for Latin to Latin, the most frequent case.
     table: Option<Latin>,
     /// For each source run, its marginal cost and its least joint cost; `u16::MAX` if unknown.
     alone: Vec<(u16, u16)>,
     /// The least joint cost of each target run.
     other_least: Vec<u16>,
     /// For each target run, the Latin runs it may stand for, with their costs, likeliest first.
-    stand_for: BTreeMap<&'static str, Vec<(&'static str, u16)>>,
+    stand_for: FxHashMap<&'static str, Vec<(&'static str, u16)>>,
     /// Longest runs in a pair.
     source_max: usize,
     target_max: usize,
@@ -91,14 +112,16 @@ impl Channel {
         let mut channel = Self {
             latin,
             abjad: matches!(script, Script::Arabic | Script::Hebrew),
-            alphabet: if latin { ('a'..='z').zip(1..).collect() } else { BTreeMap::new() },
+            alphabet: if latin { ('a'..='z').zip(1..).collect() } else { FxHashMap::default() },
             sources: Runs::new(),
             targets: FxHashMap::default(),
             pairs: FxHashMap::default(),
+            of_sources: Vec::new(),
+            of_targets: Vec::new(),
             table: None,
             alone: vec![(u16::MAX, u16::MAX)],
             other_least: vec![u16::MAX],
-            stand_for: BTreeMap::new(),
+            stand_for: FxHashMap::default(),
             source_max: 1,
             target_max: 1,
         };
@@ -111,6 +134,13 @@ impl Channel {
                 channel.add(source, target, MISREAD);
             }
             channel.table = Latin::of(&channel);
+        }
+        channel.of_sources.resize(channel.sources.len() + 1, Partners::default());
+        channel.of_targets.resize(channel.targets.len() + 1, Partners::default());
+        let (no_source, no_target) = (channel.sources.empty(), channel.targets.get(&0).copied());
+        for (&(source, target), &cost) in &channel.pairs {
+            channel.of_sources[usize::from(source)].add(target, Some(target) == no_target, cost);
+            channel.of_targets[usize::from(target)].add(source, Some(source) == no_source, cost);
         }
         channel
     }
@@ -148,8 +178,9 @@ impl Channel {
     }
 
     fn letters(&self, text: &str) -> Box<[u16]> {
-        let letters = text.chars().take(LETTERS_MAX);
-        letters.map(|letter| self.alphabet.get(&letter).copied().unwrap_or(UNKNOWN)).collect()
+        let mut letters = Vec::with_capacity(text.chars().count().min(LETTERS_MAX));
+        letters.extend(text.chars().take(LETTERS_MAX).map(|it| self.alphabet.get(&it).copied().unwrap_or(UNKNOWN)));
+        letters.into()
     }
 
     /// The joint cost of two runs.
@@ -242,8 +273,6 @@ impl Channel {
     fn cost_within<const PLACES: usize>(&self, source: &Source, target: &Target, limit: u32) -> Option<u32> {
         let (n, m) = (source.length, target.letters.len());
         let most = limit.saturating_add(source.alone);
-        // The empty runs, for insertions and deletions.
-        let (besides, without) = (self.sources.empty(), self.targets.get(&0).copied());
         let mut best = [[u32::MAX / 2; PLACES]; PLACES];
         best[0][0] = 0;
         for i in 0..=n {
@@ -270,18 +299,22 @@ impl Channel {
                 let own: &[u16] = if i < n { &source.runs[i] } else { &[] };
                 let others: &[u16] = if j < m { &target.runs[j] } else { &[] };
                 for (run, a) in own.iter().zip(1..).filter(|(run, _)| **run != 0) {
-                    if let Some(cost) = without.and_then(|none| self.pair(*run, none)) {
-                        relax(&mut best[i + a][j], so_far + cost);
+                    let partners = self.of_sources[usize::from(*run)];
+                    if let Some(cost) = partners.with_nothing {
+                        relax(&mut best[i + a][j], so_far + u32::from(cost));
                     }
                     for (other, b) in others.iter().zip(1..).filter(|(other, _)| **other != 0) {
-                        if let Some(cost) = self.pair(*run, *other) {
+                        if partners.may_include(*other)
+                            && self.of_targets[usize::from(*other)].may_include(*run)
+                            && let Some(cost) = self.pair(*run, *other)
+                        {
                             relax(&mut best[i + a][j + b], so_far + cost);
                         }
                     }
                 }
                 for (other, b) in others.iter().zip(1..).filter(|(other, _)| **other != 0) {
-                    if let Some(cost) = besides.and_then(|none| self.pair(none, *other)) {
-                        relax(&mut best[i][j + b], so_far + cost);
+                    if let Some(cost) = self.of_targets[usize::from(*other)].with_nothing {
+                        relax(&mut best[i][j + b], so_far + u32::from(cost));
                     }
                 }
             }
@@ -360,13 +393,13 @@ fn rows(script: Script, text: &'static str) -> impl Iterator<Item = (&'static st
 }
 
 /// Whether `letter` is on a key adjacent to the right one.
-fn is_adjacent_key(right: u8, letter: u16) -> bool {
-    BESIDE[usize::from(right & 31)] >> (letter & 31) & 1 == 1
+const fn is_adjacent_key(right: u8, letter: u16) -> bool {
+    BESIDE[(right & 31) as usize] >> (letter & 31) & 1 == 1
 }
 
 /// Whether two letters of `a` to `z` are on adjacent keys.
-pub(crate) fn are_adjacent_keys(one: u8, other: u8) -> bool {
-    one.is_ascii_lowercase() && other.is_ascii_lowercase() && is_adjacent_key(one, other.into())
+pub(crate) const fn are_adjacent_keys(one: u8, other: u8) -> bool {
+    one.is_ascii_lowercase() && other.is_ascii_lowercase() && is_adjacent_key(one, other as u16)
 }
 
 fn swapped(source: &[u8], target: &[u16]) -> bool {

@@ -4,10 +4,8 @@
 //!
 //! The files under `data/` must contain lower-case words; a test checks this.
 
-use std::collections::BTreeSet;
-
 use hanconv::RawDictionary;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::normalise::script::Script;
 use crate::normalise::tokens::Word;
@@ -36,6 +34,8 @@ const PARTICLE_OR_NAME_RARITY: u16 = 350;
 /// The rarity of a number, per digit.
 const DIGIT_RARITY: usize = 200;
 const NUMBER_RARITY_MAX: usize = 1_400;
+/// No earlier character has a simplified form.
+const FIRST_TRADITIONAL: char = '\u{3400}';
 
 /// What kind of word a token is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,13 +76,15 @@ pub struct Tables {
     /// By their first word: the form, and the other words.
     legal_phrases: FxHashMap<&'static str, Vec<(&'static str, Vec<&'static str>)>>,
     /// Particles and legal forms that can also be names.
-    also_names: BTreeSet<&'static str>,
+    also_names: FxHashSet<&'static str>,
     /// The canonical form of each business word, and the rarity of words in company names.
     business: FxHashMap<&'static str, &'static str>,
     firms: FxHashMap<&'static str, u16>,
-    dropped: BTreeSet<&'static str>,
+    /// The legal forms, the first words of legal phrases, and the business words that have a canonical form.
+    of_firms: FxHashSet<&'static str>,
+    dropped: FxHashSet<&'static str>,
     abbreviations: FxHashMap<&'static str, &'static str>,
-    generic: BTreeSet<&'static str>,
+    generic: FxHashSet<&'static str>,
     /// The simplified form of each traditional Chinese character.
     simplified: FxHashMap<char, char>,
     pub(crate) schemes: Schemes,
@@ -104,10 +106,11 @@ impl Tables {
             classes: FxHashMap::default(),
             legal_forms: FxHashMap::default(),
             legal_phrases: FxHashMap::default(),
-            also_names: BTreeSet::new(),
+            also_names: FxHashSet::default(),
             business: FxHashMap::default(),
             firms: FxHashMap::default(),
-            dropped: BTreeSet::new(),
+            of_firms: FxHashSet::default(),
+            dropped: FxHashSet::default(),
             abbreviations: rows(ABBREVIATIONS)
                 .flat_map(str::split_whitespace)
                 .filter_map(|pair| pair.split_once('='))
@@ -179,6 +182,8 @@ impl Tables {
             self.classes.insert(form, Class::LegalForm);
             self.legal_phrases.entry(first).or_default().push((form, words.collect()));
         }
+        self.of_firms =
+            self.legal_forms.keys().chain(self.legal_phrases.keys()).chain(self.business.keys()).copied().collect();
         // The longest first.
         for phrases in self.legal_phrases.values_mut() {
             phrases.sort_by_key(|(_, words)| std::cmp::Reverse(words.len()));
@@ -198,7 +203,7 @@ impl Tables {
     pub fn class(&self, text: &str) -> Class {
         if let Some(class) = self.classes.get(text) {
             *class
-        } else if text.chars().any(|c| c.is_ascii_digit()) {
+        } else if text.bytes().any(|byte| byte.is_ascii_digit()) {
             Class::Number
         } else if text.len() == 1 {
             Class::Initial
@@ -230,6 +235,16 @@ impl Tables {
     /// Whether a word is an attested name.
     pub(crate) fn is_attested(&self, text: &str) -> bool {
         self.learned.is_attested(text)
+    }
+
+    /// Whether `abdul` followed by this word is an attested name.
+    pub(crate) fn is_attested_after_abdul(&self, text: &str) -> bool {
+        self.learned.after_abdul.contains(text)
+    }
+
+    /// If `false`, the word is no legal form, begins none, and has no canonical form as a business word.
+    pub(crate) fn is_of_firms(&self, text: &str) -> bool {
+        self.of_firms.contains(text)
     }
 
     /// The classes of equivalent names that a token belongs to, in ascending order.
@@ -280,7 +295,7 @@ impl Tables {
 
     /// The simplified form of a Chinese character; any other character as it is.
     pub(crate) fn simplified(&self, c: char) -> char {
-        self.simplified.get(&c).copied().unwrap_or(c)
+        if c < FIRST_TRADITIONAL { c } else { self.simplified.get(&c).copied().unwrap_or(c) }
     }
 
     /// Whether a token is a title that is never part of a name.
@@ -336,5 +351,10 @@ mod tests {
         assert_eq!(tables.legal_form("limited"), tables.legal_form("gmbh"));
         assert_eq!((tables.class("limited"), tables.class("pao")), (Class::LegalForm, Class::Name));
         assert!(tables.legal_form("pao").is_some() && tables.may_be_name("pao"));
+    }
+
+    #[test]
+    fn only_chinese_characters_are_simplified() {
+        assert!(Tables::shared().simplified.keys().all(|c| *c >= FIRST_TRADITIONAL));
     }
 }

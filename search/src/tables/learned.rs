@@ -2,11 +2,10 @@
 //! written in each script ([`Channel`]). `bench/matching/train` generates the files in `data/`, and each names its
 //! source. Costs are integer hundredths of a bit, so they are the same on every machine.
 
-use std::collections::BTreeMap;
-
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::normalise::script::Script;
+use crate::normalise::text::without_start;
 use crate::tables::channel::Channel;
 
 const FREQUENCY: &str = include_str!("../../data/frequency.txt");
@@ -27,6 +26,9 @@ const UNSEEN: u32 = 506;
 const BACK_OFF: u32 = 300;
 const UNKNOWN_LETTER: u32 = 1_400;
 
+/// The beginning of a word, its letters and its end, in the order of [`Learned::triples`].
+const SIGNS: &[u8; 28] = b"^abcdefghijklmnopqrstuvwxyz$";
+
 /// The cost of a given name when its short form is listed, and the reverse. Modelled on English names.
 const GIVEN_NAME: u16 = 200;
 const SHORT_FORM: u16 = 300;
@@ -37,9 +39,14 @@ pub struct Learned {
     frequency: FxHashMap<&'static str, u16>,
     /// The cost of a letter given up to two preceding ones; `^` begins a word and `$` ends it.
     letters: FxHashMap<&'static str, u16>,
+    /// The cost of each of the [`SIGNS`] after any two, with backing off applied.
+    triples: Vec<u16>,
+    /// What follows `abdul` in attested names.
+    pub after_abdul: FxHashSet<&'static str>,
     /// The variant classes of each word, in ascending order.
     variants: FxHashMap<&'static str, Vec<Variant>>,
-    channels: BTreeMap<Script, Channel>,
+    /// In the order of [`Script::LEARNED`].
+    channels: Vec<Channel>,
 }
 
 /// A class of equivalent names that a word belongs to, and the word's rarity in it, in hundredths of a bit.
@@ -48,10 +55,11 @@ pub type Variant = (u32, u16);
 impl Learned {
     /// The built-in tables.
     pub fn standard() -> Self {
-        let channels =
-            Script::LEARNED.into_iter().map(|script| (script, Channel::new(script, section(script)))).collect();
-        let (frequency, letters) = (costs(FREQUENCY).collect(), costs(LETTERS).collect());
-        Self { frequency, letters, variants: variants(), channels }
+        let channels = Script::LEARNED.into_iter().map(|script| Channel::new(script, section(script))).collect();
+        let frequency: FxHashMap<&'static str, u16> = costs(FREQUENCY).collect();
+        let letters: FxHashMap<&'static str, u16> = costs(LETTERS).collect();
+        let after_abdul = frequency.keys().copied().filter_map(|word| without_start(word, "abdul")).collect();
+        Self { frequency, triples: triples(&letters), letters, after_abdul, variants: variants(), channels }
     }
 
     /// The rarity of a word in hundredths of a bit: uncapped, and capped because the corpus may lack a real name.
@@ -71,6 +79,18 @@ impl Learned {
     }
 
     fn by_letters(&self, text: &str) -> u32 {
+        if self.triples.is_empty() || !text.bytes().all(|byte| byte.is_ascii_lowercase()) {
+            return self.by_any_letters(text);
+        }
+        let (mut before, mut last, mut cost) = (0, 0, 0);
+        for sign in text.bytes().map(|letter| usize::from(letter - b'a') + 1).chain([SIGNS.len() - 1]) {
+            cost += u32::from(self.triples[(before * SIGNS.len() + last) * SIGNS.len() + sign]);
+            (before, last) = (last, sign);
+        }
+        cost
+    }
+
+    fn by_any_letters(&self, text: &str) -> u32 {
         let mut word = String::with_capacity(text.len() + 2);
         word.push('^');
         word.push_str(text);
@@ -95,8 +115,22 @@ impl Learned {
 
     /// The channel of a script.
     pub fn channel(&self, script: Script) -> Option<&Channel> {
-        self.channels.get(&script)
+        self.channels.get(script as usize)
     }
+}
+
+fn triples(letters: &FxHashMap<&'static str, u16>) -> Vec<u16> {
+    let cost = |at: usize| {
+        let run = [at / SIGNS.len() / SIGNS.len(), at / SIGNS.len(), at].map(|sign| SIGNS[sign % SIGNS.len()]);
+        // Only the beginning precedes a first letter.
+        let run = &run[usize::from(run[1] == b'^')..];
+        let known = (0..run.len()).find_map(|back| {
+            let cost = letters.get(std::str::from_utf8(&run[back..]).ok()?)?;
+            Some(u32::from(*cost) + back as u32 * BACK_OFF)
+        });
+        known.unwrap_or(UNKNOWN_LETTER) as u16
+    };
+    (0..SIGNS.len().pow(3)).map(cost).collect()
 }
 
 /// The rows of one script, which are contiguous. Scanning all rows for each script would slow a node's startup.
@@ -137,7 +171,19 @@ fn variants() -> FxHashMap<&'static str, Vec<Variant>> {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
+
     use super::*;
+
+    #[test]
+    fn the_dense_table_of_letters_agrees_with_the_general_one() {
+        let learned = Learned::standard();
+        for word in costs(FREQUENCY).map(|(word, _)| word).step_by(20).chain(["", "q", "qx", "zzqxj"]) {
+            assert_eq!(learned.by_letters(word), learned.by_any_letters(word), "{word}");
+        }
+        assert!(Script::LEARNED.into_iter().enumerate().all(|(at, script)| script as usize == at));
+        assert!(learned.channel(Script::Other).is_none());
+    }
 
     #[test]
     fn every_row_is_read_and_no_key_stands_twice() {

@@ -2,11 +2,14 @@
 //! `Shalan`. The learned channel prices each letter separately, so it misses words in which one convention changes many
 //! letters.
 
+use crate::normalise::forms::Forms;
 use crate::normalise::skeleton;
+use crate::normalise::text::equal_bytes;
 
 const SCHEMES: &str = include_str!("../../data/schemes.txt");
 /// The most spellings that one scheme gives a word. Beyond that, only a rule's first alternative is used.
 const WAYS_MAX: usize = 8;
+const SCHEMES_MAX: usize = 16;
 /// Shorter words would match too many others in some scheme.
 const LETTERS_FROM: usize = 5;
 
@@ -20,14 +23,17 @@ enum Before {
 
 #[derive(Debug)]
 struct Rule {
+    scheme: usize,
     written: &'static [u8],
     begins: bool,
     before: Before,
-    instead: Vec<&'static str>,
+    /// The alternatives, separated by `|`, and their number.
+    instead: &'static [u8],
+    choices: usize,
 }
 
 impl Rule {
-    fn read(text: &'static str) -> Option<Self> {
+    fn read(scheme: usize, text: &'static str) -> Option<Self> {
         let (place, instead) = text.split_once('>')?;
         let before = match place.as_bytes().last()? {
             b'_' => Before::Vowel,
@@ -35,51 +41,80 @@ impl Rule {
             _ => Before::Anything,
         };
         let written = Some(place.trim_matches(['^', '_', '$']).as_bytes()).filter(|written| !written.is_empty())?;
-        Some(Self { written, begins: place.starts_with('^'), before, instead: instead.split('|').collect() })
+        let (instead, choices) = (instead.as_bytes(), instead.split('|').count());
+        Some(Self { scheme, written, begins: place.starts_with('^'), before, instead, choices })
     }
 
     fn fits(&self, word: &[u8], at: usize) -> bool {
-        let continues = |rest: &[u8]| match self.before {
-            Before::Anything => true,
-            Before::Vowel => rest.first().is_some_and(|next| skeleton::vowel(*next)),
-            Before::End => rest.is_empty(),
-        };
-        self.written[0] == word[at]
-            && (at == 0 || !self.begins)
-            && word[at..].strip_prefix(self.written).is_some_and(continues)
+        let Some((own, rest)) = word[at..].split_at_checked(self.written.len()) else { return false };
+        (at == 0 || !self.begins)
+            && equal_bytes(own, self.written)
+            && match self.before {
+                Before::Anything => true,
+                Before::Vowel => rest.first().is_some_and(|next| skeleton::vowel(*next)),
+                Before::End => rest.is_empty(),
+            }
+    }
+
+    fn alternatives(&self) -> impl Iterator<Item = &'static [u8]> {
+        self.instead.split(|byte| *byte == b'|')
     }
 }
 
-/// The rules of one scheme, by their first letter.
-type Rules = [Vec<Rule>; 32];
+/// A rule that applies at a position, and how many of its alternatives are used.
+struct Step<'a> {
+    rule: &'a Rule,
+    at: usize,
+    choices: usize,
+}
 
 fn letter(byte: u8) -> usize {
     usize::from(byte & 31)
 }
 
-/// The rules of each scheme.
+/// The rules of all schemes in their order, by their first letter.
 #[derive(Debug)]
-pub struct Schemes(Vec<Rules>);
+pub struct Schemes([Vec<Rule>; 32]);
 
 impl Schemes {
     /// The built-in schemes.
     pub fn standard() -> Self {
-        let add = |mut rules: Rules, rule: Rule| {
-            rules[letter(rule.written[0])].push(rule);
-            rules
-        };
-        Self(rows().map(|rules| rules.filter_map(Rule::read).fold(Rules::default(), add)).collect())
+        let mut all: [Vec<Rule>; 32] = Default::default();
+        for (rules, scheme) in rows().zip(0..SCHEMES_MAX) {
+            for rule in rules.filter_map(|text| Rule::read(scheme, text)) {
+                all[letter(rule.written[0])].push(rule);
+            }
+        }
+        Self(all)
     }
 
-    /// The folded forms of a word of `a` to `z` in other schemes, sorted.
-    pub fn respelt(&self, word: &str) -> Vec<String> {
+    /// The folded forms of a word of `a` to `z` in other schemes, possibly repeated.
+    pub fn respelt(&self, word: &str) -> Forms {
+        let word = word.as_bytes();
         if word.len() < LETTERS_FROM {
-            return Vec::new();
+            return Forms::default();
         }
-        let ways = self.0.iter().flat_map(|rules| ways(rules, word)).filter(|way| way != word);
-        let mut forms: Vec<String> = ways.map(|way| skeleton::fold(&way)).collect();
-        forms.sort_unstable();
-        forms.dedup();
+        let (mut done, mut ways, mut steps) = ([0; SCHEMES_MAX], [1; SCHEMES_MAX], Vec::with_capacity(32));
+        for (at, byte) in word.iter().enumerate() {
+            for rule in &self.0[letter(*byte)] {
+                if done[rule.scheme] <= at && rule.fits(word, at) {
+                    let choices = rule.choices.min(WAYS_MAX / ways[rule.scheme]);
+                    ways[rule.scheme] *= choices;
+                    done[rule.scheme] = at + rule.written.len();
+                    steps.push(Step { rule, at, choices });
+                }
+            }
+        }
+        steps.sort_by_key(|step| step.rule.scheme);
+        let (mut forms, mut spelt) = (Forms::with_capacity(32 * word.len()), Vec::with_capacity(2 * word.len()));
+        for steps in steps.chunk_by(|one, next| one.rule.scheme == next.rule.scheme) {
+            for way in 0..ways[steps[0].rule.scheme] {
+                spell(word, steps, way, &mut spelt);
+                if !equal_bytes(&spelt, word) {
+                    forms.push_folded(&spelt);
+                }
+            }
+        }
         forms
     }
 }
@@ -88,30 +123,58 @@ fn rows() -> impl Iterator<Item = impl Iterator<Item = &'static str>> {
     SCHEMES.lines().filter(|row| !row.starts_with('#')).map(|row| row.split(' ').skip(1))
 }
 
-/// The spellings that one scheme's rules give a word; empty if no rule applies.
-fn ways(rules: &Rules, word: &str) -> Vec<String> {
-    let fitting =
-        |at: usize| Some((at, rules[letter(word.as_bytes()[at])].iter().find(|rule| rule.fits(word.as_bytes(), at))?));
-    if (0..word.len()).find_map(fitting).is_none() {
-        return Vec::new();
-    }
-    let (mut ways, mut done) = (vec![String::new()], 0);
-    while let Some((at, rule)) = (done..word.len()).find_map(fitting) {
-        let (meant, kept) = (rule.instead.iter().take(WAYS_MAX / ways.len()), &word[done..at]);
-        ways = meant.flat_map(|instead| ways.iter().map(move |way| [way, kept, instead].concat())).collect();
+/// Writes one spelling of a word. The digits of `way` choose an alternative for each step.
+fn spell(word: &[u8], steps: &[Step<'_>], mut way: usize, spelt: &mut Vec<u8>) {
+    let mut done = 0;
+    spelt.clear();
+    for &Step { rule, at, choices } in steps {
+        spelt.extend_from_slice(&word[done..at]);
+        spelt.extend_from_slice(rule.alternatives().nth(way % choices).unwrap_or_default());
+        way /= choices;
         done = at + rule.written.len();
     }
-    ways.into_iter().map(|way| way + &word[done..]).collect()
+    spelt.extend_from_slice(&word[done..]);
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::prelude::*;
+
     use super::*;
+
+    /// The spellings that one scheme's rules give a word, built rule by rule.
+    fn ways(rules: &[Rule], word: &[u8]) -> Vec<Vec<u8>> {
+        let fitting = |at: usize| Some((at, rules.iter().find(|rule| rule.fits(word, at))?));
+        let (mut ways, mut done) = (vec![Vec::<u8>::new()], 0);
+        while let Some((at, rule)) = (done..word.len()).find_map(fitting) {
+            let (meant, kept) = (rule.alternatives().take(WAYS_MAX / ways.len()), &word[done..at]);
+            ways = meant.flat_map(|instead| ways.iter().map(move |way| [&way[..], kept, instead].concat())).collect();
+            done = at + rule.written.len();
+        }
+        ways.into_iter().map(|way| [&way[..], &word[done..]].concat()).collect()
+    }
+
+    proptest! {
+        #[test]
+        fn all_schemes_at_once_give_what_each_gives_alone(word in "[cehjosgtu]{5,14}|[a-z]{5,14}") {
+            let mut expected = BTreeSet::new();
+            for rules in rows() {
+                let rules: Vec<Rule> = rules.filter_map(|text| Rule::read(0, text)).collect();
+                let ways = ways(&rules, word.as_bytes()).into_iter().map(|way| String::from_utf8(way).expect("ascii"));
+                expected.extend(ways.filter(|way| *way != word).map(|way| skeleton::fold(&way).into_bytes()));
+            }
+            let forms = Schemes::standard().respelt(&word);
+            prop_assert_eq!(forms.iter().map(<[u8]>::to_vec).collect::<BTreeSet<_>>(), expected);
+        }
+    }
 
     #[test]
     fn every_rule_is_read() {
         assert!(SCHEMES.starts_with("# "), "a data file names its source");
-        rows().flatten().for_each(|rule| assert!(Rule::read(rule).is_some(), "{rule}"));
+        rows().flatten().for_each(|rule| assert!(Rule::read(0, rule).is_some(), "{rule}"));
+        assert!(rows().count() <= SCHEMES_MAX);
     }
 
     #[test]
@@ -131,6 +194,6 @@ mod tests {
 
     #[test]
     fn a_word_of_ambiguous_letters_alone_has_few_forms() {
-        assert!(Schemes::standard().respelt(&"che".repeat(16)).len() <= WAYS_MAX * rows().count());
+        assert!(Schemes::standard().respelt(&"che".repeat(16)).iter().count() <= WAYS_MAX * rows().count());
     }
 }

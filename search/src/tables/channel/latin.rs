@@ -6,8 +6,6 @@ use std::array::from_fn;
 
 use super::{ADJACENT_KEY, BESIDE, Channel, DELETED, INSERTED, REPLACED, SWAPPED, TARGET_RUN};
 
-/// The capacity for target runs; id 0 means no run.
-const WIDTH: usize = 512;
 /// The cells of a row: one before the first target letter, and one after each.
 const PLACES: usize = 16;
 /// Sums saturate here. That is more than a word of [`SOURCE_MAX`] letters costs as typos alone.
@@ -25,48 +23,52 @@ fn narrow(cost: u32) -> Cost {
 /// A source run.
 #[derive(Debug, Clone)]
 struct Run {
-    /// Its joint cost with each target run.
-    written_as: [Cost; WIDTH],
     left_out: Cost,
     alone: u32,
 }
 
-impl Run {
-    fn written_as<const N: usize>(&self, runs: &[u16; PLACES]) -> [Cost; N] {
-        from_fn(|at| self.written_as[usize::from(runs[at]) % WIDTH])
-    }
+/// The source side of a pair.
+#[derive(Debug, Clone, Copy)]
+enum Meant {
+    Nothing,
+    /// A letter, by its position in the alphabet.
+    One(u8),
+    /// Two letters, by the id of their run.
+    Two(u16),
 }
 
 #[derive(Debug)]
 pub(super) struct Latin {
-    /// The id of each two-letter run; row 0 holds the one-letter runs.
+    /// The id of each two-letter run; row 0 holds the one-letter runs. Id 0 means no run.
     numbers: [[u16; 32]; 32],
     runs: Vec<Run>,
-    /// The id of the empty run.
-    empty: usize,
+    /// The pairs of each target run, with their joint costs.
+    pairs: Vec<Vec<(Meant, Cost)>>,
 }
 
+/// The costs of a source run at each target position, when written as the one letter and the two that end there.
+type Written = [Row; TARGET_RUN];
+
 /// The costs of one source letter at each target position.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Letter {
-    /// When written as the one or two letters that end there.
-    as_one: Row,
-    as_two: Row,
+    written: Written,
     /// The cost of the target letter there as an insertion next to it.
     added: Row,
-    /// [`SWAPPED`] where it equals the target letter there, or the one before.
-    here: Row,
-    before: Row,
 }
 
 /// The precomputed costs of a target word.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Profile {
     length: usize,
-    /// The ids of the one-letter and two-letter runs that end at each position.
-    runs: [[u16; PLACES]; 2],
+    /// The letter that ends at each position, and the one before it.
+    last_two: [Row; 2],
     /// By position in the alphabet.
-    letters: Box<[Letter]>,
+    letters: Vec<Letter>,
+    /// The two-letter source runs that pair with a run of the word. The first entry stands for all others.
+    twos: Vec<Written>,
+    /// The index in `twos` of each source run.
+    places: Vec<u16>,
 }
 
 impl Latin {
@@ -74,53 +76,69 @@ impl Latin {
     pub fn of(channel: &Channel) -> Option<Self> {
         let empty = channel.sources.empty().unwrap_or(0);
         let adds_two = channel.targets.iter().any(|(code, run)| code >> 12 != 0 && channel.pair(empty, *run).is_some());
-        if channel.source_max > 2 || channel.targets.len() >= WIDTH || adds_two {
+        if channel.source_max > 2 || adds_two {
             return None;
         }
-        let mut numbers = [[0; 32]; 32];
-        for (one, other) in (1..32).flat_map(|one| (1..32).map(move |other| (one, other))) {
-            channel.sources.walk(&[one as u8, other as u8], |taken, run| match taken {
-                1 => numbers[0][one] = run,
-                _ => numbers[one][other] = run,
+        let (mut numbers, mut meant) = ([[0; 32]; 32], vec![Meant::Nothing; channel.alone.len()]);
+        for (one, other) in (1..32u8).flat_map(|one| (1..32u8).map(move |other| (one, other))) {
+            channel.sources.walk(&[one, other], |taken, run| {
+                let (before, letter, own) =
+                    if taken == 1 { (0, one, Meant::One(one)) } else { (one, other, Meant::Two(run)) };
+                numbers[usize::from(before)][usize::from(letter)] = run;
+                meant[usize::from(run)] = own;
             });
         }
         let run = |(number, (alone, _)): (u16, &(u16, u16))| {
             let left_out = channel.targets.get(&0).and_then(|none| channel.pair(number, *none));
-            Run { written_as: [NEVER; WIDTH], left_out: left_out.map_or(NEVER, narrow), alone: (*alone).into() }
+            Run { left_out: left_out.map_or(NEVER, narrow), alone: (*alone).into() }
         };
-        let mut runs: Vec<Run> = (0..).zip(&channel.alone).map(run).collect();
+        let mut pairs = vec![Vec::new(); channel.targets.len() + 1];
         for ((source, target), cost) in &channel.pairs {
-            runs[usize::from(*source)].written_as[usize::from(*target)] = narrow((*cost).into());
+            pairs[usize::from(*target)].push((meant[usize::from(*source)], narrow((*cost).into())));
         }
-        Some(Self { numbers, runs, empty: empty.into() })
+        Some(Self { numbers, runs: (0..).zip(&channel.alone).map(run).collect(), pairs })
     }
 
     /// The profile of a word, from its letters and the runs that begin at each. `None` if it is longer than a row.
     pub fn profile(&self, word: &[u16], begun: &[[u16; TARGET_RUN]]) -> Option<Profile> {
         let length = Some(word.len()).filter(|length| *length < PLACES)?;
-        let runs = [1, 2].map(|back| from_fn(|at| begun.get(at.wrapping_sub(back)).map_or(0, |runs| runs[back - 1])));
-        let written: [[u16; PLACES]; 2] =
-            [1, 2].map(|back| from_fn(|at| word.get(at.wrapping_sub(back)).copied().unwrap_or(u16::MAX)));
-        let keys = written[0].map(|letter| 1u32 << (letter & 31));
-        let besides: Row = self.runs[self.empty].written_as(&runs[0]);
-        let letter = |letter: usize| {
-            let by_keys =
-                |else_| from_fn(|at| narrow(if BESIDE[letter] & keys[at] != 0 { ADJACENT_KEY } else { else_ }));
-            let is = |row: &[u16; PLACES]| from_fn(|at| if row[at] == letter as u16 { narrow(SWAPPED) } else { NEVER });
-            let run = self.run(0, letter);
-            Letter {
-                as_one: least(run.written_as(&runs[0]), by_keys(REPLACED)),
-                as_two: run.written_as(&runs[1]),
-                added: least(besides, by_keys(INSERTED)),
-                here: is(&written[0]),
-                before: is(&written[1]),
+        let mut added = [narrow(INSERTED); PLACES];
+        let unknown = Letter { written: [[narrow(REPLACED); PLACES], [NEVER; PLACES]], added };
+        let (mut letters, mut places) = (vec![unknown; BESIDE.len()], vec![0u16; self.runs.len()]);
+        let mut twos = Vec::with_capacity(64);
+        twos.push([[NEVER; PLACES]; TARGET_RUN]);
+        for (from, runs) in begun.iter().enumerate() {
+            for (more, run) in runs.iter().enumerate() {
+                for &(meant, cost) in &self.pairs[usize::from(*run)] {
+                    let row = match meant {
+                        Meant::Nothing => &mut added,
+                        Meant::One(letter) => &mut letters[usize::from(letter)].written[more],
+                        Meant::Two(id) => {
+                            let place = &mut places[usize::from(id)];
+                            if *place == 0 {
+                                *place = twos.len() as u16;
+                                twos.push([[NEVER; PLACES]; TARGET_RUN]);
+                            }
+                            &mut twos[usize::from(*place)][more]
+                        }
+                    };
+                    lower(&mut row[from + more + 1], cost);
+                }
             }
-        };
-        Some(Profile { length, runs, letters: (0..BESIDE.len()).map(letter).collect() })
-    }
-
-    fn run(&self, before: usize, letter: usize) -> &Run {
-        &self.runs[usize::from(self.numbers[before][letter])]
+        }
+        letters.iter_mut().for_each(|letter| letter.added = added);
+        for (written, at) in word.iter().zip(1..) {
+            let mut keys = BESIDE[usize::from(written & 31)];
+            while keys != 0 {
+                let letter = &mut letters[keys.trailing_zeros() as usize];
+                lower(&mut letter.written[0][at], narrow(ADJACENT_KEY));
+                lower(&mut letter.added[at], narrow(ADJACENT_KEY));
+                keys &= keys - 1;
+            }
+        }
+        let letter = |at: usize| word.get(at).map_or(NEVER, |letter| narrow((*letter).into()));
+        let last_two = [1, 2].map(|back| from_fn(|at| letter(at.wrapping_sub(back))));
+        Some(Profile { length, last_two, letters, twos, places })
     }
 
     /// The cost of writing `source` as `target`; `None` if the source is so long that the cost could saturate.
@@ -140,22 +158,30 @@ impl Latin {
         let (mut alone, mut before) = ([u32::MAX / 2, 0], 0);
         for place in 0..source.len() {
             let this = letter(place);
-            let (one, two, own) = (self.run(0, this), self.run(before, this), &target.letters[this]);
-            let (last, next) = (&target.letters[before], &target.letters[letter(place + 1)]);
-            let swapped = from_fn(|at| last.here[at].max(own.before[at]));
+            let [one, two] = [0, before].map(|before| usize::from(self.numbers[before][this]));
+            let [two_as_one, two_as_two] = &target.twos[usize::from(target.places[two])];
+            let (one, two) = (&self.runs[one], &self.runs[two]);
+            let (own, next) = (&target.letters[this], &target.letters[letter(place + 1)]);
+            let is = |row: &Row, letter: usize| -> [Cost; N] {
+                from_fn(|at| if row[at] == letter as Cost { narrow(SWAPPED) } else { NEVER })
+            };
+            let (here, ahead) = (is(&target.last_two[0], before), is(&target.last_two[1], this));
+            let swapped = from_fn(|at| here[at].max(ahead[at]));
             let as_none = least(sum(up, [one.left_out.min(narrow(DELETED)); N]), sum(two_up, [two.left_out; N]));
-            let as_one = least(
-                sum(moved::<N, 1>(up), part(&own.as_one)),
-                sum(moved::<N, 1>(two_up), two.written_as(&target.runs[0])),
-            );
-            let two_as_two = least(two.written_as(&target.runs[1]), swapped);
-            let as_two = least(sum(moved::<N, 2>(up), part(&own.as_two)), sum(moved::<N, 2>(two_up), two_as_two));
+            let as_one =
+                least(sum(moved::<N, 1>(up), part(&own.written[0])), sum(moved::<N, 1>(two_up), part(two_as_one)));
+            let two_as_two = least(part(two_as_two), swapped);
+            let as_two = least(sum(moved::<N, 2>(up), part(&own.written[1])), sum(moved::<N, 2>(two_up), two_as_two));
             let row = with_added(least(as_none, least(as_one, as_two)), least(part(&own.added), part(&next.added)));
             alone = [alone[1], (alone[1] + one.alone.min(REPLACED)).min(alone[0] + two.alone)];
             (two_up, up, before) = (up, row, this);
         }
         u32::from(up[target.length].unsigned_abs()).saturating_sub(alone[1])
     }
+}
+
+fn lower(cell: &mut Cost, cost: Cost) {
+    *cell = cost.min(*cell);
 }
 
 #[inline(always)]

@@ -1,0 +1,183 @@
+//! The sum of a name's letters, and how one typo changes it.
+//!
+//! The lower half of a [`Sum`] tells multisets of letters apart, and is the sum of a fingerprint. The upper half counts
+//! only the letters in each area of the keyboard. Most likely typos stay within an area, so the thousands of sums that
+//! a query tries have few upper halves, and a table that is ordered by them is read in few places.
+
+use crate::compare::copy::Slip;
+use crate::tables::channel::are_adjacent_keys;
+
+pub type Sum = u64;
+
+/// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
+const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
+/// What a typo can add, drop or exchange. The first stands for nothing.
+const SIGNS: &[u8; 32] = b"\0abcdefghijklmnopqrstuvwxyz01568";
+/// The areas of the keyboard, separated by spaces.
+const AREAS: &[u8] = b"qawz sxdc er tfgv yhb uji nm kl op 0123456789";
+/// The slots of [`TYPOS`], which has about 700 entries.
+const SLOTS: usize = 2_048;
+
+/// The term of each letter and digit.
+const TERMS: &[Sum; 128] = &{
+    let (mut terms, mut area, mut at) = ([0; 128], 256, 0);
+    while at < AREAS.len() {
+        match AREAS[at] {
+            b' ' => area += 1,
+            sign => terms[sign as usize] = (mixed(area) as Sum) << 32 | mixed(sign as u32) as Sum,
+        }
+        at += 1;
+    }
+    terms
+};
+
+/// For each of the [`SIGNS`] as written and as meant, the typo that explains it.
+const SLIPS: &[[Option<Slip>; 32]; 32] = &{
+    let (mut slips, mut at) = ([[None; 32]; 32], 0);
+    while at < 32 * 32 {
+        slips[at / 32][at % 32] = slip(SIGNS[at / 32], SIGNS[at % 32]);
+        at += 1;
+    }
+    slips
+};
+
+/// A hash table of all typos: their change of a sum's lower half, and the positions in [`SIGNS`] of what was written and
+/// what was meant. A free slot has the change 0.
+const TYPOS: &[(u32, u8, u8); SLOTS] = &{
+    let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
+    while at < 32 * 32 {
+        let (written, meant) = (at / 32, at % 32);
+        if SLIPS[written][meant].is_some() {
+            let change = change(written, meant) as u32;
+            let mut slot = change as usize % SLOTS;
+            while typos[slot].0 != 0 {
+                slot = (slot + 1) % SLOTS;
+            }
+            typos[slot] = (change, written as u8, meant as u8);
+        }
+        at += 1;
+    }
+    typos
+};
+
+const fn slip(written: u8, meant: u8) -> Option<Slip> {
+    match (written, meant) {
+        _ if written == meant => None,
+        (0, b'a'..=b'z') | (b'a'..=b'z', 0) => Some(Slip::Likely),
+        _ if are_adjacent_keys(written, meant) || is_misread(written, meant) => Some(Slip::Likely),
+        (b'a'..=b'z', b'a'..=b'z') => Some(Slip::Unlikely),
+        _ => None,
+    }
+}
+
+/// Whether one is a digit, and the other a letter that it is misread as.
+pub const fn is_misread(one: u8, other: u8) -> bool {
+    let (mut found, mut at) = (false, 0);
+    while at < MISREAD.len() {
+        let (digit, letter) = MISREAD[at];
+        found |= (one == digit && other == letter) || (one == letter && other == digit);
+        at += 1;
+    }
+    found
+}
+
+/// What undoing a typo adds to a sum, by positions in [`SIGNS`].
+const fn change(written: usize, meant: usize) -> Sum {
+    TERMS[SIGNS[meant] as usize].wrapping_sub(TERMS[SIGNS[written] as usize])
+}
+
+/// The finaliser of MurmurHash3.
+pub const fn mixed(number: u32) -> u32 {
+    let number = (number ^ number >> 16).wrapping_mul(0x85eb_ca6b);
+    let number = (number ^ number >> 13).wrapping_mul(0xc2b2_ae35);
+    number ^ number >> 16
+}
+
+/// The sum of letters of `a` to `z` and digits.
+pub fn sum(row: &[u8]) -> Sum {
+    row.iter().fold(0, |sum: Sum, letter| sum.wrapping_add(TERMS[usize::from(letter & 127)]))
+}
+
+/// The typos that a name may contain: a bit for each of the [`SIGNS`] that it has.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Typos(u32);
+
+impl Typos {
+    pub fn of(row: &[u8]) -> Self {
+        let place = |letter: &u8| match letter {
+            b'a'..=b'z' => usize::from(letter & 31),
+            _ => SIGNS.iter().position(|sign| sign == letter).unwrap_or(0),
+        };
+        Self(row.iter().fold(1, |signs, letter| signs | 1 << place(letter)))
+    }
+
+    /// Calls `each` with what undoing each typo up to `worst` adds to the sum.
+    pub fn changes(self, worst: Slip, mut each: impl FnMut(Sum)) {
+        for (written, slips) in SLIPS.iter().enumerate().filter(|(written, _)| self.0 >> written & 1 == 1) {
+            let wanted = slips.iter().enumerate().filter(|(_, slip)| slip.is_some_and(|slip| slip <= worst));
+            wanted.for_each(|(meant, _)| each(change(written, meant)));
+        }
+    }
+
+    /// The typo whose undoing adds this to the lower half of the sum.
+    pub fn with_change(self, change: u32) -> Option<Slip> {
+        let mut slot = change as usize % SLOTS;
+        while TYPOS[slot].0 != 0 && TYPOS[slot].0 != change {
+            slot = (slot + 1) % SLOTS;
+        }
+        // A free slot has nothing for nothing, which is no typo.
+        let (_, written, meant) = TYPOS[slot];
+        SLIPS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// The changes of a fingerprint's sum by one typo, listed one by one.
+    fn plainly(row: &[u8]) -> BTreeMap<u32, Slip> {
+        let (term, mut all) = (|letter: u8| mixed(letter.into()), BTreeMap::new());
+        for letter in b'a'..=b'z' {
+            all.insert(term(letter), Slip::Likely);
+            if row.contains(&letter) {
+                all.insert(term(letter).wrapping_neg(), Slip::Likely);
+                for meant in (b'a'..=b'z').filter(|meant| *meant != letter) {
+                    let slip = if are_adjacent_keys(letter, meant) { Slip::Likely } else { Slip::Unlikely };
+                    all.insert(term(meant).wrapping_sub(term(letter)), slip);
+                }
+            }
+        }
+        for (written, meant) in MISREAD.into_iter().flat_map(|(digit, letter)| [(digit, letter), (letter, digit)]) {
+            all.extend(row.contains(&written).then(|| (term(meant).wrapping_sub(term(written)), Slip::Likely)));
+        }
+        all
+    }
+
+    #[test]
+    fn no_two_typos_change_a_sum_alike() {
+        let changes: BTreeSet<u32> = TYPOS.iter().map(|typo| typo.0).filter(|change| *change != 0).collect();
+        assert_eq!(changes.len(), 26 * 25 + 2 * 26 + 2 * MISREAD.len());
+    }
+
+    proptest! {
+        #[test]
+        fn the_tables_hold_the_typos_of_a_name_and_no_others(name in "[a-z0-9]{1,20}") {
+            let (typos, expected) = (Typos::of(name.as_bytes()), plainly(name.as_bytes()));
+            prop_assert_eq!(sum(name.as_bytes()) as u32, name.bytes().map(|it| mixed(it.into())).fold(0, u32::wrapping_add));
+            for worst in [Slip::None, Slip::Likely, Slip::Two, Slip::Unlikely] {
+                let mut changes = BTreeSet::<u32>::new();
+                typos.changes(worst, |change| changes.extend([change as u32]));
+                let wanted = expected.iter().filter(|(_, slip)| **slip <= worst).map(|(change, _)| *change);
+                prop_assert_eq!(changes, wanted.collect::<BTreeSet<u32>>());
+            }
+            for change in TYPOS.iter().map(|typo| typo.0).chain(1..50) {
+                prop_assert_eq!(typos.with_change(change), expected.get(&change).copied());
+            }
+        }
+    }
+}

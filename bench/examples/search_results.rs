@@ -205,7 +205,11 @@ fn main() -> Outcome<()> {
         }
         match arguments.get(2) {
             Some(_) => writeln!(out, "{at} {name:?}\n{text}")?,
-            None => writeln!(out, "{at} {:016x} {name:?}", BuildHasherDefault::<DefaultHasher>::new().hash_one(&text))?,
+            None => writeln!(
+                out,
+                "{at} {:016x} {name:?}",
+                BuildHasherDefault::<DefaultHasher>::new().hash_one(text.as_str())
+            )?,
         }
     }
     stages.report(queries, "query");

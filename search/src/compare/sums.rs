@@ -41,8 +41,8 @@ const SLIPS: &[[Option<Slip>; 32]; 32] = &{
     slips
 };
 
-/// A hash table of all typos: their change of a sum's lower half, and the positions in [`SIGNS`] of what was written and
-/// what was meant. A free slot has the change 0.
+/// A hash table of all typos: their change of a sum's lower half, and the positions in [`SIGNS`] of what was written
+/// and what was meant. A free slot has the change 0.
 const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
     while at < 32 * 32 {

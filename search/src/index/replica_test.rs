@@ -289,6 +289,42 @@ fn a_long_list_is_the_predicate() {
     }
 }
 
+/// Lists that are long enough to be read only near the query's birth date.
+#[test]
+fn no_candidate_is_skipped_for_its_birth_date() {
+    let (index, tables) = memory();
+    let record = |n: usize| {
+        let (year, (month, day)) = (1968 + n / 6 % 23, [(3, 14), (7, 5), (11, 20), (3, 15), (4, 3)][n % 5]);
+        let date = match n % 13 {
+            0 => None,
+            1 => Some(format!("circa {year}")),
+            2 => Some(year.to_string()),
+            3 => Some(format!("{}-{month:02}-{day:02}", year - 60)),
+            _ => Some(format!("{year}-{month:02}-{day:02}")),
+        };
+        let name = format!("{} {}", ["Dawit", "Davit", "Tesfaye"][n % 3], ["Zondrabelo", "Smith"][n % 2]);
+        Arc::new(PreparedRecord::new(&born(lookout(&[&name], None), date.as_deref()), &tables))
+    };
+    let records: Vec<(RecordId, Arc<PreparedRecord>)> =
+        (0..690).map(|n| (RecordId((n as u128).to_be_bytes()), record(n))).collect();
+    let puts = records.iter().map(|(id, record)| IndexChange::Put(*id, record.clone(), level_one()));
+    index.write(&puts.collect::<Vec<_>>(), 1).expect("writes");
+    for name in ["Dawit Zondrabelo", "Tesfaye Okonjo"] {
+        // The second is the first in the Ethiopian calendar.
+        for date in ["1985-03-14", "1977-07-05", "1980", "2009-11-20"] {
+            let plain = prepared((Some(name.into()), None, Some(date), true, 70), &tables);
+            for query in [plain.clone().with_namesakes().graded(), plain] {
+                let most = |(id, record): &(RecordId, Arc<PreparedRecord>)| {
+                    Some(Candidate { id: *id, most: candidate::most(&query, record, &tables)? })
+                };
+                let expected = candidate::in_order(records.iter().filter_map(most).collect());
+                assert!(!expected.is_empty() || name == "Tesfaye Okonjo", "{name} {date}");
+                assert_eq!(index.candidates(&query, Sought::All).expect("answers"), expected, "{name} {date}");
+            }
+        }
+    }
+}
+
 #[test]
 fn a_record_is_found_until_it_changes() {
     let (index, tables) = memory();

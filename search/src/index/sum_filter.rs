@@ -1,5 +1,5 @@
-//! A Bloom filter of the sums of all listed names (`compare::sums`). A query tries thousands of sums, nearly all absent.
-//! It tries them here once, and looks up only the few that pass in each segment.
+//! A Bloom filter of the sums of all listed names (`compare::sums`). A query tries thousands of sums, nearly all
+//! absent. It tries them here once, and looks up only the few that pass in each segment.
 //!
 //! The upper half of a sum selects a cache line, so the sums of one query share a few hundred lines.
 

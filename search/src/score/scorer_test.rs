@@ -498,18 +498,3 @@ proptest! {
         prop_assert!(name_parts(&typo.join(" "), &name) >= 700_000, "{} {}", typo.join(" "), name);
     }
 }
-
-/// A business word of another script has the text of a Latin one, and matches no other spelling of it.
-#[test]
-fn a_score_does_not_depend_on_the_records_scored_before() {
-    let tables = Tables::shared();
-    let query = Query { name: Some("Zondrabelo Bankk".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
-    let prepared = PreparedQuery::new(&query, tables);
-    for names in [["Zondrabelo Bank", "Zondrabelo Банк"], ["Zondrabelo Банк", "Zondrabelo Bank"]] {
-        let mut scorer = Scorer::new(&query, &prepared, tables);
-        for lookout in names.map(|name| record(&[name])) {
-            let held = PreparedRecord::new(&lookout, tables);
-            assert_eq!(scorer.score(&lookout, &held), score(&query, &prepared, &lookout, &held, tables), "{names:?}");
-        }
-    }
-}

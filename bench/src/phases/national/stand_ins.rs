@@ -5,10 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use model::base::ids::NodeId;
-use model::cluster::backup::Epoch;
-use prometheus::Registry;
-use raft::metrics::PeerMetrics;
+use model::base::ids::{Epoch, NodeId};
+use raft::metrics::{PeerMetrics, Registry};
 use raft::network::{Ground, Router};
 use raft::{Followed, MirrorClient};
 use tokio::task::JoinSet;

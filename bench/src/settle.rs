@@ -66,6 +66,8 @@ pub async fn rest_after_writes(cluster: &Cluster) -> Result<(), BenchError> {
 }
 
 /// Waits until every node's indexes hold so many records, and returns the seconds that it took.
+///
+/// Only for use right after an import: a restarted node does not report the count until it indexes a record.
 pub async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> {
     let (begun, mut grown, mut seen) = (Instant::now(), Instant::now(), 0);
     while grown.elapsed() < STALL_MAX {

@@ -23,7 +23,7 @@ use crate::output::{measuring, note};
 use crate::phases::lane::shuffled_calls;
 use crate::phases::users::Roster;
 use crate::phases::users::sessions::Cards;
-use crate::settle::{until_indexed, until_pointed};
+use crate::settle::{settle, until_pointed};
 use crate::work::Supply;
 use loading::{Footprint, Loaded};
 pub use results::to_text;
@@ -123,7 +123,7 @@ pub async fn measure(
     };
     // An interrupted run leaves its ports behind.
     stand_ins::drain(&cluster).await?;
-    until_indexed(&cluster, lookouts).await?;
+    settle(&cluster).await?;
     until_pointed(&cluster).await?;
     let mut windows = Windows { cluster: &cluster, args, ports: StandIns::default() };
     let one_port = windows.idle("one-port").await?;

@@ -20,7 +20,7 @@ use crate::load;
 use crate::output::{measuring, note};
 use crate::phases::import::{self, Summary};
 use crate::phases::memory;
-use crate::settle::{rest, rest_after_writes, until_indexed};
+use crate::settle::{rest, rest_after_writes, settle, until_indexed};
 use crate::work::{Kind, Supply};
 
 /// Queries right after an import.
@@ -91,7 +91,7 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, size: 
 /// A cluster that has the list in its indexes: a prepared one, or a new one that is then kept.
 pub(super) async fn with_list(build: &mut Build<'_>, recipe: &Recipe, list: &List) -> Result<Cluster, BenchError> {
     if let Some((cluster, ())) = build.store.resume::<()>(recipe).await? {
-        until_indexed(&cluster, list.size).await?;
+        settle(&cluster).await?;
         return Ok(cluster);
     }
     let cluster = imported(build, recipe, list).await?;

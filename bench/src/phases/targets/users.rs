@@ -14,7 +14,7 @@ use crate::phases::overload::by_code;
 use crate::phases::users::sessions::Cards;
 use crate::phases::users::shift::{self, Calls, DISPOSITION, INSPECTION, Shift};
 use crate::phases::users::{Roster, accounts};
-use crate::settle::{rest, until_indexed};
+use crate::settle::{rest, settle};
 use crate::work::Supply;
 
 pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply: &Supply) -> Result<(), BenchError> {
@@ -36,7 +36,7 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
             (cluster, readable)
         }
     };
-    until_indexed(&cluster, args.people).await?;
+    settle(&cluster).await?;
     let (work, day) = (format!("users-{active}"), Shift::new(args.small_border(), readable, supply));
     let users = Cards::new(&cluster, roster)?.sign_in_active(shift::purpose).await?;
     rest(&cluster).await?;

@@ -1,11 +1,14 @@
 //! Saves which entry of a records group changed which lookout, before the group is removed. A port that was offline
 //! meanwhile has answers that are screened again against those changes (decision 121).
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::scale::{done, unfit};
 use crate::base::ids::{GroupId, RecordId};
-use crate::storage::tables::{REMOVED_AT, REMOVED_CHANGES};
+use crate::base::limits::RECORDS_GROUPS_MAX;
+use crate::storage::tables::{REMOVED_CHANGES, REMOVED_TO};
 use crate::storage::view::{Effects, Read};
 
 /// Changes in one command.
@@ -18,16 +21,22 @@ pub type LookoutChange = (u64, RecordId, u64);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CarryChanges {
     pub from: GroupId,
-    /// An index of the directory's log at which the group had no slot left, and was not yet removed.
-    pub emptied_at: u64,
+    /// The groups that have the slots now that it has none, each with the last entry by which it adopted one, or 0.
+    pub adopted: BTreeMap<GroupId, u64>,
     pub changes: Vec<LookoutChange>,
 }
 
-pub(super) fn decide(CarryChanges { from, emptied_at, changes }: &CarryChanges) -> Read<Effects> {
+pub(super) fn decide(CarryChanges { from, adopted, changes }: &CarryChanges) -> Read<Effects> {
     if changes.len() > CARRIED_CHANGES_MAX {
         return unfit(format!("changes: {} entries, at most {CARRIED_CHANGES_MAX} are allowed", changes.len()));
     }
-    let mut writes = vec![REMOVED_AT.put(from, emptied_at)?];
+    if adopted.len() > usize::from(RECORDS_GROUPS_MAX) {
+        return unfit(format!("adopted: {} groups, at most {RECORDS_GROUPS_MAX} are allowed", adopted.len()));
+    }
+    let mut writes = Vec::with_capacity(adopted.len() + changes.len());
+    for (holder, index) in adopted {
+        writes.push(REMOVED_TO.put(&(*from, *holder), index)?);
+    }
     for (index, id, version) in changes {
         writes.push(REMOVED_CHANGES.put(&(*from, *index, *id), version)?);
     }

@@ -210,8 +210,8 @@ declare! {
     [0xea] STATION_QUOTAS: (PortId, UserId) => Shown, Group, Plain, UntilRestore;
     /// In `records-0`, the `LOOKOUT_CHANGES` of removed groups.
     [0xec] REMOVED_CHANGES: (GroupId, u64, RecordId) => u64, Group, Plain, Always;
-    /// For each of those groups, an index of the directory's log shortly before its removal.
-    [0xed] REMOVED_AT: GroupId => u64, Group, Plain, Always;
+    /// By such a group and one that had slots at its removal, the last entry by which that one had adopted any.
+    [0xed] REMOVED_TO: (GroupId, GroupId) => u64, Group, Plain, Always;
 
     // The recovery of groups. From feature level 13.
     [0x3b] RECOVERIES: GroupId => Recovery, Group, Plain, UntilRestore;

@@ -66,7 +66,7 @@ pub(super) enum Versions {
 /// An answer that is being rescreened.
 pub(super) struct Case {
     pub index: u64,
-    pub header: EventHeader,
+    header: EventHeader,
     pub payload: EventPayload,
     /// Whether it lacked a group.
     partial: bool,
@@ -257,8 +257,8 @@ impl IslandService {
             self.judge_in((&routing, share), &mut cases, &questions, versions).await?;
         }
         if versions == Versions::SinceTheCopy {
-            for (group, emptied_at) in &removed {
-                self.judge_removed(&routing, (*group, *emptied_at), &mut cases, &questions).await?;
+            for group in removed.keys() {
+                self.judge_removed(&routing, (&removed, *group), &mut cases, &questions).await?;
             }
         }
         let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_documents(case)));

@@ -1,12 +1,11 @@
 //! Rescreens island answers against the changes of groups that were removed while the port was away (decision 121).
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::level::Level;
 use model::screening::screen::Hit;
-use node_core::cluster::scale::removed_changes::{HEIR, RemovedChanges, RemovedWithChanges};
+use node_core::cluster::scale::removed_changes::{Adoptions, HEIR, RemovedChanges, RemovedWithChanges};
 use node_core::runtime::error::ApiError;
 use node_core::screening::question::ScreeningQuery;
 use node_core::screening::replica::Lasted;
@@ -16,20 +15,31 @@ use tokio::time::Instant;
 use crate::offline::IslandService;
 use crate::offline::judge::{Case, Missed, SEARCH_MAX};
 
-/// The entry of a removed group after which its changes are news to an answer. None if the answer was given later.
-fn copied(case: &Case, (group, emptied_at): (GroupId, u64)) -> Option<u64> {
-    // The group may have come and gone during one outage.
-    let directory = case.header.circumstances.as_ref().map_or(0, |it| it.directory_index);
-    case.position(group).or((directory < emptied_at).then_some(0)).filter(|_| case.questions.is_some())
+/// Whether copies at these positions had every slot of a removed group from a later owner. `depth` ends a cycle.
+fn has_passed(position: &dyn Fn(GroupId) -> Option<u64>, all: &Adoptions, removed: GroupId, depth: usize) -> bool {
+    let has_adopted = |(holder, since): (&GroupId, &u64)| match position(*holder) {
+        Some(copied) => copied >= *since,
+        // That group may have been removed in turn.
+        None => *since == 0 || (depth > 0 && has_passed(position, all, *holder, depth - 1)),
+    };
+    all.get(&removed).is_some_and(|holders| holders.iter().all(has_adopted))
+}
+
+/// The entry of a removed group after which its changes are news to an answer. None if it had them all.
+fn copied(case: &Case, all: &Adoptions, removed: GroupId) -> Option<u64> {
+    case.questions.as_ref()?;
+    // The group may have come and gone during one outage, and the answer then does not name it.
+    let is_unknown = || !has_passed(&|group| case.position(group), all, removed, all.len());
+    case.position(removed).or_else(|| is_unknown().then_some(0))
 }
 
 impl IslandService {
-    /// The removed groups whose changes were saved, each with an index of the directory at which it was empty.
-    pub(super) async fn removed_with_changes(&self) -> Result<BTreeMap<GroupId, u64>, ApiError> {
+    /// The removed groups whose changes were saved.
+    pub(super) async fn removed_with_changes(&self) -> Result<Adoptions, ApiError> {
         let (directory, heir) = (self.groups.get(GroupId::Directory)?, self.groups.get(HEIR)?);
         let removed = directory.read(|state| state.removed_groups())?;
         if removed.is_empty() || heir.machine().level() < Level::NATIONAL {
-            return Ok(BTreeMap::new());
+            return Ok(Adoptions::new());
         }
         let mut saved = heir.query(&RemovedWithChanges {}).await?;
         saved.retain(|group, _| removed.contains(group));
@@ -40,13 +50,13 @@ impl IslandService {
     pub(super) async fn judge_removed(
         &self,
         routing: &Arc<Routing>,
-        removed: (GroupId, u64),
+        (all, removed): (&Adoptions, GroupId),
         cases: &mut [Case],
         questions: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<(), ApiError> {
-        let oldest = cases.iter().filter_map(|case| copied(case, removed)).min();
-        let Some(index) = oldest else { return Ok(()) };
-        let (heir, mut next) = (self.groups.get(HEIR)?, RemovedChanges { from: removed.0, index, id: None });
+        let copies = Vec::from_iter(cases.iter().map(|case| copied(case, all, removed)));
+        let Some(&index) = copies.iter().flatten().min() else { return Ok(()) };
+        let (heir, mut next) = (self.groups.get(HEIR)?, RemovedChanges { from: removed, index, id: None });
         loop {
             let changes = heir.query(&next).await?;
             let Some(&(index, id, _)) = changes.last() else { return Ok(()) };
@@ -55,8 +65,8 @@ impl IslandService {
             let until = Instant::now() + SEARCH_MAX;
             let met = self.work.run(move || replica.met_among(&own, &questions, &changes, until)).await;
             let met = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
-            for case in cases.iter_mut() {
-                let Some(copied) = copied(case, removed) else { continue };
+            for (case, copied) in cases.iter_mut().zip(&copies) {
+                let Some(copied) = *copied else { continue };
                 let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
                 for (question, met) in (0..).zip(of_case) {
                     for Lasted { hit, .. } in met.iter().filter(|it| it.from > copied) {
@@ -83,4 +93,25 @@ impl IslandService {
 fn has_adopted(routing: &Routing, case: &Case, id: RecordId) -> Result<bool, ApiError> {
     let holder = routing.holder(id.slot())?.id();
     Ok(case.position(holder).is_some_and(|copied| copied >= routing.holdings().held(holder, id.slot()).since))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_answer_has_passed_a_removed_group_only_with_every_later_owner_of_its_slots() {
+        let [first, gone, next, last] = [0, 1, 2, 3].map(GroupId::Records);
+        let all = Adoptions::from([(gone, [(first, 0), (next, 40)].into()), (next, [(first, 0), (last, 70)].into())]);
+        for (positions, expected) in [
+            (vec![(first, 99)], false),
+            (vec![(first, 99), (next, 39)], false),
+            (vec![(first, 99), (next, 40)], true),
+            (vec![(first, 99), (last, 69)], false),
+            (vec![(first, 99), (last, 70)], true),
+        ] {
+            let position = |group| positions.iter().find(|(of, _)| *of == group).map(|(_, index)| *index);
+            assert_eq!(has_passed(&position, &all, gone, all.len()), expected, "{positions:?}");
+        }
+    }
 }

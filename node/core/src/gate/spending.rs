@@ -268,7 +268,15 @@ impl Spending {
     ) -> Result<(), ApiError> {
         self.load(admitted).await?;
         let (now, left) = (admitted.at, admitted.left()?);
-        let stands = self.stands(charged, now)?;
+        let stands = match self.stands(charged, now) {
+            // A port mirrors no vetting quota, and an island shows only what any lane sees without a charge.
+            Err(ApiError::Group(GroupError::Unavailable { .. }))
+                if admitted.on_island && charged.way == Way::Vetting =>
+            {
+                return Ok(());
+            }
+            stands => stands?,
+        };
         let news = stands.news(marks.iter().copied(), now);
         let QuotaUsage { allowance, own, agency, ahead, .. } = stands;
         if news.marks.is_empty() {

@@ -109,9 +109,7 @@ pub async fn remove_group(
         refuse_islands(groups, id).await?;
     } else if routing.share(id).is_some() {
         refuse_silent_cores(groups, id).await?;
-        // After the slots have left, so that a port whose directory is this new has heard of the group.
-        let emptied_at = directory.linearize(DEADLINE).await?;
-        if !removed_changes::carry(group, heir, emptied_at, end).await? {
+        if !removed_changes::carry(group, heir, &routing, end).await? {
             return refuse(id, "a part of its lookout changes is saved so far; run this again");
         }
     }

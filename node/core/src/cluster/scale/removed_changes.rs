@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 use model::base::ids::{GroupId, RecordId};
 use model::command::carry_changes::{CARRIED_CHANGES_MAX, CarryChanges, LookoutChange};
 use model::command::later::Later;
-use model::storage::tables::{LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES, REMOVED_AT, REMOVED_CHANGES};
+use model::storage::tables::{LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES, REMOVED_CHANGES, REMOVED_TO};
 use raft::group::Group;
 use raft::machine::State;
+use raft::routing::Routing;
 use raft::storage;
 use tokio::time::Instant;
 
@@ -22,15 +23,16 @@ pub const HEIR: GroupId = GroupId::Records(0);
 const LISTS_MAX: usize = 16;
 const LAST_ID: RecordId = RecordId([u8::MAX; 16]);
 
+/// For each group whose changes were saved, the groups that had slots then, with the entry of their last adoption.
+pub type Adoptions = BTreeMap<GroupId, BTreeMap<GroupId, u64>>;
+
 queries! {
     /// All changes of a group's next entries, in order.
     heavy RemovalChanges { after: u64 } -> Vec<LookoutChange> = |state, _| changes_after(state, *after);
     /// The last entry of which a change was saved.
     light RemovalSaved { from: GroupId } -> Option<u64>
         = |state, _| Ok(REMOVED_CHANGES.under(state.0, &(*from,)).reversed().keys(1, |key| key.1)?.pop());
-    /// The groups whose changes were saved, each with an index of the directory at which it was empty.
-    light RemovedWithChanges {} -> BTreeMap<GroupId, u64>
-        = |state, _| Ok(REMOVED_AT.scan(state.0).rows(usize::MAX, |group, at| (group, at))?.into_iter().collect());
+    light RemovedWithChanges {} -> Adoptions = |state, _| adoptions(state);
     /// The next saved changes after an entry, or after one lookout of it.
     heavy RemovedChanges { from: GroupId, index: u64, id: Option<RecordId> } -> Vec<LookoutChange> = |state, _| {
         let rows = REMOVED_CHANGES.under(state.0, &(*from,)).after(Some((*from, *index, id.unwrap_or(LAST_ID))));
@@ -53,11 +55,26 @@ fn changes_after(state: State<'_>, after: u64) -> storage::Result<Vec<LookoutCha
     Ok(changes)
 }
 
-/// Returns false if the time ran out. Another call continues.
-pub(super) async fn carry(group: &Group, heir: &Group, emptied_at: u64, end: Instant) -> Result<bool, ApiError> {
-    let from = group.id();
-    let save =
-        |changes| propose(heir, Later::CarryChanges(Box::new(CarryChanges { from, emptied_at, changes })).into());
+fn adoptions(state: State<'_>) -> storage::Result<Adoptions> {
+    let mut all = Adoptions::new();
+    REMOVED_TO.scan(state.0).each(|(removed, holder), index| {
+        all.entry(removed).or_default().insert(holder, index);
+        true
+    })?;
+    Ok(all)
+}
+
+/// `routing` is from after the group's last slot has left. Returns false if the time ran out; another call continues.
+pub(super) async fn carry(group: &Group, heir: &Group, routing: &Routing, end: Instant) -> Result<bool, ApiError> {
+    let (from, mut adopted) = (group.id(), BTreeMap::new());
+    for share in routing.shares() {
+        let last = share.slots().iter().map(|slot| routing.holdings().held(share.id(), slot).since).max();
+        adopted.extend(last.map(|last| (share.id(), last)));
+    }
+    let save = |changes| {
+        let command = CarryChanges { from, adopted: adopted.clone(), changes };
+        propose(heir, Later::CarryChanges(Box::new(command)).into())
+    };
     heir.linearize(DEADLINE).await?;
     // An earlier call may have stopped within that entry.
     let mut after = heir.query(&RemovalSaved { from }).await?.unwrap_or(0).saturating_sub(1);

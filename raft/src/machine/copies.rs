@@ -20,7 +20,7 @@ use crate::mirror::{Journal, Mirror};
 use crate::storage::{CachedStore, Engine, Op, Part, Result, StorageError, Store, keys};
 use crate::types::Position;
 
-/// The longest search feed that is carried over to another copy.
+/// The most changes in a search feed that is carried over to another copy.
 const CARRIED_FEED_MAX: usize = 50_000;
 
 /// The content of the mirror's file while the search index still has the rows of a discarded mirror.
@@ -77,11 +77,14 @@ fn carry_feed(old: &dyn Store, new: &dyn Store) -> Result<()> {
         return Ok(());
     }
     let mut batch = vec![Op::Put(keys::FEED_TRIMMED.to_vec(), from.to_be_bytes().to_vec())];
+    let mut changes = 0;
     old.scan(&keys::feed(from + 1, 0), &keys::feed(to + 1, 0), &mut |key, value| {
         batch.push(Op::Put(key.to_vec(), value.to_vec()));
-        batch.len() <= CARRIED_FEED_MAX
+        // A damaged row is reported when the feed is read.
+        changes += model::storage::feed::changes_in(key, value).map_or(1, |row| row.len());
+        changes < CARRIED_FEED_MAX
     })?;
-    if batch.len() <= CARRIED_FEED_MAX { new.write(batch) } else { Ok(()) }
+    if changes < CARRIED_FEED_MAX { new.write(batch) } else { Ok(()) }
 }
 
 /// Reads the rows that a switch between copies needs.

@@ -87,7 +87,8 @@ def on_machines():
     follow(lines(BY_HAND, "Prepare", "Three machines", "Bootstrap", "Finish"))
     # These appear with the first write or denial since a node's start, and the guide has neither after its restarts.
     unused = ("portcullis_index_records{", "portcullis_group_outbox_delivered_total", "portcullis_denied_total")
-    answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused))
+    # The guide installs no gateway; the check `live` covers its series.
+    answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused + ("gateway",)))
     return f"the guide's lines end with a cluster under TLS, three verified backups, and {answered} queries of panels that answer"
 
 

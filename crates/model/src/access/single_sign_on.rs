@@ -24,7 +24,7 @@ const RANDOM_CHARS_MIN: usize = 32;
 /// Values by the name of their claim.
 pub type ClaimValues = BTreeMap<String, Vec<String>>;
 
-/// When users must authenticate anew at a provider.
+/// When users must authenticate again at a provider.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Freshness {

@@ -399,10 +399,10 @@ fn key_rotation_and_account_purges_cover_proposals() {
     let mut office = standard();
     let id = proposed(&mut office, "ann", officers(&["kim"]));
     let row = office.world.state().bodies(PROPOSED_USERS.tag, 9).expect("reads").0.remove(0);
-    let anew = Resealed { body: row.body, from: (row.sealed.key, row.sealed.nonce), sealed: sealed("anew") };
-    office.world.apply(&system(Command::Reseal(Reseal { bodies: vec![anew] })));
+    let resealed = Resealed { body: row.body, from: (row.sealed.key, row.sealed.nonce), sealed: sealed("resealed") };
+    office.world.apply(&system(Command::Reseal(Reseal { bodies: vec![resealed] })));
     assert_eq!(change(approve(&mut office, "desk", id)), Approved);
-    assert_eq!(office.world.account("kim").personal, sealed("anew"));
+    assert_eq!(office.world.account("kim").personal, sealed("resealed"));
     assert!(PROPOSED_USERS.tag < PROFILES.tag, "a rotation must scan where a ciphertext comes from first");
 
     let other = proposed(&mut office, "ann", officers(&["max"]));

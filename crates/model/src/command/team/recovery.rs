@@ -57,7 +57,7 @@ pub fn may_close(state: &State<'_>, user: &UserId) -> Step<()> {
     Ok(())
 }
 
-/// The key that a caller's signature is checked against: the registered one. An administrator who asks to replace their
+/// Returns the caller's registered key, which verifies their signature. An administrator who asks to replace their
 /// own key may sign with the new one, since another person must sign for the same key.
 pub fn verifying_key(
     state: &State<'_>,

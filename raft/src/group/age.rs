@@ -21,6 +21,10 @@ const HEARD_MAX: usize = 256;
 const DISTANCE_MAX: Duration =
     Duration::from_millis(model::base::limits::DECISION_VALID_MS - model::cluster::island::ALONE_MS);
 
+/// From this age on, a copy also counts the time that a suspended machine missed. A younger one does not, because every step of the
+/// wall clock would then stop the lanes until the next heartbeat.
+const SUSPENSION_COUNTS_FROM: Duration = Duration::from_secs(5);
+
 /// A group that may be gone.
 pub(crate) struct WeakGroup(Weak<Inner>);
 
@@ -116,6 +120,7 @@ impl Group {
     /// A leader's message was taken. After the moment that it gives back a quorum confirmed the leader: a message that waited on
     /// its way, a leader that was deposed without noticing, or one whose clock stood still, makes no copy look fresh.
     pub(crate) fn heard(&self, freshness: &peer::Freshness) {
+        self.compare_clocks();
         let now = Instant::now();
         let mut at = freshness.echo.as_ref().and_then(|echo| self.0.router.stamps().read(echo, now));
         if planted(KnownBug::WaitingMessageLooksFresh) {
@@ -161,7 +166,22 @@ impl Group {
     /// here; leading, since a quorum's word. None: never since the start. A replica that was removed from its group learns
     /// of it by this alone.
     pub fn staleness(&self) -> Option<Duration> {
-        Some(self.fresh_at()?.0.elapsed())
+        Some(self.age(self.fresh_at()?.0))
+    }
+
+    fn age(&self, fresh_at: Instant) -> Duration {
+        let now = Instant::now();
+        let age = now.saturating_duration_since(fresh_at);
+        if age <= SUSPENSION_COUNTS_FROM {
+            return age;
+        }
+        let mut missed = self.0.missed.lock().unwrap_or_else(PoisonError::into_inner);
+        age + missed.since(fresh_at, (now, self.0.router.clock().now()))
+    }
+
+    fn compare_clocks(&self) {
+        let mut missed = self.0.missed.lock().unwrap_or_else(PoisonError::into_inner);
+        missed.note(Instant::now(), self.0.router.clock().now());
     }
 
     /// When the copy last had all that was committed, and the round trip to its source.
@@ -174,6 +194,7 @@ impl Group {
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((confirmed, mut committed)) = led {
+            self.compare_clocks();
             // A quorum of the others may have committed what its own disk does not have yet, and what so is not applied here.
             if planted(KnownBug::LeaderAlwaysFresh) {
                 committed = 0;
@@ -191,7 +212,7 @@ impl Group {
 
     /// [`Self::staleness`] of the watch set alone. It stays low while the group is down, if the directory is in reach.
     pub fn watch_staleness(&self) -> Option<Duration> {
-        self.watch_fresh_at().map(|(at, _)| at.elapsed()).min()
+        self.watch_fresh_at().map(|(at, _)| self.age(at)).min()
     }
 
     /// The same for [`Self::silence`].
@@ -207,6 +228,7 @@ impl Group {
 
     /// A pull that was sent at a moment has confirmed that nothing was committed beyond an index.
     pub(crate) fn pulled(&self, sent: Instant, index: u64, round_trip: Duration) {
+        self.compare_clocks();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.round_trip = round_trip;
         heard.heard(sent, index, self.applied_now());
@@ -226,6 +248,7 @@ impl Group {
 
     /// The directory had this watch mark at a moment.
     pub(crate) fn vouched(&self, at: Instant, mark: u64, round_trip: Duration) {
+        self.compare_clocks();
         let applied = self.applied_for_mark();
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
         vouched.round_trip = round_trip;

@@ -7,6 +7,7 @@ mod barrier;
 mod event_batch;
 mod lease;
 mod members;
+mod missed;
 mod proposer;
 mod purge;
 mod recovered;
@@ -88,6 +89,7 @@ struct Inner {
     heard: std::sync::Mutex<age::Heard>,
     /// The same from the directory's watch marks.
     vouched: std::sync::Mutex<age::Heard>,
+    missed: std::sync::Mutex<missed::Missed>,
     catching_up: std::sync::Mutex<purge::CatchingUp>,
     /// The last entry that this node's backup has, and when it said so.
     backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
@@ -107,6 +109,7 @@ impl Group {
             upstream: Upstream::default(),
             marking: Marking::default(),
             vouched: std::sync::Mutex::default(),
+            missed: std::sync::Mutex::default(),
             machine,
             router,
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),

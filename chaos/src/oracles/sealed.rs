@@ -3,6 +3,9 @@
 //! one alone. It stands under the key of its month, with which it is to be forgotten. And no key of data stands under
 //! a root key that the directory calls needed no more: whoever reads that may destroy it.
 
+use std::collections::BTreeSet;
+
+use model::audit::event::EventKind;
 use model::audit::leaf::{Leaf, StoredLeaf};
 use model::base::time::UnixMillis;
 use model::keys::data_key::Bucket;
@@ -13,6 +16,9 @@ use super::available::SKEW_MS;
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
+use crate::topics::proposals;
+
+const SIGNATURE: Option<EventKind> = Some(EventKind::Administration);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
@@ -40,7 +46,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for key in case.seen.data_keys.values().filter(|key| key.wrapped.key < oldest) {
         found.push((now, format!("key {} of data is lost with root key {}", key.id, key.wrapped.key)));
     }
-    let mut before = None;
+    let (mut before, signatures) = (None, signatures(case));
     for ((group, index), stored) in &case.seen.leaves {
         // What does not open at all is NoUnauditedAnswer's.
         let (Ok(leaf), Some(payload)) = (stored.open(*index), &stored.payload) else { continue };
@@ -50,13 +56,26 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
         // An event whose month had no key yet is under the root key, which is of no bucket.
         let (under, expected) = (case.keyring.bucket(payload.key), bucket_of(case, stored, &leaf));
-        if let Some((under, expected)) = under.zip(expected).filter(|(under, expected)| under != expected) {
+        // The steps of a proposal were encrypted with their signature, whose own event is judged here too.
+        let is_step = |under| leaf.header.kind() != SIGNATURE && signatures.contains(&(leaf.header.id, under));
+        let is_wrong = |(under, expected): &(Bucket, Bucket)| under != expected && !is_step(*under);
+        if let Some((under, expected)) = under.zip(expected).filter(is_wrong) {
             let (header, at_ms) = (&leaf.header, leaf.header.at_ms as i64 - EPOCH_MS as i64);
             let event = format!("event {index} ({:?} of node {} at {at_ms} ms)", header.kind(), header.node);
             found.push((now, format!("{group}: {event} is sealed with {under}, and belongs to {expected}")));
         }
     }
     found
+}
+
+/// The ids of the events that can hold a signature of a proposal, each with the bucket of its payload.
+fn signatures(case: &Case<'_>) -> BTreeSet<([u8; 16], Bucket)> {
+    let leaves = case.seen.leaves.iter().filter(|_| proposals::is_in(&case.run.world));
+    let signature = |((_, index), stored): (&(_, u64), &StoredLeaf)| {
+        let header = stored.open(*index).ok().map(|leaf| leaf.header).filter(|header| header.kind() == SIGNATURE)?;
+        Some((header.id, case.keyring.bucket(stored.payload.as_ref()?.key)?))
+    };
+    leaves.filter_map(signature).collect()
 }
 
 /// The bucket in which an event was sealed: some time after it began, by the clock of its node, and before any replica

@@ -275,9 +275,23 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     // Of what names a record, its own row is the first in order of keys. The first bytes of a key may be shared with the
     // key before it, so the rest of the id is looked for.
     let row = |id: &String| places(&bytes, &id_bytes(id)[6..]).first().copied();
-    // The first block of about 4 KiB also holds the applied position, so its damage is met at the start.
-    let mut rows: Vec<usize> = patient.ids.iter().filter_map(row).filter(|at| *at > 8192).collect();
+    let mut rows: Vec<usize> = patient.ids.iter().filter_map(row).collect();
     rows.sort_unstable();
+    // The node reads the file's first block, of about 4 KiB, by itself. During its start it rebuilds the store, and later it stops.
+    patient.restore();
+    flip(&file, |_| rows[0]);
+    patient.playground.start_again();
+    let has_stopped = wait_for("node 1 meets the damage", ENDS_WITHIN, || {
+        let has_stopped = patient.playground.said().contains("ended: exit status: 3");
+        (has_stopped || patient.playground.node_log(1).contains("was set aside and is rebuilt")).then_some(has_stopped)
+    });
+    if has_stopped {
+        patient.ends("the first record", [".sst", RESTART], 1);
+        patient.playground.restart(1);
+    }
+    patient.serves_again("the first record", ".sst");
+    patient.playground.stop();
+    rows.retain(|at| *at > 8192);
     assert!(rows.len() > 100, "{} records are in {}", rows.len(), file.display());
     for (what, at) in [("an early record", 0), ("a record in the middle", rows.len() / 2), ("the last", rows.len() - 1)]
     {

@@ -250,7 +250,7 @@ impl Driver {
                     }
                 }
                 if how == Standstill::Machine {
-                    self.heal_at(now + for_ms + 2_000, Heal::Woken(node));
+                    self.heal_at(now + for_ms + crate::oracles::dated::CLOCK_SET_MS, Heal::Woken(node));
                 }
             }
             Kind::Partition { a, b, for_ms } => {

@@ -11,8 +11,10 @@ use crate::fault::Kind;
 use crate::history::Answer;
 use crate::sight::CLOCKS_DIFFER_MS;
 
-/// A machine that stood still learns only after a while, from its peers, how much it missed: no clock of its own tells it.
-pub const BLIND_MS: u64 = 10_000;
+/// How long after a suspension a machine's wall clock is set. Until then no clock of its own tells what it missed.
+pub const CLOCK_SET_MS: u64 = 2_000;
+/// The same, with room for the simulation's steps.
+pub const BLIND_MS: u64 = CLOCK_SET_MS + 100;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();

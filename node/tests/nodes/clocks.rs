@@ -1,6 +1,8 @@
 //! A node whose clock is ten minutes off (T26): as a leader it stamps nothing too late, and at its gate nothing is open
 //! again that is over.
 
+use std::time::Duration;
+
 use crate::cluster::people::{Person, call, caller, event, refused};
 use crate::cluster::{Cluster, new_id, until};
 use model::access::function::Function;
@@ -62,6 +64,29 @@ fn t26_a_leader_ten_minutes_off_hands_over_or_stamps_no_time_that_was() {
         assert!(times.iter().all(|time| *time <= latest), "{times:?} are later than {latest}");
         cluster.clock(wrong).put_ahead(0);
     }
+}
+
+/// A suspension stops the monotonic clock. All that the node sees of it is a forward step of the wall clock.
+#[test]
+fn the_copies_of_a_resumed_machine_are_as_old_as_its_suspension_until_they_are_confirmed() {
+    const SUSPENDED: Duration = Duration::from_secs(60);
+    let cluster = Cluster::start();
+    let ages = || {
+        let groups = [GroupId::Directory, GroupId::Records(0)].map(|id| cluster.node(3).groups().get(id).unwrap());
+        groups.iter().flat_map(|group| [group.staleness(), group.watch_staleness()]).collect::<Vec<_>>()
+    };
+    let are_fresh = async || ages().iter().all(|age| age.is_some_and(|age| age < Duration::from_secs(2)));
+    cluster.run(1, async |_| until("the copies are fresh", are_fresh).await);
+
+    cluster.partition(&[3]);
+    // What is already on its way arrives.
+    std::thread::sleep(Duration::from_millis(200));
+    (1..=3).for_each(|node| cluster.clock(node).put_ahead(SUSPENDED.as_millis() as i64));
+    let resumed = cluster.run(1, async |_| ages());
+    assert!(resumed.iter().all(|age| age.is_some_and(|age| age > SUSPENDED - Duration::from_secs(1))), "{resumed:?}");
+
+    cluster.partition(&[]);
+    cluster.run(1, async |_| until("the copies are fresh again", are_fresh).await);
 }
 
 /// Gives somebody a function for a while, by the word of his control officer.

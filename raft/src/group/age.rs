@@ -21,10 +21,6 @@ const HEARD_MAX: usize = 256;
 const DISTANCE_MAX: Duration =
     Duration::from_millis(model::base::limits::DECISION_VALID_MS - model::cluster::island::ALONE_MS);
 
-/// From this age on, a copy also counts the time that a suspended machine missed. A younger one does not, because every step of the
-/// wall clock would then stop the lanes until the next heartbeat.
-const SUSPENSION_COUNTS_FROM: Duration = Duration::from_secs(5);
-
 /// A group that may be gone.
 pub(crate) struct WeakGroup(Weak<Inner>);
 
@@ -170,13 +166,14 @@ impl Group {
     }
 
     fn age(&self, fresh_at: Instant) -> Duration {
-        let now = Instant::now();
-        let age = now.saturating_duration_since(fresh_at);
-        if age <= SUSPENSION_COUNTS_FROM {
-            return age;
-        }
+        fresh_at.elapsed() + self.missed_since(fresh_at)
+    }
+
+    /// How long the machine may have been suspended since a moment. Any forward step of the wall clock counts, so a copy is stale
+    /// after one until it is confirmed again.
+    pub(super) fn missed_since(&self, at: Instant) -> Duration {
         let mut missed = self.0.missed.lock().unwrap_or_else(PoisonError::into_inner);
-        age + missed.since(fresh_at, (now, self.0.router.clock().now()))
+        missed.since(at, (Instant::now(), self.0.router.clock().now()))
     }
 
     fn compare_clocks(&self) {
@@ -186,6 +183,7 @@ impl Group {
 
     /// When the copy last had all that was committed, and the round trip to its source.
     pub(crate) fn fresh_at(&self) -> Option<(Instant, Duration)> {
+        self.compare_clocks();
         let leased = self.leased_until(Instant::now())?;
         if self.is_superseded() {
             return None;
@@ -194,7 +192,6 @@ impl Group {
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((confirmed, mut committed)) = led {
-            self.compare_clocks();
             // A quorum of the others may have committed what its own disk does not have yet, and what so is not applied here.
             if planted(KnownBug::LeaderAlwaysFresh) {
                 committed = 0;

@@ -35,7 +35,8 @@ impl Group {
         if directory.machine().level().max(self.machine().level()) < Level::REPAIR || injected("old-log-never-fenced") {
             return Some(at);
         }
-        Some(at.min(directory.fresh_at()?.0 + self.lease()))
+        let (heard, _) = directory.fresh_at()?;
+        Some(at.min(heard + self.lease().saturating_sub(directory.missed_since(heard))))
     }
 
     fn has_lease(&self) -> bool {

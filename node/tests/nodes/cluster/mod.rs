@@ -432,10 +432,19 @@ impl Cluster {
         &self.clocks[node - 1]
     }
 
-    /// So much time passes at once, by the clocks of all nodes.
+    /// So much time passes at once, by the clocks of all nodes. That makes their copies stale, so it waits a little for the
+    /// fresh ones to be confirmed again.
     pub fn pass(&self, time: Duration) {
+        const CONFIRMED: Duration = Duration::from_secs(2);
+        let is_fresh = |group: &&raft::group::Group| group.staleness().is_some_and(|age| age < CONFIRMED);
+        let groups = self.running().into_iter().flat_map(|node| self.node(node).groups().iter());
+        let fresh: Vec<_> = groups.filter(is_fresh).collect();
         for clock in &self.clocks {
             clock.ahead_ms.fetch_add(time.as_millis() as i64, Ordering::SeqCst);
+        }
+        let begun = std::time::Instant::now();
+        while !fresh.iter().all(is_fresh) && begun.elapsed() < CONFIRMED * 3 {
+            std::thread::sleep(LOOK);
         }
     }
 

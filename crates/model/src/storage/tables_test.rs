@@ -3,8 +3,10 @@
 use proptest::collection::btree_map;
 use proptest::prelude::*;
 
+use super::audit_index::{Bin, IndexKey};
 use super::keys::*;
-use super::{MemoryRows, Overlay, Reader, tables};
+use super::pointers::Pointer;
+use super::{Key, MemoryRows, Overlay, Reader, Slotted, tables};
 use crate::access::budget::{Holder, Way};
 use crate::access::people::{CertificateKey, Party};
 use crate::access::reference::TableName;
@@ -67,6 +69,24 @@ fn keys_checksums_and_slots_match_the_fixture() {
     };
     let all = keys.into_iter().chain(of_slot(SlotId(5)).into_iter().map(|prefix| ("of_slot", prefix)));
     let all = [("history", tables::HISTORY.key(&Token([2; 16])))].into_iter().chain(all);
+    macro_rules! keyed {
+        ($($table:ident: $key:expr,)+) => { [$((stringify!($table), tables::$table.key(&$key))),+] };
+    }
+    let frequent = <IndexKey as Key>::read(&mut &[2_u8; 17][..]).expect("a key");
+    let all = all.chain(keyed! {
+        LOOKOUT_CHANGE_LISTS: 7,
+        LEAF_SUMMARIES: 7,
+        POSTINGS: (Bin::Own { key: frequent, depth: 1 }, 7),
+        POSTINGS: (Bin::Shared { depth: 1, number: 8 }, 7),
+        STATION_SESSIONS: (code!(PortId), [6; 32]),
+        STATION_QUOTAS: (code!(PortId), code!(UserId)),
+        REMOVED_CHANGES: (GroupId::Records(3), 7, id),
+        REMOVED_TO: (GroupId::Records(3), GroupId::Records(4)),
+        POINTERS: Pointer { generation: 8, token: Token([2; 16]), place },
+        POINTER_PROGRESS: SlotId(5),
+        PURGED_POINTERS: (Dataset::Bci, Slotted(id), UnixMillis(9)),
+        POINTER_COVERAGE: (),
+    });
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all
         .map(|(name, key)| {

@@ -190,7 +190,10 @@ fn changes_after(
     let (machine, last) = (group.machine(), after.applied?);
     let copy = machine.copy_number();
     let (mut changes, position) = machine.with_journal(|journal| journal.all_since(last.index, bytes_max))?;
+    // Reads may have turned to a mirror without valid documents since the group was chosen.
+    let lacks_documents = group.id().is_records() && audience.wants_all_documents && !group.has_all_documents();
     let is_continued = position.index() >= last.index
+        && !lacks_documents
         && machine.with_journal(|journal| journal.agrees_with(last)) == Some(true)
         && machine.copy_number() == copy;
     if group.id().is_records() && !changes.is_empty() && !audience.wants_all_documents {
@@ -243,7 +246,8 @@ impl Pusher {
             }
             awaited.extend(age.filter(|age| *age < heartbeat * 2).map(|_| id));
             let group = group.clone();
-            self.barriers.push(Box::pin(async move { (id, group.linearize(CONFIRM_DEADLINE).await.ok().map(|_| began)) }));
+            self.barriers
+                .push(Box::pin(async move { (id, group.linearize(CONFIRM_DEADLINE).await.ok().map(|_| began)) }));
         }
         while !awaited.is_empty()
             && let Ok(Some(barrier)) = timeout_at(began + heartbeat / 2, self.barriers.next()).await

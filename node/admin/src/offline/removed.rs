@@ -13,7 +13,7 @@ use raft::routing::Routing;
 use tokio::time::Instant;
 
 use crate::offline::IslandService;
-use crate::offline::judge::{Case, Missed, SEARCH_MAX};
+use crate::offline::judge::{Case, DEADLINE, Missed, SEARCH_MAX};
 
 /// Whether copies at these positions had every slot of a removed group from a later owner. `depth` ends a cycle.
 fn has_passed(position: &dyn Fn(GroupId) -> Option<u64>, all: &Adoptions, removed: GroupId, depth: usize) -> bool {
@@ -38,7 +38,12 @@ impl IslandService {
     pub(super) async fn removed_with_changes(&self) -> Result<Adoptions, ApiError> {
         let (directory, heir) = (self.groups.get(GroupId::Directory)?, self.groups.get(HEIR)?);
         let removed = directory.read(|state| state.removed_groups())?;
-        if removed.is_empty() || heir.machine().level() < Level::NATIONAL {
+        if removed.is_empty() {
+            return Ok(Adoptions::new());
+        }
+        // After the directory was read: a copy from before a removal may have only a part of the saved changes.
+        heir.linearize(DEADLINE).await?;
+        if heir.machine().level() < Level::NATIONAL {
             return Ok(Adoptions::new());
         }
         let mut saved = heir.query(&RemovedWithChanges {}).await?;

@@ -44,12 +44,18 @@ struct Waiting {
 struct Load {
     /// Events that are on their way to the log.
     pending: usize,
+    /// Whether the last event met another.
+    has_overlapped: bool,
     last: Instant,
     /// The moving mean of the time between events.
     gap: Duration,
 }
 
 impl Load {
+    fn idle() -> Self {
+        Self { pending: 0, has_overlapped: false, last: Instant::now(), gap: GAP_MAX }
+    }
+
     /// Counts an event whose answer took this long. Returns its batching delay, or None if it should go alone.
     fn arrive(&mut self, now: Instant, took: Duration) -> Option<Duration> {
         self.gap = (self.gap * 7 + now.saturating_duration_since(self.last).min(GAP_MAX)) / 8;
@@ -58,7 +64,9 @@ impl Load {
         // another event.
         let tenth = (took / 10).min(LINGER_MAX);
         let pays = tenth >= Duration::from_millis(AUDIT_LINGER_MS) && self.gap < tenth * 4;
-        (pays || self.pending > 1).then_some(if pays { tenth } else { Duration::ZERO })
+        // The rows of a batch come in waves. If the first of each went alone, a wave would take two entries.
+        let follows_overlap = std::mem::replace(&mut self.has_overlapped, self.pending > 1);
+        (pays || self.has_overlapped || follows_overlap).then_some(if pays { tenth } else { Duration::ZERO })
     }
 }
 
@@ -87,7 +95,7 @@ impl Batcher {
     pub fn start(home: Home, queued: IntGauge) -> Self {
         let (home, (queue, waiting)) = (Arc::new(home), mpsc::channel(AUDIT_QUEUE_MAX));
         tokio::spawn(worker(home.clone(), waiting, queued));
-        let load = Arc::new(Mutex::new(Load { pending: 0, last: Instant::now(), gap: GAP_MAX }));
+        let load = Arc::new(Mutex::new(Load::idle()));
         Self { home, queue, load, runtime: Handle::current() }
     }
 
@@ -249,7 +257,7 @@ mod tests {
     fn only_frequent_events_are_delayed_and_only_overlapping_ones_are_queued() {
         let ms = Duration::from_millis;
         let settled = |gap: Duration, took: Duration, others: usize| {
-            let mut load = Load { pending: 0, last: Instant::now(), gap: GAP_MAX };
+            let mut load = Load::idle();
             let arrivals = (0..100).map(|_| {
                 load.pending = others;
                 load.arrive(load.last + gap, took)
@@ -259,6 +267,17 @@ mod tests {
         assert_eq!([settled(ms(20), ms(3), 0), settled(ms(20), ms(40), 0), settled(ms(1), ms(3), 0)], [None; 3]);
         assert_eq!(settled(ms(20), ms(40), 1), Some(Duration::ZERO));
         assert_eq!([settled(ms(1), ms(40), 0), settled(ms(1), ms(900), 5)], [Some(ms(4)), Some(LINGER_MAX)]);
+    }
+
+    #[test]
+    fn after_an_overlap_the_next_event_is_queued_without_delay_so_that_a_wave_stays_together() {
+        let mut load = Load::idle();
+        let delays = [0, 1, 0, 1, 0, 0].map(|others| {
+            load.pending = others;
+            load.arrive(load.last + Duration::from_millis(5), Duration::from_millis(5))
+        });
+        let queued = Some(Duration::ZERO);
+        assert_eq!(delays, [None, queued, queued, queued, queued, None]);
     }
 
     #[tokio::test]

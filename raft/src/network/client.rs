@@ -382,12 +382,11 @@ impl RaftNetworkV2<Config> for GroupNetwork {
             to_node: *rpc.to_node_id(),
             last_log: rpc.last_log_id().map(log_id_to),
         };
-        let call = self.router.call(
-            "transfer_leader",
-            (&self.address, Some(self.target)),
-            option.soft_ttl(),
-            async |mut peer| peer.transfer_leader(request).await,
-        );
+        // It is sent only once, and may have to connect first: heartbeats on a direct pipe open no gRPC connection.
+        let deadline = option.soft_ttl() + self.router.link(&self.address, Some(self.target)).patience;
+        let to = (&*self.address, Some(self.target));
+        let call =
+            self.router.call("transfer_leader", to, deadline, async |mut peer| peer.transfer_leader(request).await);
         call.await.map_err(|error| unreachable(&error))?;
         Ok(Ok(()))
     }

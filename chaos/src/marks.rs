@@ -131,6 +131,7 @@ pub const MUST_REACH: &[&str] = &[
     "transfer cut by its connection",
     "two corrections conflicted",
     "two imports of one list at once",
+    "one row for several lookouts",
     "update",
     "walk along links",
 ];

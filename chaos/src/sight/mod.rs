@@ -2,6 +2,7 @@
 //! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
 
 mod audit_index;
+mod feed;
 mod members;
 mod mirrors;
 mod purges;
@@ -263,14 +264,9 @@ impl Sight {
         }
         let mut replica = seen.replicas.get(&(node, group)).cloned().unwrap_or_default();
         let mut moved = false;
-        let mut indexes: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();
-        for op in batch {
-            let Op::Put(key, value) = op else { continue };
-            if key.starts_with(keys::FEED)
-                && let (Some(index), Ok(changes)) = (feed_index(key), model::storage::feed::changes_in(key, value))
-            {
-                indexes.extend(changes.iter().map(|change| ((change.id, change.version), index)));
-            }
+        let reported = feed::Reported::of(batch, state);
+        if reported.has_list {
+            self.trace.mark("one row for several lookouts");
         }
         seen.adopted(group, batch);
         let mut beside = Vec::new();
@@ -322,7 +318,7 @@ impl Sight {
                         replica.time = position.time;
                     }
                 }
-                Some(0x11 | 0x12) => beside.extend(seen.version(group, value, &indexes)),
+                Some(0x11 | 0x12) => beside.extend(seen.version(group, value, &reported, now)),
                 Some(0x40) => seen.leaf(node, group, key, value, now),
                 Some(0x53) => seen.policies_of(node, value, now),
                 Some(0x54) => {
@@ -393,10 +389,6 @@ fn measure(state: &dyn Reader, damaged: bool) -> Replica {
 /// The group in the key of an entry or a vote.
 pub(crate) fn group_of(key: &[u8]) -> Option<GroupId> {
     GroupId::from_number(u32::from_be_bytes(key.get(1..5)?.try_into().ok()?))
-}
-
-fn feed_index(key: &[u8]) -> Option<u64> {
-    Some(u64::from_be_bytes(key.get(1..9)?.try_into().ok()?))
 }
 
 /// The record and version in a version's key.

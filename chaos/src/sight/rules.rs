@@ -1,7 +1,5 @@
 //! How each row is taken into what was seen, and what must hold between it and the rows before it.
 
-use std::collections::BTreeMap;
-
 use model::audit::leaf::StoredLeaf;
 use model::base::codec;
 use model::base::ids::{GroupId, RecordId};
@@ -107,7 +105,8 @@ impl Seen {
         &mut self,
         group: GroupId,
         value: &[u8],
-        indexes: &BTreeMap<(RecordId, u64), u64>,
+        reported: &super::feed::Reported,
+        now: u64,
     ) -> Option<(RecordId, u64)> {
         let record = codec::decode::<StoredRecord>(value).ok()?;
         let key = (record.header.id, record.header.version);
@@ -117,8 +116,17 @@ impl Seen {
             self.beside.entry(key).or_insert(SeenVersion { group, index: u64::MAX, epoch, record });
             return Some(key);
         }
-        if let (false, Some(index)) = (self.versions.contains_key(&key), indexes.get(&key)) {
-            self.versions.insert(key, SeenVersion { group, index: *index, epoch, record });
+        if self.versions.contains_key(&key) {
+            return None;
+        }
+        match reported.index_of(key) {
+            Ok(index) => {
+                self.versions.insert(key, SeenVersion { group, index, epoch, record });
+            }
+            Err(table) => {
+                let what = format!("{group}: {table} lacks version {} of {}", key.1, key.0);
+                self.violated("NoMissedLookout", now, what);
+            }
         }
         None
     }

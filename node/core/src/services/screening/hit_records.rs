@@ -110,12 +110,14 @@ impl ScreeningService {
         Err(Invalid::new("sources", "has a name that is not one of the lists that you may see".into()).into())
     }
 
-    /// All entries of a source have the same kind, owner and level, so its first one decides.
+    /// As in the catalog, the first entry in any group decides. A hidden list takes the same queries as a missing one.
     async fn sees_source(&self, admitted: &Admitted, source: &SourceList) -> Result<bool, ApiError> {
         let (routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
         for share in routing.shares() {
-            if let Some(first) = marks::ask(share, &query).await?.pop().flatten() {
-                return Ok(require_visible(&admitted.visibility, self.store.watched(first, None)?).is_ok());
+            if let Some(first) = marks::ask(share, &query).await?.pop().flatten()
+                && require_visible(&admitted.visibility, self.store.watched(first, None)?).is_ok()
+            {
+                return Ok(true);
             }
         }
         Ok(false)

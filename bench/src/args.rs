@@ -172,7 +172,11 @@ pub struct Args {
     /// to the stored formats.
     #[arg(long, value_name = "DIR", conflicts_with = "data_dir")]
     pub keep: Option<PathBuf>,
-    /// Of targets and national: stop with an error when less than this is free on the clusters' disk.
+    /// Of targets and scale: the time after which a row fails and the next one starts. A row of targets has it for each
+    /// build, and a further millisecond for each entry of its list.
+    #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    pub row_timeout: u64,
+    /// A row of targets, or national, fails when less than this is free on the clusters' disk.
     #[arg(long, default_value_t = 2, value_name = "GB")]
     pub reserve_gb: u32,
     /// The command line to measure with; the one beside this program if left out.

@@ -275,7 +275,7 @@ impl Run<'_> {
     async fn targets(&mut self) -> Result<(), BenchError> {
         let (args, kept) = (self.args, self.clusters_dir());
         let work = targets::measure(&self.program, (self.dir.as_path(), kept), (&self.population, &self.supply), args);
-        let measured = guarded(kept, args.reserve_gb, work).await?;
+        let measured = Box::pin(work).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
         Ok(())

@@ -20,8 +20,12 @@ const INTERVAL: Duration = Duration::from_millis(200);
 const STALL_MAX: Duration = Duration::from_secs(120);
 /// Nothing may have moved for so long.
 const QUIET: Duration = Duration::from_millis(1_200);
-/// All nodes together use less than this at rest.
+/// All nodes of a small cluster together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
+/// Many groups or ports use more. A merge or a compaction takes a whole core, so there is none while the nodes stay below
+/// this for so many looks.
+const UPKEEP_CORES: f64 = 0.8;
+const UPKEEP_LOOKS: u32 = 3;
 /// How long a node waits before it commits its index.
 pub const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
 /// It is measured then even so, and said.
@@ -47,11 +51,13 @@ pub async fn settle(cluster: &Cluster) -> Result<(), BenchError> {
 
 /// Waits until the nodes use little CPU. This also sees work that no counter shows, such as merges and compactions.
 pub async fn rest(cluster: &Cluster) -> Result<(), BenchError> {
-    let until = Instant::now() + MAX;
+    let (until, mut calm_looks) = (Instant::now() + MAX, 0);
     while Instant::now() < until {
         let before = cluster.cpu_seconds()?;
         tokio::time::sleep(QUIET).await;
-        if cluster.cpu_seconds()? - before < RESTING_CORES * QUIET.as_secs_f64() {
+        let cores = (cluster.cpu_seconds()? - before) / QUIET.as_secs_f64();
+        calm_looks = if cores < UPKEEP_CORES { calm_looks + 1 } else { 0 };
+        if cores < RESTING_CORES || calm_looks >= UPKEEP_LOOKS {
             return Ok(());
         }
     }
@@ -86,13 +92,14 @@ pub async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchErr
 }
 
 /// Waits until lanes can use the pointers of every records group, which leaders build in the background. A build
-/// without pointers does not wait.
+/// without pointers does not wait. Missing ones only make the figures worse, so they are no error.
 pub async fn until_pointed(cluster: &Cluster) -> Result<(), BenchError> {
     let until = Instant::now() + STALL_MAX;
     for node in cluster.nodes() {
         while Scrape::with_prefix(&node.http, WITHOUT_POINTERS).await?.sum(WITHOUT_POINTERS) > 0.0 {
             if Instant::now() > until {
-                return Err(BenchError::Cluster(format!("{WITHOUT_POINTERS} stays above 0 on node {}", node.id)));
+                note(format!("{WITHOUT_POINTERS} stays above 0 on node {}; measuring all the same", node.id));
+                return Ok(());
             }
             tokio::time::sleep(QUIET).await;
         }

@@ -25,7 +25,7 @@ const PART: u32 = 100_000;
 const HEADROOM: f64 = 2.5 * GB;
 const ISSUERS: [&str; 8] = ["DEU", "FRA", "ITA", "ESP", "GBR", "BRA", "MEX", "IND"];
 /// The longest wait for the port to have the last document of a part.
-const ARRIVAL_MAX: Duration = Duration::from_secs(600);
+const ARRIVAL_MAX: Duration = Duration::from_secs(120);
 
 /// Bytes of the mean core node and of the port. The disk is without the Raft log, which does not grow with the data.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]

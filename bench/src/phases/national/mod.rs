@@ -76,7 +76,8 @@ struct Measured {
     sign_in_seconds: f64,
     one_port: Idle,
     all_ports: Idle,
-    changes: Changes,
+    /// None if that window failed.
+    changes: Option<Changes>,
     through_port: Peak,
     at_core: Peak,
     /// Whether the session that was idle longest still worked at the end.
@@ -92,11 +93,17 @@ pub struct National {
 }
 
 impl National {
-    /// Failed calls.
+    /// Failed calls and windows.
     pub fn errors(&self) -> u64 {
-        let Measured { through_port, at_core, oldest_session_live, .. } = &self.measured;
-        through_port.errors() + at_core.errors() + u64::from(!oldest_session_live)
+        let Measured { through_port, at_core, oldest_session_live, changes, .. } = &self.measured;
+        through_port.errors() + at_core.errors() + u64::from(!oldest_session_live) + u64::from(changes.is_none())
     }
+}
+
+/// Prints raw figures at once, so that a later failure does not lose them.
+fn noted<T: Serialize>(name: &str, figures: T) -> T {
+    note(format!("{name}: {}", serde_json::to_string(&figures).unwrap_or_default()));
+    figures
 }
 
 /// Prepares a cluster in a directory, or starts the one that is kept there, and measures it.
@@ -121,39 +128,39 @@ pub async fn measure(
             (cluster, loaded)
         }
     };
-    // An interrupted run leaves its ports behind.
+    let loaded = noted("loaded", loaded);
+    // An earlier run leaves its ports behind.
     stand_ins::drain(&cluster).await?;
-    settle(&cluster).await?;
-    until_pointed(&cluster).await?;
-    let mut windows = Windows { cluster: &cluster, args, ports: StandIns::default() };
-    let one_port = windows.idle("one-port").await?;
-    windows.ports = StandIns::join(&cluster, 1..ports).await?;
 
+    // Idle users come first, so that the two idle windows have almost the same sessions.
     note(format!("signing in {} users", roster.accounts));
     let (cards, begun, window) = (Cards::new(&cluster, roster)?, Instant::now(), measuring("sign-in"));
     let oldest = cards.sign_in_idle().await?;
+    let idle_users_took = begun.elapsed();
+    drop(window);
+    settle(&cluster).await?;
+    until_pointed(&cluster).await?;
+    let mut windows = Windows { cluster: &cluster, args, ports: StandIns::default() };
+    let one_port = noted("idle with one port", windows.idle("one-port").await?);
+    windows.ports = StandIns::join(&cluster, 1..ports).await?;
+
+    let begun = Instant::now();
     let officers = cards.sign_in_active(|_| "primary").await?;
     let of_first_port = (0..roster.active).step_by(ports as usize);
     let lanes = cards.sign_in_at(&cluster.nodes()[NODES..], of_first_port, |_| "primary").await?;
-    let sign_in_seconds = begun.elapsed().as_secs_f64();
-    drop(window);
+    let sign_in_seconds = noted("seconds of sign-in", (idle_users_took + begun.elapsed()).as_secs_f64());
 
-    let all_ports = windows.idle("all-ports").await?;
+    let all_ports = noted("idle with all ports", windows.idle("all-ports").await?);
     let calls = shuffled_calls(args.small_border(), 1);
     let mut calls = calls.iter().cycle().cloned();
-    let through_port = windows.peak("through-a-port", &lanes, &mut calls).await?;
-    let at_core = windows.peak("at-the-core", &officers, &mut calls).await?;
+    let through_port = noted("through a port", windows.peak("through-a-port", &lanes, &mut calls).await?);
+    let at_core = noted("at the core", windows.peak("at-the-core", &officers, &mut calls).await?);
     let oldest_session_live =
         oldest.as_ref().unwrap_or(&officers[0]).who_am_i().await.is_ok_and(|it| it.lacks.is_empty());
     let footprint = Footprint::of(&cluster)?;
     // Sessions write their last use a moment later.
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
-    let changes = windows.changes(supply).await?;
-    if args.keep.is_some()
-        && let Err(error) = stand_ins::drain(&cluster).await
-    {
-        note(format!("the next run has to remove this run's ports: {error}"));
-    }
+    let changes = windows.changes(supply).await.inspect_err(|error| note(format!("changes failed: {error}"))).ok();
 
     let (users, documents) = (roster.accounts, loaded.documents.count);
     let measured = Measured {

@@ -105,13 +105,14 @@ pub(super) fn lines(it: &Measured) -> Vec<Line> {
     let (has_ports, is_whole) = (it.size.ports == NATIONAL.ports, it.size.named() == NATIONAL.named());
     let idle = it.one_port.usage.core_cpu_ms + it.port_cost() * f64::from(NATIONAL.ports - 1);
     let mut lines = stored(&it.loaded, &it.footprint);
-    let everywhere = it.changes.everywhere_ms;
     lines.extend([
         Line::new("idle: CPU of the core, cores", it.all_ports.usage.core_cpu_ms / 1e3, has_ports, Some(idle / 1e3)),
         Line::new("idle: oldest copy at a port, ms", it.all_ports.staleness_ms, has_ports, None),
-        Line::new("a new lookout at every port: p50 ms", everywhere.p50, has_ports, None),
-        Line::new("a new lookout at every port: max ms", everywhere.max, has_ports, None),
     ]);
+    if let Some(changes) = &it.changes {
+        lines.push(Line::new("a new lookout at every port: p50 ms", changes.everywhere_ms.p50, has_ports, None));
+        lines.push(Line::new("a new lookout at every port: max ms", changes.everywhere_ms.max, has_ports, None));
+    }
     for (name, peak) in it.peaks() {
         let each = it.cost(&peak.usage, peak.travellers, |usage| usage.core_cpu_ms);
         let cores = (idle + each * f64::from(NATIONAL.travellers_per_second)) / 1e3;
@@ -131,7 +132,7 @@ pub(super) fn lines(it: &Measured) -> Vec<Line> {
 }
 
 fn unit_costs(it: &Measured) -> Vec<[String; 2]> {
-    let (idle, port, changes) = (&it.all_ports.usage, &it.through_port, &it.changes);
+    let (idle, port) = (&it.all_ports.usage, &it.through_port);
     let mut costs = vec![
         ("idle CPU of the core with one port, ms a second".to_string(), it.one_port.usage.core_cpu_ms),
         ("idle CPU that a further port adds to the core, ms a second".to_string(), it.port_cost()),
@@ -142,12 +143,12 @@ fn unit_costs(it: &Measured) -> Vec<[String; 2]> {
             "CPU ms per traveller on the port node".to_string(),
             it.cost(&port.usage, port.travellers, |usage| usage.port_cpu_ms),
         ),
-        (
-            "core CPU ms per new lookout, for all ports".to_string(),
-            it.cost(&changes.usage, changes.count, |usage| usage.core_cpu_ms),
-        ),
         ("sign-ins a second".to_string(), f64::from(it.size.users) / it.sign_in_seconds),
     ];
+    if let Some(changes) = &it.changes {
+        let each = it.cost(&changes.usage, changes.count, |usage| usage.core_cpu_ms);
+        costs.push(("core CPU ms per new lookout, for all ports".to_string(), each));
+    }
     for (name, peak) in it.peaks() {
         let each = it.cost(&peak.usage, peak.travellers, |usage| usage.core_cpu_ms);
         costs.push((format!("core CPU ms per traveller, {name}"), each));

@@ -5,7 +5,8 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use model::base::ids::{Epoch, NodeId};
+use client::{Client, v1};
+use model::base::ids::{Epoch, GroupId, NodeId};
 use raft::metrics::{PeerMetrics, Registry};
 use raft::network::{Ground, Router};
 use raft::{Followed, MirrorClient};
@@ -13,11 +14,12 @@ use tokio::task::JoinSet;
 
 use super::describe;
 use crate::certificates::Certificates;
-use crate::clients::{WallClock, administrator, network};
+use crate::clients::{WallClock, client_at, network};
 use crate::cluster::{Cluster, NODES};
 use crate::error::BenchError;
-use crate::growth::{port_code, rebalance, retry};
+use crate::growth::{port_code, retry};
 use crate::output::note;
+use crate::phases::failover::leader;
 
 /// A node's default.
 const HEARTBEAT: Duration = Duration::from_millis(250);
@@ -25,7 +27,8 @@ const HEARTBEAT: Duration = Duration::from_millis(250);
 const AT_ONCE: usize = 64;
 /// Above the ids of the playground's own nodes.
 const FIRST_ID: u64 = 32;
-const JOINING_MAX: Duration = Duration::from_secs(120);
+/// The longest wait for one rebalance, and then for all ports to follow.
+const JOINING_MAX: Duration = Duration::from_secs(60);
 
 fn failed(error: impl ToString) -> BenchError {
     BenchError::read("a stand-in port", error)
@@ -44,12 +47,12 @@ impl StandIns {
         note(format!("adding {} ports", numbers.len()));
         let (certificates, (id, keyring)) = (Certificates::of(cluster)?, cluster.secrets()?);
         let cores = Vec::from_iter(cluster.nodes()[..NODES].iter().map(|node| (NodeId(node.id), node.grpc.clone())));
-        let (mut ports, mut flags) = (Self::default(), Vec::new());
+        let (operator, mut ports, mut added) = (at_the_leader(cluster).await?, Self::default(), Vec::new());
         for (node, number) in unused_ids(cluster, numbers.len() as u64)?.map(NodeId).zip(numbers) {
             let network = network(certificates.node(node)?)?;
             let listener = network.listen("127.0.0.1:0").await.map_err(failed)?;
             let address = listener.address().map_err(failed)?;
-            flags.push(format!("--add={}={address}", node.0));
+            added.push(format!("{}={address}", node.0));
             let metrics = PeerMetrics::new(&Registry::default()).map_err(failed)?;
             let ground =
                 Ground { network, clock: Arc::new(WallClock), metrics, start: getrandom::u64().map_err(failed)? };
@@ -58,11 +61,11 @@ impl StandIns {
             ports.tasks.spawn(describe::serve(listener, client.clone()));
             ports.clients.push(client);
         }
-        for (flags, clients) in flags.chunks(AT_ONCE).zip(ports.clients.chunks(AT_ONCE)) {
+        for (added, clients) in added.chunks(AT_ONCE).zip(ports.clients.chunks(AT_ONCE)) {
             for client in clients {
                 ports.tasks.spawn(client.clone().run(cores.clone()));
             }
-            retry(|| rebalance(cluster, flags)).await?;
+            rebalance(&operator, v1::RebalanceRequest { add: added.to_vec(), ..Default::default() }).await?;
         }
         let until = Instant::now() + JOINING_MAX;
         loop {
@@ -100,12 +103,39 @@ fn unused_ids(cluster: &Cluster, count: u64) -> Result<Range<u64>, BenchError> {
     Ok(first..first + count)
 }
 
+/// An administrator at the directory's leader, which has connections to all ports during a rebalance. Another node would
+/// open hundreds at once, and would take a new port that answers its probe too late for a core node.
+async fn at_the_leader(cluster: &Cluster) -> Result<Client, BenchError> {
+    let id = leader(cluster, &GroupId::Directory.to_string()).await?;
+    let node = cluster.nodes().iter().find(|node| node.id == id);
+    let node = node.ok_or_else(|| BenchError::Cluster(format!("there is no node {id}")))?;
+    client_at(cluster, vec![node.grpc.clone()], ("administrator", "administration"))
+}
+
+/// Runs a rebalance to its end. The command would also poll the added nodes, and stand-ins do not answer that.
+async fn rebalance(operator: &Client, request: v1::RebalanceRequest) -> Result<(), BenchError> {
+    let id = retry(|| operator.rebalance(request.clone())).await?.id;
+    let until = Instant::now() + JOINING_MAX;
+    loop {
+        tokio::time::sleep(HEARTBEAT * 2).await;
+        let status = operator.placement_status().await;
+        if status.as_ref().is_ok_and(|now| now.id == id && now.state == "reached") {
+            return Ok(());
+        }
+        if Instant::now() > until {
+            let waits = status?.waits;
+            return Err(BenchError::Cluster(format!("a rebalance of stand-in ports does not end: {waits}")));
+        }
+    }
+}
+
 /// Removes all stand-ins from a cluster.
 pub async fn drain(cluster: &Cluster) -> Result<(), BenchError> {
-    let nodes = administrator(cluster)?.placement_status().await?.nodes;
-    let flags = Vec::from_iter(nodes.iter().filter(|it| it.node >= FIRST_ID).map(|it| format!("--drain={}", it.node)));
-    for flags in flags.chunks(AT_ONCE) {
-        retry(|| rebalance(cluster, flags)).await?;
+    let operator = at_the_leader(cluster).await?;
+    let nodes = operator.placement_status().await?.nodes;
+    let ids = Vec::from_iter(nodes.iter().map(|it| it.node).filter(|id| *id >= FIRST_ID));
+    for ids in ids.chunks(AT_ONCE) {
+        rebalance(&operator, v1::RebalanceRequest { drain: ids.to_vec(), ..Default::default() }).await?;
     }
     Ok(())
 }

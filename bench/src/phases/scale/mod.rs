@@ -64,10 +64,6 @@ pub struct ScaleFlags {
     /// Port nodes in the row idle.
     #[arg(long, default_value_t = 3, value_name = "N", value_parser = clap::value_parser!(u32).range(2..=32))]
     ports: u32,
-    /// Time after which a row fails and the next one starts.
-    #[arg(overrides_with = "row_timeout")]
-    #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
-    row_timeout: u64,
 }
 
 /// Measures the chosen rows. One that fails keeps its figures so far, and the others still run.
@@ -83,7 +79,7 @@ pub async fn measure(program: &Path, dir: &Path, supply: &Supply, args: &Args) -
             Row::Repair => repair::measure(&setup, &mut results).boxed_local(),
             Row::Silence => silence::measure(&setup, supply, &mut results).boxed_local(),
         };
-        let ended = tokio::time::timeout(Duration::from_secs(args.scale.row_timeout), work).await;
+        let ended = tokio::time::timeout(Duration::from_secs(args.row_timeout), work).await;
         if let Err(error) = ended.unwrap_or_else(|_| Err(BenchError::Cluster("--row-timeout has passed".into()))) {
             let failure = format!("{row:?} failed: {error}");
             note(&failure);

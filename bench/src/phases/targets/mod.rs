@@ -19,7 +19,9 @@ mod verdicts;
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures_util::FutureExt;
 use generator::Population;
 use serde::Serialize;
 
@@ -27,6 +29,7 @@ use crate::args::Args;
 use crate::error::BenchError;
 use crate::kept::Store;
 use crate::output::{Output, figure, note};
+use crate::room::guarded;
 use crate::work::Supply;
 use figures::{Figures, Quantity};
 use flags::Row;
@@ -74,6 +77,8 @@ struct Build<'a> {
     args: &'a Args,
     /// Starts the names of its timed windows.
     prefix: &'static str,
+    /// Its clusters are on this directory's disk.
+    disk: &'a Path,
     store: Store<'a>,
     rows: &'a [Row],
     size_max: u32,
@@ -129,21 +134,27 @@ impl Build<'_> {
         }
     }
 
+    /// A workload that fails, hangs or fills the disk ends alone, and keeps its figures so far.
     async fn measure(
         &mut self,
         workload: Workload,
         lists: &mut Lists<'_>,
         supply: &Arc<Supply>,
     ) -> Result<(), BenchError> {
-        let result = match workload {
-            Workload::List(size) => Box::pin(lists::measure(self, lists, size)).await,
-            Workload::Match => Box::pin(matching::measure(self, lists)).await,
-            Workload::Inspections => Box::pin(inspections::measure(self)).await,
-            Workload::Users => Box::pin(users::measure(self, lists, supply)).await,
-            Workload::Etcd => Box::pin(beside_etcd::measure(self, supply)).await,
-            Workload::Groups => Box::pin(groups::measure(self)).await,
-            Workload::Ports => Box::pin(ports::measure(self)).await,
+        let (args, disk) = (self.args, self.disk);
+        let entries = if let Workload::List(size) = workload { size } else { 0 };
+        let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(u64::from(entries));
+        let work = match workload {
+            Workload::List(size) => lists::measure(self, lists, size).boxed_local(),
+            Workload::Match => matching::measure(self, lists).boxed_local(),
+            Workload::Inspections => inspections::measure(self).boxed_local(),
+            Workload::Users => users::measure(self, lists, supply).boxed_local(),
+            Workload::Etcd => beside_etcd::measure(self, supply).boxed_local(),
+            Workload::Groups => groups::measure(self).boxed_local(),
+            Workload::Ports => ports::measure(self).boxed_local(),
         };
+        let ended = tokio::time::timeout(allowed, guarded(disk, args.reserve_gb, work)).await;
+        let result = ended.unwrap_or_else(|_| Err(BenchError::Cluster("--row-timeout has passed".into())));
         self.survive(&format!("{workload:?}").to_lowercase(), result)
     }
 }
@@ -159,10 +170,11 @@ pub async fn measure(
     let earlier = flags.saved_baseline.as_deref().map(|file| Saved::read(file, args)).transpose()?;
     let mut saving = flags.save_baseline.as_deref().map(|file| Saved::open(file, args)).transpose()?;
     let (store, figures) = (Store::new(args, program, clusters.join("targets")), Figures::default());
-    let mut current = Build { args, prefix: "", store, rows: &flags.rows, size_max: u32::MAX, figures };
+    let mut current = Build { args, prefix: "", disk: clusters, store, rows: &flags.rows, size_max: u32::MAX, figures };
     let mut baseline = flags.baseline_program()?.map(|program| Build {
         args,
         prefix: "baseline-",
+        disk: clusters,
         store: Store::new(args, &program, clusters.join("targets-baseline")),
         rows: flags.baseline_rows.as_deref().unwrap_or(&flags.rows),
         size_max: flags.baseline_max.unwrap_or(u32::MAX),
@@ -178,14 +190,15 @@ pub async fn measure(
             for build in &mut builds {
                 build.measure(workload, &mut lists, supply).await?;
                 if round == flags.rounds {
-                    build.store.clear()?;
+                    let cleared = build.store.clear();
+                    build.survive("deleting a cluster", cleared)?;
                 }
             }
             // So that a steady drift favours neither.
             builds.reverse();
         }
         if let (Some(saved), Some(baseline)) = (&mut saving, &baseline) {
-            saved.update(&baseline.figures)?;
+            current.survive("saving the baseline", saved.update(&baseline.figures))?;
         }
     }
     let (baseline, baseline_from) = match earlier {

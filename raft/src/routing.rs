@@ -68,7 +68,11 @@ impl Routing {
 
     /// Whether the replicas still say the same.
     pub(crate) fn is_of(&self, groups: &Groups) -> bool {
-        groups.records().map(|group| group.machine().moved().0).eq(self.moves.iter().copied())
+        let mut known = self.moves.iter();
+        // The first count needs no lock, and is ahead of the second only during a change.
+        let is_same =
+            |group: &Group, moves: u64| group.machine().moves() == moves || group.machine().moved().0 == moves;
+        groups.records().all(|group| known.next().is_some_and(|moves| is_same(group, *moves))) && known.next().is_none()
     }
 
     /// What each group said.
@@ -144,8 +148,19 @@ impl Share {
     /// Whether [`Self::read_watch`] would find no record with a token. It reads nothing, so `false` proves nothing.
     #[doc(hidden)]
     pub fn lacks_token(&self, token: Token) -> bool {
-        let machine = self.group.machine();
-        machine.lacks(&TOKENS.prefix(&(token,))) && machine.moves() == self.moves
+        self.group.machine().lacks(&TOKENS.prefix(&(token,))) && self.is_unchanged()
+    }
+
+    /// The row of the position that [`Self::read_watch`] would find, if it is known without a read and no slot has moved.
+    #[doc(hidden)]
+    pub fn position_row(&self) -> Option<Vec<u8>> {
+        self.group.machine().remembered(storage::keys::APPLIED).filter(|_| self.is_unchanged())
+    }
+
+    /// Whether the replica still serves the same copy, with the same slots.
+    #[doc(hidden)]
+    pub fn is_unchanged(&self) -> bool {
+        self.group.machine().moves() == self.moves
     }
 
     /// Runs a query on these slots, here or on a node that has a replica.

@@ -39,6 +39,8 @@ pub use index::compartments::{Compartments, RowChange, Views, Vocabularies};
 pub use index::labelled::Sought;
 pub use index::replica::{Index, IndexChange, IndexError, Place, View};
 pub use lookup::leads::{Lead, Leads};
+#[doc(hidden)]
+pub use lookup::row_match::{RowMatch, RowName};
 pub use paths::*;
 pub use query::prepared::{PreparedQuery, PreparedRecord};
 pub use score::acquaintance::{Acquaintance, alike};

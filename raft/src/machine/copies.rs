@@ -157,14 +157,25 @@ impl Machine {
 
     /// Whether it is known without a read that the copy that serves has no key with this prefix.
     pub(crate) fn lacks(&self, prefix: &[u8]) -> bool {
+        self.with_memory(|store| store.lacks(prefix)).unwrap_or(false)
+    }
+
+    /// A row of the copy that serves, if it is known without a read.
+    pub(crate) fn remembered(&self, key: &[u8]) -> Option<Vec<u8>> {
+        self.with_memory(|store| store.remembered(key))?
+    }
+
+    /// Asks the store that serves for what it has in memory. None if that cannot be relied on.
+    fn with_memory<T>(&self, ask: impl FnOnce(&dyn Store) -> T) -> Option<T> {
         // Held, so that the copy is not replaced and wiped meanwhile.
         let current = self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner);
-        let lacks = match &*current {
-            Current { mirror: Some(mirror), reads_mirror: true, .. } => mirror.store.lacks(prefix),
-            Current { replaced: Some(_), .. } => false,
-            _ => self.0.store.lacks(prefix),
+        let store: &dyn Store = match &*current {
+            Current { mirror: Some(mirror), reads_mirror: true, .. } => &*mirror.store,
+            Current { replaced: Some(_), .. } => return None,
+            _ => &*self.0.store,
         };
-        lacks && !self.0.copies.is_erased.load(Ordering::SeqCst)
+        let answer = ask(store);
+        (!self.0.copies.is_erased.load(Ordering::SeqCst)).then_some(answer)
     }
 
     /// Runs `read` once, on one moment of the copy that serves.

@@ -88,6 +88,11 @@ pub trait Store: Reader + 'static {
     fn lacks(&self, _prefix: &[u8]) -> bool {
         false
     }
+    /// The value of a row, if it is known without a read that the store has it now.
+    #[doc(hidden)]
+    fn remembered(&self, _key: &[u8]) -> Option<Vec<u8>> {
+        None
+    }
     /// Reads the store as it is now, whatever is written meanwhile.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
 }

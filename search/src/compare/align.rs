@@ -375,19 +375,19 @@ fn assignment(rows: usize, columns: usize, bits: impl Fn(usize, usize) -> u32) -
 }
 
 /// Whether a token is significant in its name. If none is, all count as significant.
-pub(crate) fn carries(tokens: &[Token], token: &Token) -> bool {
-    token.carries || !tokens.iter().any(|token| token.carries)
+pub(crate) fn carries<T: Borrow<Token>>(tokens: &[T], token: &Token) -> bool {
+    token.carries || !tokens.iter().any(|token| token.borrow().carries)
 }
 
 /// The position of the first significant token, and whether there is another.
-pub(crate) fn first(tokens: &[Token]) -> (usize, bool) {
-    let mut places = (0..tokens.len()).filter(|at| carries(tokens, &tokens[*at]));
+pub(crate) fn first<T: Borrow<Token>>(tokens: &[T]) -> (usize, bool) {
+    let mut places = (0..tokens.len()).filter(|at| carries(tokens, tokens[*at].borrow()));
     (places.next().unwrap_or(0), places.next().is_some())
 }
 
 /// The position of the last significant token.
-pub(crate) fn last(tokens: &[Token]) -> usize {
-    tokens.iter().rposition(|token| carries(tokens, token)).unwrap_or(0)
+pub(crate) fn last<T: Borrow<Token>>(tokens: &[T]) -> usize {
+    tokens.iter().rposition(|token| carries(tokens, token.borrow())).unwrap_or(0)
 }
 
 /// Pairs initials with unmatched words.

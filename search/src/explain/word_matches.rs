@@ -1,6 +1,8 @@
 //! Describes which words matched, and how. This is done only for the hits that are returned, because one search scores
 //! hundreds of records.
 
+use std::borrow::Borrow;
+
 use model::records::lookout::{Lookout, SubjectKind};
 use model::screening::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
@@ -10,6 +12,7 @@ use crate::compare::copy::Slip;
 use crate::compare::distance::edits_between;
 use crate::compare::pair::{How, Shape, are_spelt_alike, variant};
 use crate::explain::written::written;
+use crate::lookup::row_match::RowName;
 use crate::normalise::script::{self, Script};
 use crate::normalise::tokens::{OF_PARTICLES, Token};
 use crate::query::prepared::{PreparedName, PreparedQuery, PreparedRecord};
@@ -40,7 +43,22 @@ impl<'a> WordTeller<'a> {
     ) {
         let of_name = evidence.iter_mut().find(|part| part.field == "name");
         if let (Some(part), Some(found)) = (of_name, found) {
-            part.words = self.words(lookout, record, found);
+            part.words = self.words(lookout, &record.names[found.prepared], found);
+        }
+    }
+
+    /// [`Self::tell`] for a match that was scored from its index row.
+    #[doc(hidden)]
+    pub fn tell_row(
+        &mut self,
+        lookout: &Lookout,
+        name: &RowName,
+        found: Option<&NameFound>,
+        evidence: &mut [Evidence],
+    ) {
+        let of_name = evidence.iter_mut().find(|part| part.field == "name");
+        if let (Some(part), Some(found)) = (of_name, found) {
+            part.words = self.words(lookout, &name.0, found);
         }
     }
 
@@ -51,9 +69,13 @@ impl<'a> WordTeller<'a> {
             .get_or_insert_with(|| or_read(written(name.unwrap_or_default(), tokens, self.tables), tokens))
     }
 
-    fn words(&mut self, lookout: &Lookout, record: &PreparedRecord, found: &NameFound) -> Vec<WordMet> {
+    fn words<T: Borrow<Token>>(
+        &mut self,
+        lookout: &Lookout,
+        name: &PreparedName<T>,
+        found: &NameFound,
+    ) -> Vec<WordMet> {
         let tables = self.tables;
-        let name = &record.names[found.prepared];
         let asked = &self.prepared.readings[found.reading].tokens;
         let (query_words, listed_words) = (self.asked(found.reading), words_of(name, lookout, tables));
         let alignment = &found.alignment;
@@ -88,8 +110,8 @@ impl<'a> WordTeller<'a> {
         }
         // In query order, followed by the record's extra words.
         described.sort_by_key(|(at, _)| *at);
-        let held_left =
-            (0..name.tokens.len()).filter(|at| carries(&name.tokens, &name.tokens[*at]) && open(*at, |met| met.held));
+        let held_left = (0..name.tokens.len())
+            .filter(|at| carries(&name.tokens, name.tokens[*at].borrow()) && open(*at, |met| met.held));
         counted = 0;
         for at in held_left {
             let bits = of_left(&name.tokens, at, &mut counted, &of_listed);
@@ -138,10 +160,10 @@ fn range((from, length): (usize, usize)) -> std::ops::Range<usize> {
 }
 
 /// The penalty for an unmatched word. `counted` is the number of words penalised so far.
-fn of_left(tokens: &[Token], at: usize, counted: &mut u32, left: &Left) -> i32 {
+fn of_left<T: Borrow<Token>>(tokens: &[T], at: usize, counted: &mut u32, left: &Left) -> i32 {
     let as_first = if at == first(tokens).0 { left.first } else { 0 };
     let by_place = as_first + if at == last(tokens) { left.last } else { 0 };
-    if tokens[at].class == Class::Business || *counted == UNMATCHED_MAX {
+    if tokens[at].borrow().class == Class::Business || *counted == UNMATCHED_MAX {
         return by_place;
     }
     *counted += 1;
@@ -157,17 +179,17 @@ fn left_over(how: WordHow, word: &str, bits: i32) -> WordMet {
 }
 
 /// Falls back to a token's normalised text where its written form was not found.
-fn or_read(words: Vec<Option<String>>, tokens: &[Token]) -> Vec<String> {
+fn or_read<T: Borrow<Token>>(words: Vec<Option<String>>, tokens: &[T]) -> Vec<String> {
     words
         .into_iter()
         .zip(tokens)
-        .map(|(word, token)| word.unwrap_or_else(|| token.text.trim_start_matches(OF_PARTICLES).to_string()))
+        .map(|(word, token)| word.unwrap_or_else(|| token.borrow().text.trim_start_matches(OF_PARTICLES).to_string()))
         .collect()
 }
 
 /// The words of a record's name, as they are written.
-pub(crate) fn words_of(name: &PreparedName, lookout: &Lookout, tables: &Tables) -> Vec<String> {
-    let Some(held) = lookout.names.get(usize::from(name.name)) else { return or_read(Vec::new(), &[]) };
+pub(crate) fn words_of<T: Borrow<Token>>(name: &PreparedName<T>, lookout: &Lookout, tables: &Tables) -> Vec<String> {
+    let Some(held) = lookout.names.get(usize::from(name.name)) else { return Vec::new() };
     if name.original {
         let text = held.original.as_deref().unwrap_or_default();
         return or_read(written(text, &name.tokens, tables), &name.tokens);
@@ -184,14 +206,14 @@ pub(crate) fn words_of(name: &PreparedName, lookout: &Lookout, tables: &Tables) 
 }
 
 /// How two words matched, and with how many edits.
-fn how(met: &Met, asked: (&[Token], &str), held: (&[Token], &str), tables: &Tables) -> (WordHow, u32) {
+fn how<T: Borrow<Token>>(met: &Met, asked: (&[Token], &str), held: (&[T], &str), tables: &Tables) -> (WordHow, u32) {
     let how = match (met.likeness.how, asked.0, held.0) {
         (How::Same, _, _) => return same(asked.1, held.1),
         (How::Script, _, _) => WordHow::Transliteration,
         (How::Joined, _, _) => WordHow::TogetherOrApart,
         (How::Cut, _, _) => WordHow::Cut,
         (How::Initial, _, _) => WordHow::Initial,
-        (How::Variant | How::Spelt, [asked], [held]) => return spelt(asked, held, met.likeness.how, tables),
+        (How::Variant | How::Spelt, [asked], [held]) => return spelt(asked, held.borrow(), met.likeness.how, tables),
         (How::Variant | How::Spelt, _, _) => WordHow::TogetherOrApart,
     };
     (how, 0)

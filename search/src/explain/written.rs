@@ -1,6 +1,8 @@
 //! Recovers the piece of the original text that each token came from: the shortest run of pieces that normalises to it.
 //! Only returned hits need this, so it is recomputed and tokens stay small.
 
+use std::borrow::Borrow;
+
 use unicode_normalization::UnicodeNormalization;
 
 use crate::normalise::common;
@@ -22,7 +24,7 @@ struct Piece {
 }
 
 /// The written form of each token of a name; `None` if no piece normalises to it.
-pub(crate) fn written(text: &str, tokens: &[Token], tables: &Tables) -> Vec<Option<String>> {
+pub(crate) fn written<T: Borrow<Token>>(text: &str, tokens: &[T], tables: &Tables) -> Vec<Option<String>> {
     let pieces = pieces(text);
     let as_it_stands = along(text, &pieces, tokens, tables);
     if as_it_stands.iter().all(Option::is_some) || pieces.last().is_none_or(|last| last.part == 0) {
@@ -53,12 +55,12 @@ fn pieces(text: &str) -> Vec<Piece> {
 }
 
 /// Finds the tokens in the pieces, in order.
-fn along(text: &str, pieces: &[Piece], tokens: &[Token], tables: &Tables) -> Vec<Option<String>> {
+fn along<T: Borrow<Token>>(text: &str, pieces: &[Piece], tokens: &[T], tables: &Tables) -> Vec<Option<String>> {
     let (mut words, mut at) = (Vec::with_capacity(tokens.len()), 0);
     while let Some(rest) = tokens.get(words.len()..).filter(|rest| !rest.is_empty()) {
         let ahead = &pieces[at..pieces.len().min(at + AHEAD_MAX)];
         let next = ahead.first().map(|next| &text[next.from..next.to]);
-        if let Some(next) = next.filter(|next| is_read_as(next, &rest[0].text, tables)) {
+        if let Some(next) = next.filter(|next| is_read_as(next, &rest[0].borrow().text, tables)) {
             words.push(Some(next.to_string()));
             at += 1;
             continue;
@@ -89,9 +91,9 @@ fn text_of(text: &str, run: &[Piece]) -> String {
 
 /// The written forms of the first tokens, if the text normalises to them: one word, or the syllables of a Han or Hangul
 /// word.
-fn read(text: &str, tokens: &[Token], tables: &Tables) -> Option<Vec<String>> {
+fn read<T: Borrow<Token>>(text: &str, tokens: &[T], tables: &Tables) -> Option<Vec<String>> {
     if let [token] = piece(text, tables).as_slice()
-        && token.text == tokens[0].text
+        && token.text == tokens[0].borrow().text
     {
         return Some(vec![text.to_string()]);
     }
@@ -102,7 +104,7 @@ fn read(text: &str, tokens: &[Token], tables: &Tables) -> Option<Vec<String>> {
     for c in text.nfc() {
         word.push(c);
         script::folded(c, &mut folded);
-        if *folded == *tokens.get(words.len())?.text {
+        if *folded == *tokens.get(words.len())?.borrow().text {
             words.push(std::mem::take(&mut word));
             folded.clear();
         }

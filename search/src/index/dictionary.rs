@@ -208,6 +208,10 @@ impl Dictionary {
 
     /// The token of a word, built on first use.
     pub fn token(&self, id: WordId, tables: &Tables) -> &Token {
+        self.shared_token(id, tables)
+    }
+
+    pub fn shared_token(&self, id: WordId, tables: &Tables) -> &Arc<Token> {
         self.word(id).0.token.get_or_init(|| Arc::new(self.new_token(id, tables)))
     }
 

@@ -134,6 +134,10 @@ impl<'a> Body<'a> {
         self.spellings.contains(&sum.to_le_bytes())
     }
 
+    pub fn spellings(&self) -> impl ExactSizeIterator<Item = u32> + use<'a> {
+        self.spellings.iter().map(|sum| u32::from_le_bytes(*sum))
+    }
+
     pub fn numbers(&self) -> impl Iterator<Item = Key> + use<'a> {
         self.numbers.iter().map(|key| u64::from_le_bytes(*key))
     }
@@ -172,6 +176,16 @@ impl<'a> Body<'a> {
             all.extend((0..count).map(|_| tokens.number() as usize).map(|word| token(word >> 1, word & 1 != 0)));
         }
         all
+    }
+
+    /// The same of one name.
+    pub fn tokens_of<T>(&self, name: usize, mut token: impl FnMut(usize, bool) -> T) -> Option<Box<[T]>> {
+        let WrittenName { count, mut tokens, .. } = self.written_names().nth(name)?;
+        Some((0..count).map(|_| tokens.number() as usize).map(|word| token(word >> 1, word & 1 != 0)).collect())
+    }
+
+    pub fn name_count(&self) -> usize {
+        self.written_names().count()
     }
 
     /// The names, given their [`Self::tokens`].

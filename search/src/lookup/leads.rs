@@ -17,12 +17,14 @@ use crate::index::labelled::Sought;
 use crate::index::replica::{IndexError, View};
 use crate::index::segment::Live;
 use crate::lookup::near::Matches;
+use crate::lookup::row_match::RowMatch;
 use crate::lookup::segments::{Admitted, Lookup};
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, letter_sum};
 use crate::score::candidate::Candidate;
 use crate::score::grade::{Dates, Grade, Grader, Issued, NameFacts};
-use crate::score::scorer::Scorer;
+use crate::score::scorer::{NameFound, Scorer};
+use crate::tables::frozen::Tables;
 
 /// A candidate, with its best possible outcome.
 #[derive(Debug, Clone, Copy)]
@@ -145,11 +147,22 @@ impl<'a> Leads<'a> {
     ///
     /// `scorer` must be that of the query. `list_size` is set if the default policy may apply.
     pub fn score(&self, lead: Lead, scorer: &mut Scorer<'_>, list_size: Option<ListSize>) -> Option<Lead> {
+        self.score_and_name(lead, scorer, list_size).map(|(lead, _)| lead)
+    }
+
+    /// [`Self::score`], with the name that agrees best unless only the stored record can be scored.
+    #[doc(hidden)]
+    pub fn score_and_name(
+        &self,
+        lead: Lead,
+        scorer: &mut Scorer<'_>,
+        list_size: Option<ListSize>,
+    ) -> Option<(Lead, Option<NameFound>)> {
         let Source { dictionary, segments, matches } = &self.sources[lead.source as usize];
         let (segment, query, tables) = (&segments[lead.segment as usize].segment, scorer.prepared, scorer.tables);
         let (body, words) = (segment.body(lead.record), segment.words(lead.record));
         if lead.by_number || body.is_irregular {
-            return Some(lead);
+            return Some((lead, None));
         }
         let date = query.date_gain(body.born());
         if scorer.rules_out(&body, lead.bound, date) {
@@ -174,6 +187,18 @@ impl<'a> Leads<'a> {
             grader.by_any_date(&name, names[name.prepared].tokens, facts, || body.born())
         });
         let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
-        (may_hit || grade != Grade::Nothing).then_some(Lead { most: score, may_hit, ..lead })
+        (may_hit || grade != Grade::Nothing).then_some((Lead { most: score, may_hit, ..lead }, Some(name)))
+    }
+
+    /// What is needed to explain the result of [`Self::score_and_name`]. None if that takes the stored record.
+    #[doc(hidden)]
+    pub fn row_match(&self, lead: &Lead, name: NameFound, tables: &Tables) -> Option<RowMatch<'a>> {
+        let Source { dictionary, segments, .. } = &self.sources[lead.source as usize];
+        let live: &'a Live = segments[lead.segment as usize];
+        let words = live.segment.words(lead.record);
+        RowMatch::new(live.segment.body(lead.record), (name, lead.most), |word, carries| {
+            let shared = dictionary.shared_token(words[word], tables);
+            if carries == shared.carries { Arc::clone(shared) } else { Arc::new(shared.carrying(carries)) }
+        })
     }
 }

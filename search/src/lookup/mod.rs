@@ -3,5 +3,6 @@
 pub(crate) mod leads;
 pub(crate) mod near;
 pub(crate) mod plan;
+pub(crate) mod row_match;
 pub(crate) mod segments;
 pub(crate) mod sieve;

@@ -225,14 +225,6 @@ pub(crate) struct Traits {
 
 impl Traits {
     fn of(lookout: &Lookout) -> Self {
-        let names = lookout.names.iter().flat_map(|name| std::iter::once(&name.full).chain(&name.original));
-        let sum = |name: &String| {
-            let mut sum = 0u32;
-            for c in name.chars().filter(|c| is_alphanumeric(*c)) {
-                common::lowercase(c, |c| sum = sum.wrapping_add(letter_term(c)));
-            }
-            sum
-        };
         let countries =
             lookout.countries.iter().map(|it| (scorer::is_nationality(it.role), scorer::country_key(&it.code)));
         Self {
@@ -240,9 +232,26 @@ impl Traits {
             is_person: lookout.subject == SubjectKind::Person,
             number_kinds: numbers::listed_kinds(lookout),
             countries: countries.collect(),
-            spellings: names.map(sum).collect(),
+            spellings: written_forms(lookout).map(|(.., text)| spelling_sum(text)).collect(),
         }
     }
+}
+
+/// The texts of a lookout's names, each with the index of its name and whether it is in the original script.
+pub(crate) fn written_forms(lookout: &Lookout) -> impl Iterator<Item = (usize, bool, &str)> {
+    lookout.names.iter().enumerate().flat_map(|(at, name)| {
+        let original = name.original.as_deref().map(|text| (at, true, text));
+        std::iter::once((at, false, name.full.as_str())).chain(original)
+    })
+}
+
+/// The [`letter_sum`] of a name as written.
+pub(crate) fn spelling_sum(name: &str) -> u32 {
+    let mut sum = 0u32;
+    for c in name.chars().filter(|c| is_alphanumeric(*c)) {
+        common::lowercase(c, |c| sum = sum.wrapping_add(letter_term(c)));
+    }
+    sum
 }
 
 /// A hash of lower-case letters that ignores their order.

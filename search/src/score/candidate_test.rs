@@ -402,10 +402,21 @@ proptest! {
         prop_assert_eq!(!leads.shown.is_empty(), is_candidate(prepared, &record, tables));
         if grade == Grade::Hit || grade != Grade::Nothing && is_candidate(&plain, &record, tables) {
             let (lead, mut scorer) = (leads.shown[0], crate::Scorer::new(&query, prepared, tables));
-            let exact = leads.score(lead, &mut scorer, Some(list_size)).expect("a match");
+            let (exact, found) = leads.score_and_name(lead, &mut scorer, Some(list_size)).expect("a match");
             prop_assert!(lead.most >= scored.score && exact.most == scored.score, "{:?} {:?} {:?}", lead, exact, scored);
             prop_assert!(grade != Grade::Hit || lead.may_hit && exact.may_hit);
-            prop_assert_eq!(scorer.score(&lookout, &record), scored);
+            prop_assert_eq!(&scorer.score(&lookout, &record), &scored);
+            let row = found.and_then(|found| leads.row_match(&exact, found, tables));
+            let from_row = row.and_then(|row| row.score(&lookout, &mut scorer));
+            prop_assert!(from_row.is_some() || lookout.names.len() > 1 || lookout.names[0].original.is_some());
+            if let Some((mut from_row, name)) = from_row {
+                let grader = Grader { prepared, issued: &Issued::default(), list_size, tables };
+                prop_assert_eq!(grader.grade_row(&lookout, &name, &from_row), grade);
+                let (mut teller, mut told) = (crate::WordTeller::new(&query, prepared, tables), scored);
+                teller.tell(&lookout, &record, told.name.as_ref(), &mut told.evidence);
+                teller.tell_row(&lookout, &name, from_row.name.as_ref(), &mut from_row.evidence);
+                prop_assert_eq!(from_row, told);
+            }
         }
     }
 }

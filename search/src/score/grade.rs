@@ -18,6 +18,7 @@ use crate::compare::align::{Met, overlap};
 use crate::compare::birth;
 use crate::compare::distance::edits_between;
 use crate::compare::kinship::Kinship;
+use crate::lookup::row_match::RowName;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
 use crate::score::scorer::{NameFound, Scored};
@@ -194,6 +195,18 @@ pub struct Grader<'a> {
 impl Grader<'_> {
     /// Grades a record by its score for the same query. A hit always reaches the default threshold.
     pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
+        let held = scored.name.as_ref().map(|name| &record.names[name.prepared].tokens[..]);
+        self.grade_with(lookout, held.unwrap_or_default(), scored)
+    }
+
+    /// [`Self::grade`] for a match that was scored from its index row.
+    #[doc(hidden)]
+    pub fn grade_row(&self, lookout: &Lookout, name: &RowName, scored: &Scored) -> Grade {
+        self.grade_with(lookout, &name.0.tokens[..], scored)
+    }
+
+    /// `held` has the tokens of the name that was found.
+    fn grade_with<T: Borrow<Token>>(&self, lookout: &Lookout, held: &[T], scored: &Scored) -> Grade {
         let facts = NameFacts {
             score: scored.score,
             dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
@@ -205,8 +218,7 @@ impl Grader<'_> {
             is_within: &|edits| self.is_within(edits, lookout),
         };
         let born = || lookout.birth_dates.iter().copied();
-        let by_name =
-            scored.name.as_ref().map(|name| self.by_any_date(name, &record.names[name.prepared].tokens, facts, born));
+        let by_name = scored.name.as_ref().map(|name| self.by_any_date(name, held, facts, born));
         match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
             _ if scored.score == Score::default() => Grade::Nothing,
             (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,

@@ -300,6 +300,16 @@ impl<'a> Scorer<'a> {
 
     /// Scores a record; the same as [`score`].
     pub fn score(&mut self, lookout: &Lookout, record: &PreparedRecord) -> Scored {
+        self.score_with(lookout, |scorer, conflict| scorer.name(lookout, record, conflict))
+    }
+
+    /// Scores a lookout. `best_name` is told whether the birth dates conflict, and returns the name that agrees best
+    /// with its text.
+    pub(crate) fn score_with<'l>(
+        &mut self,
+        lookout: &'l Lookout,
+        best_name: impl FnOnce(&mut Self, bool) -> Option<(NameFound, &'l str)>,
+    ) -> Scored {
         let (query, mut tally) = (self.query, Tally::default());
         let (document_state, missing) = numbers::add(query, self.prepared, lookout, &mut tally);
         let by_number = tally.bits() > 0;
@@ -308,7 +318,13 @@ impl<'a> Scorer<'a> {
         // On a tie, the first date wins.
         let born = born.min_by_key(|(_, (_, verdict))| Reverse(verdict.gain));
         let conflict = born.is_some_and(|(_, (_, verdict))| verdict.gain < 0);
-        let name = self.name(lookout, record, conflict, &mut tally);
+        let mut name = None;
+        if let Some(asked) = query.name.as_deref()
+            && let Some((found, text)) = best_name(self, conflict)
+        {
+            add_name(&found, (asked, text), &mut tally);
+            name = Some(found);
+        }
         let bits = name.as_ref().map_or(0, |name| name.bits);
         if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0 || name.explained_as_copy) {
             numbers::add_missing(&missing, &mut tally);
@@ -433,32 +449,34 @@ impl<'a> Scorer<'a> {
         best.map(|best| NameFound { bits_without_kinship, ..best })
     }
 
-    /// Adds the name that agrees best.
-    fn name(
+    /// The name of a record that agrees best, and its text.
+    fn name<'l>(
         &mut self,
-        lookout: &Lookout,
+        lookout: &'l Lookout,
         record: &PreparedRecord,
         conflict: bool,
-        tally: &mut Tally,
-    ) -> Option<NameFound> {
-        let asked = self.query.name.as_ref()?;
+    ) -> Option<(NameFound, &'l str)> {
         let (readings, tables) = (&self.prepared.readings, self.tables);
         let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
         let names: Vec<_> = record.names.iter().map(PreparedName::borrowed).collect();
         let found = self.best_name(&names, (lookout.subject == SubjectKind::Person, conflict), compare)?;
-        let (name, bits, by_number) = (&record.names[found.prepared], found.bits, tally.bits() > 0);
-        let mut note = name_note(&found);
-        let counted = match by_number {
-            true if bits < NAME_AGREES => {
-                note = format!("same number under another name: {note}");
-                NAME_CONFLICT * (NAME_AGREES - bits.max(0)) / NAME_AGREES
-            }
-            _ => bits,
-        };
-        let agreement = scaled(bits).parts();
-        tally.add(counted, Field { name: "name", asked, found: text_of(name, lookout), agreement, note });
-        Some(found)
+        let text = text_of(&record.names[found.prepared], lookout);
+        Some((found, text))
     }
+}
+
+/// Adds the evidence from a name, given the texts of the query's and of the listed one.
+fn add_name(name: &NameFound, (asked, found): (&str, &str), tally: &mut Tally) {
+    let (bits, by_number) = (name.bits, tally.bits() > 0);
+    let mut note = name_note(name);
+    let counted = match by_number {
+        true if bits < NAME_AGREES => {
+            note = format!("same number under another name: {note}");
+            NAME_CONFLICT * (NAME_AGREES - bits.max(0)) / NAME_AGREES
+        }
+        _ => bits,
+    };
+    tally.add(counted, Field { name: "name", asked, found, agreement: scaled(bits).parts(), note });
 }
 
 /// The weight of an aligned name; `None` if only initials and particles match, which is chance. A whole match gets its

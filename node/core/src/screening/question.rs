@@ -204,13 +204,24 @@ impl ScreeningQuery {
         scored: &Scored,
         tables: &Tables,
     ) -> Grade {
+        self.grade_with(search, list, (lookout, scored), tables, |grader| grader.grade(lookout, record, scored))
+    }
+
+    /// The same, with `by_default` applying the default policy.
+    pub(crate) fn grade_with(
+        &self,
+        search: &Search,
+        list: Option<&SourceList>,
+        (lookout, scored): (&Lookout, &Scored),
+        tables: &Tables,
+        by_default: impl FnOnce(Grader<'_>) -> Grade,
+    ) -> Grade {
         let Rules { policies, purpose, list_size } = &self.rules;
         let threshold = self.asked.unwrap_or(policies.hold(list, purpose).1);
         match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
             _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
             Some(list_size) => {
-                let grader = Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables };
-                grader.grade(lookout, record, scored)
+                by_default(Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables })
             }
             None if scored.score >= threshold && scored.score > Score::default() => Grade::Hit,
             None => Grade::Nothing,

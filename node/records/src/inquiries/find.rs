@@ -121,7 +121,7 @@ impl InquiryService {
         self.release_page((FIND, admitted), findings, page).await
     }
 
-    /// The search for lookouts has usually prepared the same query.
+    /// The search for lookouts has usually prepared the same query. [`Self::find`] neither grades nor widens it.
     fn prepared<'a>(&self, question: &'a ScreeningQuery, query: &Query) -> Cow<'a, PreparedQuery> {
         match question.searches.iter().find(|search| search.query == *query) {
             Some(search) => Cow::Borrowed(&search.prepared),

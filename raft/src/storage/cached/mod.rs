@@ -150,6 +150,12 @@ impl<S: Store + ?Sized> Store for CachedStore<S> {
         })
     }
 
+    fn remembered(&self, key: &[u8]) -> Option<Vec<u8>> {
+        let mut memory = lock(&self.memory);
+        let version = memory.version();
+        memory.row(key, version)?
+    }
+
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
         // Taken first, so that the view has every change that had ended by this version.
         let version = lock(&self.memory).version();

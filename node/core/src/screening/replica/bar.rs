@@ -61,6 +61,11 @@ impl Bar {
         }
     }
 
+    /// Whether a hit is shown wherever it ranks, as the best of a cause. `false` is certain.
+    pub fn reserves_place(&self, hit: &Hit) -> bool {
+        hit.document_state.is_some() || self.hits.best.values().any(|best| best.2 == hit.id)
+    }
+
     /// `false` is certain: the answer is the same without this lead.
     pub fn admits(&self, lead: &Lead) -> bool {
         // A number may be that of a reported document, which is a cause of its own.

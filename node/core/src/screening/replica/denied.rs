@@ -61,7 +61,8 @@ pub(super) fn denied(
                     source.kept.in_force(candidate.id)?.and_then(|record| question.visibility.withhold(record));
                 let Some(withheld) = withheld else { continue };
                 // A record that cannot be decrypted would fail the answer of a caller who sees it.
-                let judged = withheld.for_the_audit(|record| source.judge.judge(&mut judging, record, source.queued));
+                let judged =
+                    withheld.for_the_audit(|record| source.judge.judge(&mut judging, (record, None), source.queued));
                 if let Ok(Some(Judged { hit, .. })) = judged
                     && met.insert(hit.id)
                 {

@@ -12,11 +12,13 @@ use model::records::life::Presence;
 use model::records::lookout::Lookout;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::screening::overrides::StoredOverride;
-use model::screening::screen::{Hit, Score};
+use model::screening::screen::{Evidence, Hit, Score};
 use raft::machine::State;
 use raft::storage;
-use search::grade::Grade;
-use search::{Candidate, NameFound, PreparedRecord, Scored, Scorer, Tables, is_candidate};
+use search::grade::{Grade, Grader};
+use search::{
+    Candidate, NameFound, PreparedRecord, RowMatch, RowName, Scored, Scorer, Tables, WordTeller, is_candidate,
+};
 use tokio::time::Instant;
 
 use super::selection::{Failure, Selection};
@@ -64,7 +66,29 @@ pub struct Opened {
     pub prepared: Arc<PreparedRecord>,
 }
 
-/// Scores records, and caches the decrypted ones.
+/// A decrypted lookout, with the source of its words.
+enum Listed {
+    Prepared(Arc<Opened>),
+    Indexed(Box<(Lookout, RowName)>),
+}
+
+impl Listed {
+    fn lookout(&self) -> &Lookout {
+        match self {
+            Self::Prepared(opened) => &opened.lookout,
+            Self::Indexed(indexed) => &indexed.0,
+        }
+    }
+
+    fn grade(&self, grader: &Grader<'_>, scored: &Scored) -> Grade {
+        match self {
+            Self::Prepared(opened) => grader.grade(&opened.lookout, &opened.prepared, scored),
+            Self::Indexed(indexed) => grader.grade_row(&indexed.0, &indexed.1, scored),
+        }
+    }
+}
+
+/// Scores records, and caches those that it had to prepare.
 pub struct Judge {
     pub group: GroupId,
     pub tables: Arc<Tables>,
@@ -82,8 +106,18 @@ pub(super) struct Judged {
 pub(super) struct Grounds {
     /// The index of the search that scored it.
     pub search: usize,
-    pub opened: Arc<Opened>,
-    pub name: Option<NameFound>,
+    listed: Listed,
+    name: Option<NameFound>,
+}
+
+impl Grounds {
+    /// Adds the word matches to the hit's evidence.
+    pub fn tell(&self, teller: &mut WordTeller<'_>, evidence: &mut [Evidence]) {
+        match &self.listed {
+            Listed::Prepared(opened) => teller.tell(&opened.lookout, &opened.prepared, self.name.as_ref(), evidence),
+            Listed::Indexed(indexed) => teller.tell_row(&indexed.0, &indexed.1, self.name.as_ref(), evidence),
+        }
+    }
 }
 
 /// A running search of a query.
@@ -155,11 +189,11 @@ impl Judge {
         Failure::split(selection.add_stored(&found).and_then(|()| Ok(selection.finish()?.0)))
     }
 
-    /// Scores a record for a query, and returns it if it matches.
+    /// Scores a record for a query, and returns it if it matches. `row` is how its index row matched.
     pub(super) fn judge(
         &self,
         judging: &mut Judging<'_>,
-        record: &StoredRecord,
+        (record, row): (&StoredRecord, Option<RowMatch<'_>>),
         queued: &[RecordId],
     ) -> Result<Option<Judged>, ApiError> {
         let Judging { question, search, place, scorer } = judging;
@@ -169,9 +203,12 @@ impl Judge {
         if !question.is_judged_by(search, list) {
             return Ok(None);
         }
-        let opened = self.open(record)?;
-        let mut scored = scorer.score(&opened.lookout, &opened.prepared);
-        match question.grade(search, list, (&opened.lookout, &opened.prepared), &scored, &self.tables) {
+        let is_queued = queued.binary_search(&header.id).is_ok();
+        let (listed, mut scored) = self.score(record, row.filter(|_| !is_queued), scorer)?;
+        let lookout = listed.lookout();
+        let grade =
+            question.grade_with(search, list, (lookout, &scored), &self.tables, |it| listed.grade(&it, &scored));
+        match grade {
             Grade::Hit => {}
             // A weak match of a mere guess at a number says nothing.
             Grade::Possible(doubt)
@@ -184,7 +221,10 @@ impl Judge {
         let Scored { score, evidence, name, document_state, .. } = scored;
         // A record that changed after indexing must be one that the index would return now (SameAnswer). Check this
         // last, since a record's keys cost more than its score.
-        if queued.binary_search(&header.id).is_ok() && !is_candidate(&search.prepared, &opened.prepared, &self.tables) {
+        if is_queued
+            && let Listed::Prepared(opened) = &listed
+            && !is_candidate(&search.prepared, &opened.prepared, &self.tables)
+        {
             return Ok(None);
         }
         let Presence { on_primary, overdue } = header.life.presence(question.at);
@@ -194,10 +234,10 @@ impl Judge {
             version: header.version,
             source: source.map(|source| source.list.to_string()),
             source_ref: source.map(|source| source.reference.clone()),
-            name: opened.lookout.display_name().to_string(),
+            name: lookout.display_name().to_string(),
             score,
-            action: opened.lookout.action,
-            reason: opened.lookout.reason.clone(),
+            action: lookout.action,
+            reason: lookout.reason.clone(),
             evidence,
             sentence: String::new(),
             overridden: None,
@@ -205,9 +245,27 @@ impl Judge {
             minimal: false,
             overdue,
             off_primary: !on_primary,
-            wishes: opened.lookout.wishes(),
+            wishes: lookout.wishes(),
         };
-        Ok(Some(Judged { hit, grounds: Grounds { search: *place, opened, name } }))
+        Ok(Some(Judged { hit, grounds: Grounds { search: *place, listed, name } }))
+    }
+
+    /// Decrypts and scores a record. Its names are prepared and aligned only if its row cannot stand for them.
+    fn score(
+        &self,
+        record: &StoredRecord,
+        row: Option<RowMatch<'_>>,
+        scorer: &mut Scorer<'_>,
+    ) -> Result<(Listed, Scored), ApiError> {
+        if let Some(row) = row {
+            let lookout = self.records.open(record)?;
+            if let Some((scored, name)) = row.score(&lookout, scorer) {
+                return Ok((Listed::Indexed(Box::new((lookout, name))), scored));
+            }
+        }
+        let opened = self.open(record)?;
+        let scored = scorer.score(&opened.lookout, &opened.prepared);
+        Ok((Listed::Prepared(opened), scored))
     }
 
     /// The error of a query that ran out of time on too many candidates.

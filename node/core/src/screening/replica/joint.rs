@@ -24,6 +24,8 @@ use crate::screening::question::{ScreeningQuery, Search};
 const VIEW_ATTEMPTS: usize = 5;
 /// With more unindexed changes, waiting for the indexer costs less than scoring them.
 const JOINT_FEED_MAX: usize = 32;
+/// With more queries, most groups have a candidate, and the leads of all would take much memory.
+const AHEAD_QUERIES_MAX: usize = 8;
 /// A short search has at most so many names, readings of any kind, and lookouts to search.
 const SHORT_NAMES_MAX: usize = 8;
 const SHORT_READINGS_MAX: usize = 64;
@@ -63,6 +65,13 @@ impl LastSearch {
         }
         Ok(last.1)
     }
+
+    /// The same without opening the state, if it has not changed since.
+    fn still_applied(&self, share: &Share) -> Option<u64> {
+        let row = share.position_row()?;
+        let last = self.position.lock().unwrap_or_else(PoisonError::into_inner);
+        (last.0.as_ref() == Some(&row)).then_some(last.1)
+    }
 }
 
 /// One pass over some groups.
@@ -95,7 +104,7 @@ pub fn ask_together(groups: &[(Replica, Share)], questions: &[ScreeningQuery], u
     let by_index =
         questions.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());
     let views = groups.iter().filter(|_| by_index).map(|(replica, _)| replica.views()).collect();
-    Pass { groups, questions, until, views, feed_max: JOINT_FEED_MAX }.with_states(&[]).unwrap_or_default()
+    Pass { groups, questions, until, views, feed_max: JOINT_FEED_MAX }.together().unwrap_or_default()
 }
 
 impl Replica {
@@ -105,7 +114,7 @@ impl Replica {
         for _ in 0..VIEW_ATTEMPTS {
             let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.views()));
             let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
-            let found = share.read_watch(|state| Failure::split(pass.run(&[state])))??;
+            let found = share.read_watch(|state| Failure::split(pass.run((&[0], &[state]), Vec::new())))??;
             if !found.positions.is_empty() {
                 return Ok(found);
             }
@@ -115,20 +124,55 @@ impl Replica {
 }
 
 impl Pass<'_> {
+    /// Runs on all groups. If an index covers all that its group has applied and has no candidate, the answer at that
+    /// position is empty, so the state is not opened. The first state always is, because a selection needs a source.
+    fn together(&self) -> Option<GroupHits> {
+        let may_skip = self.questions.len() <= AHEAD_QUERIES_MAX && self.questions.iter().all(|it| !it.audits_denied);
+        let skip = |group: usize| if may_skip && group > 0 { self.indexed_position(group) } else { None };
+        let (mut skipped, mut ahead) = (Vec::from_iter((0..self.groups.len()).map(skip)), Vec::new());
+        if skipped.iter().any(Option::is_some) {
+            for question in self.questions {
+                ahead.push(find_leads(question, &self.views, self.until).ok()?);
+            }
+        }
+        for lead in ahead.iter().flatten().flat_map(|leads| &leads.shown) {
+            skipped[lead.group] = None;
+        }
+        let opened = Vec::from_iter((0..skipped.len()).filter(|group| skipped[*group].is_none()));
+        let mut found = self.with_states((&opened, &[]), ahead)?;
+        for (group, applied) in skipped.into_iter().enumerate() {
+            let Some(applied) = applied else { continue };
+            self.show_pending(group, 0);
+            found.positions.push((self.groups[group].1.id(), applied));
+        }
+        Some(found)
+    }
+
+    /// A group's applied index, if it is known without a read that its view covers exactly that.
+    fn indexed_position(&self, group: usize) -> Option<u64> {
+        let (views, (replica, share)) = (self.views.get(group)?, &self.groups[group]);
+        replica.0.last_search.still_applied(share).filter(|applied| [views.covered(), views.reaches()] == [*applied; 2])
+    }
+
     /// Opens the states of the remaining groups, one within the other, and runs.
-    fn with_states(&self, open: &[State<'_>]) -> Option<GroupHits> {
-        match self.groups.get(open.len()) {
-            None => self.run(open).ok(),
-            Some((_, share)) => share.read_watch(|state| Ok(self.with_states(&[open, &[state]].concat()))).ok()?,
+    fn with_states(&self, (groups, open): (&[usize], &[State<'_>]), ahead: Vec<Vec<Leads<'_>>>) -> Option<GroupHits> {
+        let Some(next) = groups.get(open.len()) else { return self.run((groups, open), ahead).ok() };
+        let share = &self.groups[*next].1;
+        share.read_watch(|state| Ok(self.with_states((groups, &[open, &[state]].concat()), ahead))).ok()?
+    }
+
+    fn show_pending(&self, group: usize, count: usize) {
+        let (replica, share) = &self.groups[group];
+        let mut shown = replica.0.last_search.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        if shown.replace(count) != Some(count) {
+            replica.0.metrics.pending(share.id(), count);
         }
     }
 
     /// The records that changed since a group's view. None if the state does not continue the view, or they are too
     /// many.
     fn queued(&self, group: usize, state: State<'_>, applied: u64) -> storage::Result<Option<Vec<RecordId>>> {
-        let (Some(views), (replica, share)) = (self.views.get(group), &self.groups[group]) else {
-            return Ok(Some(Vec::new()));
-        };
+        let Some(views) = self.views.get(group) else { return Ok(Some(Vec::new())) };
         if views.reaches() > applied || views.covered() < applied && state.feed_trimmed()? > views.covered() {
             return Ok(None);
         }
@@ -140,25 +184,29 @@ impl Pass<'_> {
         if queued.len() > self.feed_max {
             return Ok(None);
         }
-        let mut shown = replica.0.last_search.pending.lock().unwrap_or_else(PoisonError::into_inner);
-        if shown.replace(queued.len()) != Some(queued.len()) {
-            replica.0.metrics.pending(share.id(), queued.len());
-        }
-        drop(shown);
+        self.show_pending(group, queued.len());
         queued.sort_unstable();
         queued.dedup();
         Ok(Some(queued))
     }
 
-    fn run(&self, states: &[State<'_>]) -> Result<GroupHits, Failure> {
+    /// Searches some groups, given in order with their states. `ahead` is empty, or has each query's leads in all groups.
+    fn run(
+        &self,
+        (groups, states): (&[usize], &[State<'_>]),
+        ahead: Vec<Vec<Leads<'_>>>,
+    ) -> Result<GroupHits, Failure> {
         let (mut found, mut ready, mut views) = (GroupHits::default(), Vec::new(), Vec::new());
-        for (group, ((replica, share), state)) in self.groups.iter().zip(states).enumerate() {
+        let (mut searched, mut ahead) = (Vec::new(), ahead.into_iter());
+        for (&group, state) in groups.iter().zip(states) {
+            let (replica, share) = &self.groups[group];
             let applied = replica.0.last_search.applied(*state)?;
             if let Some(queued) = self.queued(group, *state, applied)? {
                 found.positions.push((share.id(), applied));
                 found.has_gained |= share.has_gained(*state)?;
                 views.extend(self.views.get(group).cloned());
                 ready.push((replica, state, queued));
+                searched.push(group);
             }
         }
         let Some((first, ..)) = ready.first() else { return Ok(found) };
@@ -180,7 +228,10 @@ impl Pass<'_> {
                     error => ApiError::Internal(error.to_string()),
                 })
             };
-            let mut leads = find(&views)?;
+            let mut leads = match ahead.next() {
+                Some(leads) => among(leads, &searched),
+                None => find(&views)?,
+            };
             let hinted = find(&hints)?.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
             let mut selection = Selection::new(question, &sources, self.until);
             selection.add_stored(&Vec::from_iter(hinted))?;
@@ -197,6 +248,19 @@ impl Pass<'_> {
         }
         Ok(found)
     }
+}
+
+/// The visible leads in some groups, which are in order. Each lead's group becomes its position among them.
+fn among<'a>(mut all: Vec<Leads<'a>>, groups: &[usize]) -> Vec<Leads<'a>> {
+    for leads in &mut all {
+        leads.hidden.clear();
+        leads.shown.retain_mut(|lead| {
+            let Ok(position) = groups.binary_search(&lead.group) else { return false };
+            lead.group = position;
+            true
+        });
+    }
+    all
 }
 
 /// The leads of each search of a query.

@@ -1,5 +1,6 @@
 //! Selects the matches of one query across groups, best first. A lead is scored from memory only if its bound can
-//! change the answer, and read from storage only if its score can. The stored record always decides.
+//! change the answer, and read from storage only if its score can. Its name is aligned once; the stored record decides
+//! all else.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -12,7 +13,7 @@ use model::records::record::StoredRecord;
 use model::screening::primary::{narrow, priority};
 use model::screening::screen::Hit;
 use raft::storage::{self, StorageError};
-use search::{Candidate, Lead, Leads, WordTeller, sentence};
+use search::{Candidate, Lead, Leads, NameFound, RowMatch, WordTeller, sentence};
 use tokio::time::Instant;
 
 use super::bar::{Bar, best_case};
@@ -44,6 +45,9 @@ impl Failure {
         }
     }
 }
+
+/// The best name of each lead that was scored, by its search and its position there.
+type Names = BTreeMap<(usize, usize), Option<NameFound>>;
 
 /// One query at work.
 pub(super) struct Selection<'a> {
@@ -79,7 +83,9 @@ impl<'a> Selection<'a> {
                 }
             }
             let before = self.effort.fetched;
-            searches.into_iter().try_for_each(|(id, places)| self.judge(group, id, &places))?;
+            for (id, places) in searches {
+                self.judge(group, id, places.into_iter().map(|place| (place, None)))?;
+            }
             self.effort.scored += self.effort.fetched - before;
         }
         Ok(())
@@ -98,11 +104,12 @@ impl<'a> Selection<'a> {
             .flat_map(|(place, leads)| leads.shown.iter().enumerate().map(move |(at, lead)| (rank(lead), place, at)));
         let mut bounded: Vec<_> = all.collect();
         bounded.sort_unstable_by_key(|(rank, ..)| Reverse(*rank));
-        let mut scored = BinaryHeap::new();
+        let (mut scored, mut names) = (BinaryHeap::new(), Names::new());
         loop {
             let best_scored = scored.peek().map(|Reverse(best)| *best);
             if let Some((_, place, at)) = bounded.pop_if(|next| best_scored.is_none_or(|best| *next < best)) {
-                if let Some(lead) = self.score(&leads[place], place, at)? {
+                if let Some((lead, name)) = self.score(&leads[place], place, at)? {
+                    names.insert((place, at), name);
                     leads[place].shown[at] = lead;
                     scored.push(Reverse((rank(&lead), place, at)));
                 }
@@ -110,16 +117,42 @@ impl<'a> Selection<'a> {
             }
             let Some(Reverse((_, place, at))) = scored.pop() else { return Ok(()) };
             let lead = leads[place].shown[at];
-            if self.bar.admits(&lead) {
-                let has =
-                    |all: &[Lead]| all.binary_search_by_key(&(lead.group, lead.id), |it| (it.group, it.id)).is_ok();
-                let places = (0..leads.len()).filter(|other| *other == place || has(&leads[*other].shown));
-                self.judge(lead.group, lead.id, &places.collect::<Vec<_>>())?;
+            if self.bar.admits(&lead) && !self.judged.contains(&(lead.group, lead.id)) {
+                let rows = self.rows(leads, (place, at), &mut names);
+                self.judge(lead.group, lead.id, rows)?;
             }
         }
     }
 
-    fn score(&mut self, leads: &Leads<'_>, place: usize, at: usize) -> Result<Option<Lead>, ApiError> {
+    /// The searches that a lead's record may match, each with how its row does.
+    fn rows<'l>(
+        &mut self,
+        leads: &[Leads<'l>],
+        (place, at): (usize, usize),
+        names: &mut Names,
+    ) -> Vec<(usize, Option<RowMatch<'l>>)> {
+        let (Lead { group, id, .. }, calibration) = (leads[place].shown[at], self.question.calibration());
+        let (tables, mut rows) = (&self.sources[0].judge.tables, Vec::new());
+        for (other, (leads, judging)) in leads.iter().zip(&mut self.searches).enumerate() {
+            let find = || leads.shown.binary_search_by_key(&(group, id), |it| (it.group, it.id)).ok();
+            let Some(at) = (other == place).then_some(at).or_else(find) else { continue };
+            let scored = match names.remove(&(other, at)) {
+                Some(name) => Some((leads.shown[at], name)),
+                None => leads.score_and_name(leads.shown[at], &mut judging.scorer, calibration),
+            };
+            if let Some((lead, name)) = scored {
+                rows.push((other, name.and_then(|name| leads.row_match(&lead, name, tables))));
+            }
+        }
+        rows
+    }
+
+    fn score(
+        &mut self,
+        leads: &Leads<'_>,
+        place: usize,
+        at: usize,
+    ) -> Result<Option<(Lead, Option<NameFound>)>, ApiError> {
         let lead = leads.shown[at];
         if !self.bar.admits(&lead) {
             return Ok(None);
@@ -129,11 +162,16 @@ impl<'a> Selection<'a> {
             Visibility::Gated { grants, .. } => usize::from(visible(grants, leads.labels(&lead))),
             Visibility::Ungated => 1,
         };
-        Ok(leads.score(lead, &mut self.searches[place].scorer, self.question.calibration()))
+        Ok(leads.score_and_name(lead, &mut self.searches[place].scorer, self.question.calibration()))
     }
 
     /// Reads a record and judges it by these searches. If several match, the most severe is kept.
-    fn judge(&mut self, group: usize, id: RecordId, places: &[usize]) -> Result<(), Failure> {
+    fn judge<'l>(
+        &mut self,
+        group: usize,
+        id: RecordId,
+        searches: impl IntoIterator<Item = (usize, Option<RowMatch<'l>>)>,
+    ) -> Result<(), Failure> {
         if !self.judged.insert((group, id)) {
             return Ok(());
         }
@@ -147,8 +185,9 @@ impl<'a> Selection<'a> {
         let (seen, mut best) = (question.visibility.show(record, on_primary), None::<Judged>);
         self.effort.fetched += usize::from(matches!(seen, Seen::Full(_)));
         self.hidden += usize::from(matches!(seen, Seen::Nothing) && planted(KnownBug::HiddenTakesAPlace));
-        for place in places {
-            let mut by_search = |record: &StoredRecord| judge.judge(&mut self.searches[*place], record, queued);
+        for (place, mut row) in searches {
+            let mut by_search =
+                |record: &StoredRecord| judge.judge(&mut self.searches[place], (record, row.take()), queued);
             let judged = match &seen {
                 Seen::Full(record) => by_search(record.get()),
                 Seen::Primary(record) => record.minimal(|record| {
@@ -159,7 +198,7 @@ impl<'a> Selection<'a> {
                 Seen::Nothing => Ok(None),
             };
             let Some(mut judged) = judged? else { continue };
-            let query = &question.searches[*place].probe.query;
+            let query = &question.searches[place].probe.query;
             judge.mark(*kept, (question, query), self.until, std::slice::from_mut(&mut judged.hit))??;
             best = best.filter(|best| priority(&best.hit) <= priority(&judged.hit)).or(Some(judged));
         }
@@ -179,8 +218,8 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit, with
-    /// its explanation.
+    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit. Those
+    /// that may be shown are explained.
     pub fn finish(mut self) -> Result<(Vec<Hit>, Effort), ApiError> {
         let (question, mut hits) = (self.question, std::mem::take(&mut self.hits));
         narrow(&mut hits, question.limit);
@@ -193,10 +232,13 @@ impl<'a> Selection<'a> {
         let tables = &self.sources[0].judge.tables;
         let tellers = question.searches.iter().map(|search| WordTeller::new(&search.query, &search.prepared, tables));
         let mut tellers: Vec<WordTeller<'_>> = tellers.collect();
-        for hit in &mut hits {
+        // The hit after the limit only shows that there are more.
+        let surplus = hits.get(question.limit).filter(|hit| !hit.is_possible() && !self.bar.reserves_place(hit));
+        let surplus = surplus.map(|hit| hit.id);
+        for hit in hits.iter_mut().filter(|hit| Some(hit.id) != surplus) {
             self.check_time()?;
-            if let Some(Grounds { search, opened, name }) = self.grounds.get(&hit.id) {
-                tellers[*search].tell(&opened.lookout, &opened.prepared, name.as_ref(), &mut hit.evidence);
+            if let Some(grounds) = self.grounds.get(&hit.id) {
+                grounds.tell(&mut tellers[grounds.search], &mut hit.evidence);
             }
             hit.sentence = sentence(&hit.evidence);
             if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && question.query.name.is_none() {

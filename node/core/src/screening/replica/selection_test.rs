@@ -113,8 +113,15 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
     let mut listed = vec![namesake; 200];
     listed.push((person("Aurelio Zawahri"), Action::ArmedAndDangerous, [false; 3]));
     let question = zawahiri(false).question(Visibility::Ungated).with_possible();
-    let (hits, read) = Groups::new(listed).search(&question);
+    let groups = Groups::new(listed);
+    let (hits, read) = groups.search(&question);
     assert_eq!((hits[0].id, read), (id(200), question.limit + 1));
+    assert_eq!(
+        hits.iter().position(|hit| hit.sentence.is_empty()),
+        Some(question.limit),
+        "only those shown are explained"
+    );
+    assert!(groups.judge.opened.lock().expect("locks").is_empty(), "none was prepared again");
 }
 
 #[test]

@@ -16,6 +16,7 @@ use model::records::travel_document::{
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::groups::Groups;
+use raft::routing::Routing;
 
 use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, Gate};
@@ -24,7 +25,7 @@ use crate::records::store::RecordStore;
 use crate::records::{DATASET, Records};
 use crate::runtime::error::ApiError;
 use crate::services::shards::Shards;
-use crate::services::shards::reach::{is_up, out_of_reach};
+use crate::services::shards::reach::{Fresh, is_up, out_of_reach};
 
 /// A document that a group holds, as much of it as the caller may be told at the lane.
 struct Held {
@@ -55,6 +56,21 @@ impl IssuerRecords {
     pub(super) fn into_records(self) -> impl Iterator<Item = StoredRecord> {
         self.by_number.into_values().flatten()
     }
+}
+
+/// The documents with a number in all of this node's copies, none of which was reported.
+pub(crate) struct LocalDocuments {
+    pub(super) number: String,
+    token: Token,
+    routing: Arc<Routing>,
+    records: Vec<StoredRecord>,
+}
+
+/// What earlier steps of a request have found, and a lookup does not repeat.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Earlier<'a> {
+    pub fresh: Option<&'a Fresh>,
+    pub read: &'a [LocalDocuments],
 }
 
 /// The documents with one number.
@@ -131,8 +147,21 @@ impl DocumentLookup {
         admitted: &Admitted,
         documents: &[ShownDocument],
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        Ok(self.reported_or_read(admitted, documents)?.0)
+    }
+
+    /// [`Self::first_reported`], and what was read if there is none.
+    pub(super) fn reported_or_read(
+        &self,
+        admitted: &Admitted,
+        documents: &[ShownDocument],
+    ) -> Result<(Option<message::DocumentStanding>, Vec<LocalDocuments>), ApiError> {
+        let mut read = Vec::new();
         for shown in documents {
-            let mut known = self.known_documents(&shown.number, None, &IssuerRecords::new())?;
+            let Some(token) = self.document_number_token(&shown.number) else { continue };
+            let routing = self.shards.routing()?;
+            let mut known = self.documents_with((token, &routing), None, &IssuerRecords::new(), Earlier::default())?;
+            read.push(LocalDocuments { number: shown.number.clone(), token, routing, records: known.records.clone() });
             // A replica must answer as a mirror does (SameAnswer).
             if self.groups.layout()?.is_some() {
                 let is_valid = |document: TravelDocument| document.status == DocumentStatus::Valid;
@@ -140,10 +169,10 @@ impl DocumentLookup {
             }
             let standing = self.standing_for(admitted, shown, &known)?;
             if is_reported(&standing) {
-                return Ok(Some(standing));
+                return Ok((Some(standing), Vec::new()));
             }
         }
-        Ok(None)
+        Ok((None, read))
     }
 
     /// [`Self::document_standing`] for an answer that was given at a time, by what is known now.
@@ -209,17 +238,44 @@ impl DocumentLookup {
         fresh_for: Option<&Admitted>,
         fetched: &IssuerRecords,
     ) -> Result<Documents, ApiError> {
-        let Some(token) = self.document_number_token(number) else { return Ok(Documents::default()) };
-        let routing = self.shards.routing()?;
+        self.known_documents_after(number, fresh_for, fetched, Earlier::default())
+    }
+
+    /// The same after earlier steps of a request.
+    pub(super) fn known_documents_after(
+        &self,
+        number: &str,
+        fresh_for: Option<&Admitted>,
+        fetched: &IssuerRecords,
+        earlier: Earlier<'_>,
+    ) -> Result<Documents, ApiError> {
+        let token = earlier.read.iter().find(|it| it.number == number).map(|it| it.token);
+        let Some(token) = token.or_else(|| self.document_number_token(number)) else { return Ok(Documents::default()) };
+        self.documents_with((token, &self.shards.routing()?), fresh_for, fetched, earlier)
+    }
+
+    fn documents_with(
+        &self,
+        (token, routing): (Token, &Arc<Routing>),
+        fresh_for: Option<&Admitted>,
+        fetched: &IssuerRecords,
+        earlier: Earlier<'_>,
+    ) -> Result<Documents, ApiError> {
+        let read = earlier.read.iter().find(|it| it.token == token && Arc::ptr_eq(&it.routing, routing));
         let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
         let remote = fetched.by_number.get(&token);
         for share in routing.shares() {
             let (group, had_all, slots) = (share.group(), share.group().has_all_documents(), share.slots());
             let remote = remote.filter(|_| fetched.groups.iter().any(|(id, of)| *id == share.id() && *of == slots));
-            let age = fresh_for.map(|admitted| self.shards.copy_age(admitted, group)).transpose();
-            let local = || match (remote.is_some() && !fetched.may_lag) || share.lacks_token(token) {
-                true => Ok(Vec::new()),
-                false => share.read_watch(|state| documents_in(state, token)),
+            let is_fresh = earlier.fresh.is_some_and(|fresh| fresh.age_of(routing, share).is_some());
+            let age = fresh_for.filter(|_| !is_fresh).map(|admitted| self.shards.copy_age(admitted, group)).transpose();
+            let local = || match read.filter(|_| share.is_unchanged()) {
+                _ if remote.is_some() && !fetched.may_lag => Ok(Vec::new()),
+                Some(read) => {
+                    Ok(read.records.iter().filter(|it| slots.contains(it.header.id.slot())).cloned().collect())
+                }
+                None if share.lacks_token(token) => Ok(Vec::new()),
+                None => share.read_watch(|state| documents_in(state, token)),
             };
             match age.and_then(|_| local()) {
                 Ok(mut records) => {

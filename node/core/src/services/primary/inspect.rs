@@ -29,7 +29,7 @@ use crate::runtime::error::ApiError;
 use crate::services::audit_log::visibility::AuditRedactor;
 use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
-use crate::services::documents::{DocumentLookup, is_reported};
+use crate::services::documents::{DocumentLookup, Earlier, LocalDocuments, is_reported};
 use crate::services::manifests::ManifestReader;
 use crate::services::monitoring::Metrics;
 use crate::services::offline::OfflineDecisions;
@@ -139,9 +139,9 @@ impl Inspector {
         let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
         let queries = Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect());
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
-        let (is_sharded, mut parked) = (reach.is_sharded(), None);
+        let (is_sharded, fresh, mut parked) = (reach.is_sharded(), reach.fresh.clone(), None);
         let search = async {
-            let answered = self.searcher.search(admitted, &queries, Freshness::Local).await;
+            let answered = self.searcher.search_knowing(admitted, &queries, Freshness::Local, fresh.as_ref()).await;
             parked = is_sharded.then(|| admitted.park());
             answered
         };
@@ -163,7 +163,7 @@ impl Inspector {
         let (mut members, mut fetched) = (Vec::new(), Fetched::new());
         for ((member, hits), crossings) in party.all().zip(answered.hits).zip(histories.crossings) {
             // A failure is reported as unchecked, and keeps the hits.
-            let standing = self.document_status(admitted, &round, &member.presented).unwrap_or_else(|error| {
+            let standing = self.document_status(admitted, &round, &member.presented, &[]).unwrap_or_else(|error| {
                 tracing::debug!(code = error.code(), "cannot read a document's status");
                 None
             });
@@ -228,10 +228,11 @@ impl Inspector {
         &self,
         admitted: &Admitted,
         input: &QueryInput,
+        read: &[LocalDocuments],
     ) -> Result<(Option<message::DocumentStanding>, Fetched), ApiError> {
         let round = self.fetch_round(admitted, self.shards.reach(admitted, LANE_WAIT)?, input.by_document()).await;
         let each = input.by_document().into_iter().map(|presented| {
-            let standing = self.document_status(admitted, &round, presented).ok().flatten();
+            let standing = self.document_status(admitted, &round, presented, read).ok().flatten();
             let mut standing = standing.filter(|it| it.state != ISSUER_UNCHECKED)?;
             if standing.holder_differs && !is_reported(&standing) {
                 standing.holder_differs = !self.may_hold(admitted, &round, presented, &input.alternatives);
@@ -264,21 +265,25 @@ impl Inspector {
             && (birth_dates.is_empty() || birth_dates.iter().any(|date| fits(None, exact(date))))
     }
 
-    /// None if no document was presented, or if a reader error may conceal one that is reported.
+    /// None if no document was presented, or if a reader error may conceal one that is reported. `read` has the
+    /// documents that the request has already found unreported.
     pub(super) fn document_status(
         &self,
         admitted: &Admitted,
         round: &Round,
         presented: &Presented,
+        read: &[LocalDocuments],
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
         let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
-        let known = self.documents.known_documents(&shown.number, Some(admitted), &round.documents)?;
+        let earlier = Earlier { fresh: round.reach.fresh.as_ref(), read };
+        let known = self.documents.known_documents_after(&shown.number, Some(admitted), &round.documents, earlier)?;
         let known = if round.reach.may_defer { known } else { known.strict() };
         let mut standing = self.documents.standing_for(admitted, shown, &known)?;
         if is_reported(&standing) {
             return Ok(Some(standing));
         }
-        if let Some(reported) = self.documents.first_reported(admitted, others)? {
+        let are_unreported = others.iter().all(|other| read.iter().any(|it| it.number == other.number));
+        if !are_unreported && let Some(reported) = self.documents.first_reported(admitted, others)? {
             return Ok(Some(reported));
         }
         // A finding stands even if another group is missing.

@@ -76,7 +76,7 @@ impl Inspector {
         let (round, histories) = Box::pin(self.party_history(&lane, reach, (&party, has_conveyance))).await;
         let (mut referring, mut looked_up) = (Vec::new(), Vec::new());
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
-            let standing = self.document_status(&lane, &round, &input.presented).ok().flatten();
+            let standing = self.document_status(&lane, &round, &input.presented, &[]).ok().flatten();
             referring.push(Vec::from_iter(hits.iter().filter(|hit| refers(hit)).cloned()));
             looked_up.push(LookedUp { manifest: None, hits, standing, crossings: Some(crossings.unwrap_or_default()) });
         }

@@ -144,8 +144,8 @@ impl ScreeningService {
         let policy_version = rules.policies.version;
         let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
-        let reported = match self.documents.first_reported(admitted, &input.presented.documents) {
-            Err(ApiError::Group(_)) if partial => None,
+        let (reported, read) = match self.documents.reported_or_read(admitted, &input.presented.documents) {
+            Err(ApiError::Group(_)) if partial => (None, Vec::new()),
             reported => reported?,
         };
         let by_policy = input.threshold.and_then(|_| hits.pop()).map(|hits| of_hits(1, &hits));
@@ -170,7 +170,7 @@ impl ScreeningService {
         let requested = notices::requested(admitted, &hits, at_the_lane);
         let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
         if standing.is_none() && !input.presented.documents.is_empty() {
-            (standing, fetched) = Box::pin(self.inspector.standing_for_query(admitted, input)).await?;
+            (standing, fetched) = Box::pin(self.inspector.standing_for_query(admitted, input, &read)).await?;
             is_standing_unknown = standing.is_none();
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }

@@ -41,6 +41,7 @@ use crate::services::requests::{DENIED_TICK, tick_after};
 use crate::services::screening::GroupResults;
 use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
+use crate::services::shards::reach::Fresh;
 
 /// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets
 /// more.
@@ -70,6 +71,17 @@ impl Searcher {
         asked: &Arc<Vec<ScreeningQuery>>,
         freshness: Freshness,
     ) -> Result<GroupResults, ApiError> {
+        self.search_knowing(admitted, asked, freshness, None).await
+    }
+
+    /// The same for a request that may have checked the age of the copies just now.
+    pub(crate) async fn search_knowing(
+        &self,
+        admitted: &Admitted,
+        asked: &Arc<Vec<ScreeningQuery>>,
+        freshness: Freshness,
+        mut fresh: Option<&Fresh>,
+    ) -> Result<GroupResults, ApiError> {
         // Reserve time for the audit event, so that a slow group cannot use it up.
         let left = admitted.left()?;
         let names = asked.iter().map(ScreeningQuery::names_of_entity).max().unwrap_or_default();
@@ -86,7 +98,7 @@ impl Searcher {
                 }
             };
             let answers = self
-                .search_groups((admitted, &routing), asked, freshness, until)
+                .search_groups((admitted, &routing), asked, (freshness, fresh.take()), until)
                 .instrument(debug_span!("search"))
                 .await?;
             // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
@@ -153,15 +165,16 @@ impl Searcher {
     /// others' hits.
     async fn search_groups(
         &self,
-        (admitted, routing): (&Admitted, &Routing),
+        (admitted, routing): (&Admitted, &Arc<Routing>),
         asked: &Arc<Vec<ScreeningQuery>>,
-        freshness: Freshness,
+        (freshness, fresh): (Freshness, Option<&Fresh>),
         until: Instant,
     ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
         let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
         for share in routing.shares() {
             let own = if freshness == Freshness::Local {
-                self.shards.copy_age(admitted, share.group())
+                let known = fresh.and_then(|fresh| fresh.age_of(routing, share));
+                known.map_or_else(|| self.shards.copy_age(admitted, share.group()), Ok)
             } else {
                 Ok(Duration::ZERO)
             };

@@ -18,6 +18,25 @@ use crate::services::shards::Shards;
 
 /// How long a lane waits for other nodes, beyond what their distance explains.
 pub const LANE_WAIT: Duration = Duration::from_secs(1);
+/// A difference in distance that does not lengthen the wait.
+const DISTANCE_STEP: Duration = Duration::from_millis(2);
+/// Below this, a group's staleness also stands for that of its watch set, which is never higher.
+const AGE_STEP: Duration = Duration::from_secs(1);
+
+/// That a request has found the copies of all groups fresh, so that its later steps need not ask each group again.
+#[derive(Clone)]
+pub struct Fresh {
+    routing: Arc<Routing>,
+    /// The staleness of the oldest watch set.
+    age: Duration,
+}
+
+impl Fresh {
+    /// A bound on [`Shards::copy_age`] for one of a routing's shares. None if that may be another copy by now.
+    pub fn age_of(&self, routing: &Arc<Routing>, share: &Share) -> Option<Duration> {
+        (Arc::ptr_eq(&self.routing, routing) && share.is_unchanged()).then_some(self.age)
+    }
+}
 
 /// The records groups that one request can read beyond their watch sets, and until when.
 #[derive(Clone)]
@@ -27,6 +46,8 @@ pub struct Reach {
     pub missing: BTreeSet<GroupId>,
     /// Whether a lane goes on without history and issuer records.
     pub may_defer: bool,
+    /// None without a layout, on an island, or if a group was missing from the start.
+    pub fresh: Option<Fresh>,
     /// None without a layout: every read is local then.
     until: Option<Instant>,
 }
@@ -43,17 +64,25 @@ pub fn out_of_reach(group: GroupId) -> ApiError {
 impl Shards {
     /// The wait never takes more than a third of the request's remaining time.
     pub fn reach(&self, admitted: &Admitted, wait: Duration) -> Result<Reach, ApiError> {
-        let mut reach = Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, until: None };
+        let mut reach =
+            Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, fresh: None, until: None };
         let Some(layout) = self.groups.layout()? else { return Ok(reach) };
-        let mut distance = Duration::ZERO;
+        let (mut distance, mut oldest) = (Duration::ZERO, Duration::ZERO);
         for group in reach.routing.shares().map(Share::group) {
-            let age = group.staleness().filter(|age| *age <= LOCAL_AGE_MAX);
-            match age.filter(|_| !(admitted.on_island && group.is_mirror())) {
-                None => reach.missing.extend([group.id()]),
-                // The silence cannot matter unless the age is above the longest distance so far.
-                Some(age) if age <= distance => {}
-                Some(age) => distance = distance.max(age.saturating_sub(group.silence().unwrap_or(age))),
+            let heard = group.staleness_and_round_trip().filter(|(age, _)| *age <= LOCAL_AGE_MAX);
+            let Some((age, round_trip)) = heard.filter(|_| !(admitted.on_island && group.is_mirror())) else {
+                reach.missing.insert(group.id());
+                continue;
+            };
+            // Distance explains no more than two round trips.
+            if age.min(round_trip.saturating_mul(2)) > distance + DISTANCE_STEP {
+                distance = distance.max(age.saturating_sub(group.silence().unwrap_or(age)));
             }
+            oldest =
+                oldest.max(if age < AGE_STEP { age } else { group.watch_staleness().map_or(age, |it| it.min(age)) });
+        }
+        if reach.missing.is_empty() && !admitted.on_island {
+            reach.fresh = Some(Fresh { routing: reach.routing.clone(), age: oldest });
         }
         reach.may_defer = !layout.requires_issuer_record;
         reach.until = Some(Instant::now() + (wait + distance).min(admitted.left()? / 3));

@@ -12,7 +12,7 @@ use model::command::Command;
 use model::command::envelope::Envelope;
 use model::records::life::Mailbox;
 use model::records::record::StoredRecord;
-use model::storage::tables::{POINTER_COVERAGE, POINTERS};
+use model::storage::tables::{POINTER_PROGRESS, POINTERS};
 use node::env::BoxFuture;
 use raft::storage::memory::{Loss, MemoryEngine, Which};
 use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store};
@@ -42,7 +42,7 @@ pub struct Holds {
     pub linked: BTreeSet<(RecordId, RecordId)>,
     /// Each pointer's token and record.
     pub pointers: BTreeSet<(Token, RecordId)>,
-    /// Whether its group has published a coverage.
+    /// Whether its slots keep pointers, and have finished their backfill.
     pub is_covered: bool,
     /// The keys of all rows, if it is a mirror of a records group.
     pub keys: Vec<Vec<u8>>,
@@ -230,7 +230,8 @@ impl Disk {
             holds
                 .pointers
                 .extend(POINTERS.scan(&*store).keys(usize::MAX, |it| (it.token, it.place.id)).unwrap_or_default());
-            holds.is_covered = matches!(store.get(POINTER_COVERAGE.tag), Ok(Some(_)));
+            let progress = POINTER_PROGRESS.scan(&*store).values(usize::MAX).unwrap_or_default();
+            holds.is_covered = !progress.is_empty() && progress.iter().all(|it| it.backfill.is_none());
             holds.archived = crate::topics::archive::archived_leaves(&*store);
             drop(store.scan(&[0x40], &[0x41], &mut |_, value| {
                 holds.leaves.push(

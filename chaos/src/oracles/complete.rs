@@ -24,11 +24,6 @@ pub(super) fn known_before_ms(case: &Case<'_>, operation: &Operation, node: u64)
     operation.begun_ms.saturating_sub(COPY_AGE_MAX_MS + recent.map(|(from, to)| to - from).sum::<u64>())
 }
 
-/// The same for what a lane finds by pointers: crossings, and documents that are not reported.
-pub(super) fn pointed_before_ms(case: &Case<'_>, operation: &Operation, node: u64) -> u64 {
-    known_before_ms(case, operation, node).saturating_sub(crate::topics::pointers::lag_ms(&case.run.world))
-}
-
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (crossings, mut found) = (of_regulars(case), Findings::new());
     let omitted = |document: &str, before_ms: u64, shown: &[v1::CrossingRecord]| {
@@ -60,7 +55,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                         && !event.is_decided_alone();
                     wrong.extend(is_healthy.then(|| format!("says {:?} while all groups serve", answer.unchecked)));
                 } else if !answer.partial && !event.is_decided_alone() {
-                    let before_ms = pointed_before_ms(case, operation, node);
+                    let before_ms = known_before_ms(case, operation, node);
                     let travellers = message.travellers.iter().zip(&answer.travellers);
                     let whole = travellers.filter(|(_, told)| told.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
                     wrong

@@ -5,7 +5,7 @@
 use client::v1;
 use model::cluster::island::DEFERRED;
 
-use super::complete::{known_before_ms, pointed_before_ms};
+use super::complete::known_before_ms;
 use super::evidence::Event;
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
@@ -22,12 +22,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         };
         let Some(event) = case.evidence.of_primary(operation) else { continue };
-        let node = event.leaf.header.node;
+        let before_ms = known_before_ms(case, operation, event.leaf.header.node);
         for (place, (asked, told)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
-            let before_ms = match Passport::of(&asked.document) {
-                Some(Passport::Stolen) => known_before_ms(case, operation, node),
-                _ => pointed_before_ms(case, operation, node),
-            };
             let is_known = issued.iter().any(|(document, at_ms)| **document == asked.document && *at_ms < before_ms);
             let bad = Passport::of(&asked.document).filter(|it| is_known && *it != Passport::Valid);
             let is_unchecked = told.document.as_ref().is_some_and(|it| it.state == "unchecked");

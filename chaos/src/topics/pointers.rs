@@ -14,13 +14,11 @@ use crate::world::World;
 
 /// Above every recorded seed of another topic's injected bug, so that those worlds keep their topics.
 pub const FIRST_SEED: u64 = 33_001;
-/// How much later than on a copy a new record may be found by its pointers.
-const LAG_MS: u64 = 10_000;
 /// What the healthy end of a run gains, once with clients and once without. Removing a purged record's pointers takes
 /// that long.
 const LONGER_MS: u64 = 18_000;
 
-const COVERED: &str = "pointers: every group with records was covered";
+const COVERED: &str = "pointers: every group with records finished its backfill";
 const MOVED: &str = "pointers: one was in a slot that had moved";
 
 pub const TOPIC: Topic = Topic {
@@ -40,11 +38,6 @@ pub const TOPIC: Topic = Topic {
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
     world.topic.as_deref() == Some(TOPIC.name)
-}
-
-/// [`LAG_MS`] in such a world, and else 0.
-pub(crate) fn lag_ms(world: &World) -> u64 {
-    if is_in(world) { LAG_MS } else { 0 }
 }
 
 /// [`LONGER_MS`] in such a world, and else 0.

@@ -16,6 +16,9 @@ use crate::types::{LogId, Metrics};
 
 /// Messages of a leader that wait until their commit is applied here.
 const HEARD_MAX: usize = 256;
+/// The past commit indexes that are kept, and the least time between two. They span more than a local read may be stale.
+const PAST_MAX: usize = 64;
+const PAST_STEP: Duration = Duration::from_millis(100);
 
 /// The most staleness that is put down to distance. An island must open before its replica is too old to decide on access.
 const DISTANCE_MAX: Duration =
@@ -77,6 +80,8 @@ pub(super) struct Heard {
     waiting: VecDeque<(Instant, u64)>,
     /// When the newest message was sent whose commit is applied here.
     fresh: Option<Instant>,
+    /// Recent moments, oldest first, each with an index beyond which nothing was committed then.
+    past: VecDeque<(Instant, u64)>,
     /// To the leader, as it measured it.
     round_trip: Duration,
 }
@@ -84,6 +89,12 @@ pub(super) struct Heard {
 impl Heard {
     /// Until `at` nothing was committed beyond this index.
     fn heard(&mut self, at: Instant, committed: u64, applied: u64) {
+        match self.past.back_mut() {
+            Some(last) if last.1 == committed => last.0 = last.0.max(at),
+            Some(last) if at < last.0 + PAST_STEP => {}
+            _ => self.past.push_back((at, committed)),
+        }
+        self.past.drain(..self.past.len().saturating_sub(PAST_MAX));
         let full = self.waiting.len() >= HEARD_MAX;
         match self.waiting.back_mut() {
             Some(last) if last.1 == committed => last.0 = last.0.max(at),
@@ -92,6 +103,11 @@ impl Heard {
             _ => self.waiting.push_back((at, committed)),
         }
         self.take(applied);
+    }
+
+    /// An index beyond which nothing was committed at `age` before `now`.
+    fn committed_before(&self, now: Instant, age: Duration) -> Option<u64> {
+        self.past.iter().find(|(at, _)| now.saturating_duration_since(*at) <= age).map(|(_, committed)| *committed)
     }
 
     /// When the copy was last known to have everything that was committed.
@@ -163,6 +179,12 @@ impl Group {
     /// of it by this alone.
     pub fn staleness(&self) -> Option<Duration> {
         Some(self.age(self.fresh_at()?.0))
+    }
+
+    /// An index that no entry exceeds which was committed more than `age` ago. None if the copy may be older than that.
+    pub(crate) fn committed_before(&self, age: Duration) -> Option<u64> {
+        self.staleness().filter(|staleness| *staleness <= age)?;
+        self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).committed_before(Instant::now(), age)
     }
 
     fn age(&self, fresh_at: Instant) -> Duration {
@@ -289,6 +311,17 @@ mod tests {
         assert_eq!(heard.take(20), Some(at(3)), "the same commit, heard again later");
         heard.heard(at(2), 20, 20);
         assert_eq!(heard.take(20), Some(at(3)), "an older word takes nothing back");
+    }
+
+    #[test]
+    fn a_past_commit_index_is_that_of_the_first_word_since_then() {
+        let (mut heard, begun) = (Heard::default(), Instant::now());
+        let at = |ms| begun + Duration::from_millis(ms);
+        for (ms, committed) in [(0, 10), (1_000, 10), (1_050, 11), (2_000, 12), (1_500, 11), (3_000, 20)] {
+            heard.heard(at(ms), committed, 0);
+        }
+        let before = |ms| heard.committed_before(at(ms), Duration::from_secs(5));
+        assert_eq!([6_000, 6_001, 7_001, 8_001].map(before), [Some(10), Some(12), Some(20), None]);
     }
 
     #[test]

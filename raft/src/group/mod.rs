@@ -368,6 +368,7 @@ impl Group {
         self.at_leader(deadline, ATTEMPT, true, async |leader, left| match leader {
             None => {
                 let (outcome, index) = self.propose_here(envelope.clone()).await?;
+                self.0.upstream.proposed.fetch_max(index, Ordering::Relaxed);
                 self.acknowledge_under_lease(index).map(|()| outcome)
             }
             Some((node, address)) => self.forward(envelope, node, &address, left).await,
@@ -396,6 +397,7 @@ impl Group {
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
             self.acknowledge_under_lease(reply.index)?;
+            self.0.upstream.proposed.fetch_max(reply.index, Ordering::Relaxed);
             if self.is_mirror() {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }

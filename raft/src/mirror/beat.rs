@@ -13,6 +13,7 @@ use serde_bytes::ByteBuf;
 use tokio::time::Instant;
 
 use super::history::leader;
+use crate::remote::Claim;
 use crate::types::{Position, StoredLogId};
 
 /// A port hears of a quiet records group once in this many heartbeats.
@@ -40,6 +41,8 @@ pub(super) struct Beat {
     /// The source's wall clock.
     pub clock_ms: u64,
     pub entries: Vec<Entry>,
+    /// For ports, whenever all records groups are listed.
+    pub claim: Option<Claim>,
 }
 
 /// What happened in one group since a beat last listed it.

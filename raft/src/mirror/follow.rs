@@ -63,6 +63,8 @@ pub(crate) struct Upstream {
     pub guesses: AtomicU64,
     /// The last entry that this node has proposed or read remotely while it had no replica. Its queries include it.
     pub written: AtomicU64,
+    /// The last entry that this node has proposed, with or without a replica.
+    pub proposed: AtomicU64,
     /// Whether the complete mirror is of another log, and waits to be replaced.
     pub has_diverged: AtomicBool,
     /// The group for whose copy this one is held back.

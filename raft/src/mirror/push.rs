@@ -260,6 +260,10 @@ impl Pusher {
     /// None if there is nothing to tell before the next heartbeat.
     fn round(&mut self, audience: Audience, occasion: Occasion) -> Result<Option<Round>, GroupError> {
         let (groups, mut draft) = (self.groups.clone(), Draft::default());
+        // First, so that the positions of this beat meet its needs.
+        let has_claim =
+            audience.is_port && occasion == Occasion::Heartbeat && self.heartbeats.is_multiple_of(PORT_BEATS);
+        let claim = has_claim.then(|| groups.accepted_claim()).flatten();
         for group in groups.iter() {
             if !feeds(group, audience) {
                 self.cursors.remove(&(audience, group.id()));
@@ -279,7 +283,7 @@ impl Pusher {
             by_station.insert(station, Bytes::from(encode(GroupId::Directory, &to_rows(changes))?));
         }
         let (at_ms, clock_ms) = (router.stamps().give(Instant::now()).at_ms, router.clock().now().0);
-        let beat = encode(GroupId::Directory, &Beat { at_ms, clock_ms, entries: draft.entries })?.into();
+        let beat = encode(GroupId::Directory, &Beat { at_ms, clock_ms, entries: draft.entries, claim })?.into();
         Ok(Some(Round { beat, by_station }))
     }
 

@@ -196,6 +196,9 @@ async fn receive(
                 group.upstream().deliver(news);
             }
         }
+        if let Some(claim) = subscription.claim.take() {
+            groups.take_claim(claim);
+        }
         let mut distances = distances.lock().unwrap_or_else(PoisonError::into_inner);
         distances.extend(subscription.distance.map(|distance| (peer.0, distance)));
     }

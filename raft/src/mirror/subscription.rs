@@ -16,7 +16,7 @@ use super::follow::HEDGE_AFTER;
 use super::push::Audience;
 use crate::error::GroupError;
 use crate::network::{Following, Router};
-use crate::remote::{Peer, decode};
+use crate::remote::{Claim, Peer, decode};
 
 /// The time between two stamps, which is all that an idle mirror sends.
 const STAMP_EVERY: Duration = Duration::from_secs(3);
@@ -75,6 +75,8 @@ pub(super) struct Subscription {
     pub distance: Option<Duration>,
     /// The size of the beats so far.
     pub bytes: u64,
+    /// What the last beat said of pointers.
+    pub claim: Option<Claim>,
 }
 
 impl Subscription {
@@ -103,6 +105,7 @@ impl Subscription {
             lags: [Duration::ZERO; 2],
             distance: None,
             bytes: 0,
+            claim: None,
         })
     }
 
@@ -123,13 +126,15 @@ impl Subscription {
     fn read(&mut self, reply: FollowReply) -> Result<Vec<News>, Status> {
         self.router.refuse_beats()?;
         let (now, unreadable) = (Instant::now(), |error: GroupError| Status::internal(error.to_string()));
-        let Beat { at_ms, clock_ms, mut entries } = decode(GroupId::Directory, &reply.beat).map_err(unreadable)?;
+        let Beat { at_ms, clock_ms, mut entries, claim } =
+            decode(GroupId::Directory, &reply.beat).map_err(unreadable)?;
         if let Some(directory) = entries.iter_mut().find(|entry| entry.group == GroupId::Directory)
             && !reply.station_rows.is_empty()
         {
             directory.rows.extend(decode::<Rows>(GroupId::Directory, &reply.station_rows).map_err(unreadable)?);
         }
         (self.heard_at, self.bytes) = (now, self.bytes + (reply.beat.len() + reply.station_rows.len()) as u64);
+        self.claim = claim;
         self.router.saw_clock(self.source, clock_ms);
         self.dating.note(reply.echo_ms, reply.echo_came_ms);
         if now - self.stamped_at >= STAMP_EVERY && self.stamps.try_send(()).is_ok() {

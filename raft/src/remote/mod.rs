@@ -4,6 +4,7 @@
 mod archive;
 mod backup_ages;
 mod call;
+mod coverage;
 mod inventory;
 mod probe;
 mod shard;
@@ -29,6 +30,7 @@ pub(crate) use backup_ages::BACKUP_AGES;
 #[doc(hidden)]
 pub use backup_ages::BackupAges;
 pub(crate) use call::{Call, Peer};
+pub(crate) use coverage::{Claim, POINTER_CLAIM};
 pub(crate) use inventory::INVENTORY;
 #[doc(hidden)]
 pub use inventory::Inventory;
@@ -117,6 +119,7 @@ pub(crate) struct Shared {
     pub hub: crate::mirror::Hub,
     backup_ages: OnceLock<backup_ages::Source>,
     repair_waits: Mutex<String>,
+    claims: Mutex<coverage::Claims>,
     started: Instant,
     heavy: Semaphore,
     /// A moving average of the time that light queries take, in microseconds.
@@ -134,6 +137,7 @@ impl Shared {
             heartbeat,
             backup_ages: OnceLock::new(),
             repair_waits: Mutex::default(),
+            claims: Mutex::default(),
             recoveries: Default::default(),
             hub: Default::default(),
             started: Instant::now(),

@@ -80,7 +80,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::storage::ledger => LedgerEntry, LedgerFile;
         model::storage::audit_index => LeafSummaries, Postings;
         model::storage::expiry => ExpiryBuild;
-        model::storage::pointers => Coverage, Purged, SlotProgress;
+        model::storage::pointers => Purged, SlotProgress;
         model::storage::purges => PurgeProgress, PurgeStage;
         model::storage::proposals => Proposal, ProposedUser;
         model::keys::root_register => RootRegister;

@@ -1,6 +1,6 @@
 //! Stores and removes pointers, and notes how far a group has come with them (decision 86). Every change may be repeated.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::remember::misplaced_among;
 use super::scale::{done, unfit};
@@ -10,8 +10,8 @@ use crate::base::time::UnixMillis;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::records::record::RecordHeader;
-use crate::storage::pointers::{Coverage, Pointer, Purged, SlotProgress, has_pointers, purged_key, slot_of};
-use crate::storage::tables::{POINTER_COVERAGE, POINTER_PROGRESS, POINTERS, PURGED_POINTERS};
+use crate::storage::pointers::{Pointer, Purged, SlotProgress, Traits, has_pointers, purged_key, slot_of};
+use crate::storage::tables::{POINTER_PROGRESS, POINTERS, PURGED_POINTERS};
 use crate::storage::view::{Effects, Read, Timed, View, Write};
 
 /// The rows of one change.
@@ -21,15 +21,13 @@ crate::numbered! {
     /// A change in the slots of one records group.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Change {
-        /// Pointers, each with whether it is brief. They are refused after the time, because their record may have been
-        /// purged since, and nothing would remove them then.
-        1 => Add((UnixMillis, Vec<(Pointer, bool)>)),
+        /// They are refused after the time, because their record may have been purged since, and nothing would remove
+        /// them then.
+        1 => Add((UnixMillis, Vec<(Pointer, Traits)>)),
         2 => Remove(Vec<Pointer>),
         3 => Advance(Vec<(SlotId, SlotProgress)>),
         /// These purged records have no pointers any more.
         4 => Forget(Vec<Timed>),
-        /// Publishes or withdraws the group's coverage.
-        5 => Cover(Option<Coverage>),
     }
 }
 
@@ -41,7 +39,6 @@ impl Change {
             Self::Remove(pointers) => pointers.iter().map(|pointer| slot_of(pointer.token)).collect(),
             Self::Advance(progress) => progress.iter().map(|(slot, _)| *slot).collect(),
             Self::Forget(places) => places.iter().map(|place| place.id.slot()).collect(),
-            Self::Cover(_) => Vec::new(),
         }
     }
 }
@@ -59,11 +56,17 @@ pub fn decide(view: &dyn View, context: Context, change: &Change) -> Read<Effect
     match change {
         Change::Add((until, _)) if context.time > *until => return unfit("the pointers were read too long ago"),
         Change::Add((_, pointers)) => {
-            for (pointer, is_brief) in pointers {
-                // An earlier version may arrive last, so a lasting pointer never becomes brief.
-                if !is_brief || POINTERS.read(view, pointer)?.is_none() {
-                    writes.push(POINTERS.put(pointer, &u64::from(*is_brief))?);
-                }
+            // One change may name a pointer twice.
+            let mut rows = BTreeMap::<Vec<u8>, (&Pointer, Traits)>::new();
+            for (pointer, traits) in pointers {
+                let earlier = match rows.get(&POINTERS.key(pointer)) {
+                    Some((_, earlier)) => Some(*earlier),
+                    None => POINTERS.read(view, pointer)?.map(Traits),
+                };
+                rows.insert(POINTERS.key(pointer), (pointer, earlier.map_or(*traits, |it| traits.shared_with(it))));
+            }
+            for (pointer, traits) in rows.into_values() {
+                writes.push(POINTERS.put(pointer, &traits.0)?);
             }
         }
         // As rows of a record, so that the purge also removes them from the files.
@@ -76,8 +79,6 @@ pub fn decide(view: &dyn View, context: Context, change: &Change) -> Read<Effect
         Change::Forget(places) => {
             writes.extend(places.iter().map(|place| Write::DeleteRow(PURGED_POINTERS.key(&purged_key(*place)))));
         }
-        Change::Cover(Some(coverage)) => writes.push(POINTER_COVERAGE.put(&(), coverage)?),
-        Change::Cover(None) => writes.push(POINTER_COVERAGE.delete(&())),
     }
     done(writes)
 }

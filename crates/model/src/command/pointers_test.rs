@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::base::error::RefusalCode::{self, WrongGroup, WrongState};
-use crate::base::ids::{GroupId, RecordId, Token};
+use crate::base::ids::{AgencyId, GroupId, RecordId, Token};
 use crate::cluster::recovery::Recovery;
 use crate::cluster::slots::SlotSet;
 use crate::command::Command;
@@ -14,9 +14,9 @@ use crate::command::retention::purge::{Candidate, Cause, PurgeRecords};
 use crate::command::testing::{World, code, draft, event};
 use crate::records::case::Day;
 use crate::records::change_log::ring_key;
-use crate::records::record::{Dataset, Draft, RecordKind};
+use crate::records::record::{AccessLevel, Dataset, Draft, RecordKind};
 use crate::records::retention::{Basis, Class, Schedule};
-use crate::storage::pointers::{DATASETS, Pointed, Progress, RECORD_COST};
+use crate::storage::pointers::{DATASETS, Pointed, Progress, RECORD_COST, Sight};
 use crate::storage::scrub::prefixes;
 use crate::storage::tables::{CHANGES, RECOVERIES, dropped_by_restore};
 
@@ -52,7 +52,7 @@ fn change(world: &mut World, change: Change) -> Option<RefusalCode> {
     run(world, Later::Pointers(Box::new(change)).into())
 }
 
-fn add(world: &mut World, pointers: Vec<(Pointer, bool)>) {
+fn add(world: &mut World, pointers: Vec<(Pointer, Traits)>) {
     let until = world.time.after(10);
     assert_eq!(change(world, Change::Add((until, pointers))), None);
 }
@@ -92,7 +92,7 @@ fn round(world: &mut World) -> bool {
     assert!(records.len() <= 2);
     for record in records {
         let (place, token) = (Timed::of(&record.header).expect("a place"), record.header.tokens[0]);
-        add(world, vec![(Pointer { generation: 0, token, place }, false)]);
+        add(world, vec![(Pointer { generation: 0, token, place }, Traits(0))]);
     }
     assert_eq!(change(world, Change::Advance(progress.into_iter().collect())), None);
     is_complete
@@ -103,7 +103,7 @@ fn complete(world: &mut World) {
 }
 
 fn pointed(world: &World, name: &str) -> Vec<u8> {
-    let all = world.state().pointed((0, BCI, token(name)), None, usize::MAX).expect("reads");
+    let all = world.state().pointed((0, BCI, token(name)), (None, usize::MAX), None).expect("reads");
     all.iter().map(|it| it.place.id.0[15]).collect()
 }
 
@@ -118,7 +118,8 @@ fn a_backfill_resumes_and_misses_nothing_that_is_written_meanwhile() {
     correct(&mut world, 3, "ben");
     complete(&mut world);
     assert_eq!((pointed(&world, "ann"), pointed(&world, "ben")), ((1..=13).rev().collect(), vec![3]));
-    let page = world.state().pointed((0, BCI, token("ann")), Some(pointer(0, "ann", 7).place), 2).expect("reads");
+    let page =
+        world.state().pointed((0, BCI, token("ann")), (Some(pointer(0, "ann", 7).place), 2), None).expect("reads");
     assert_eq!(Vec::from_iter(page.iter().map(|it| it.place.id)), [id(6), id(5)]);
     assert!(round(&mut world));
 }
@@ -160,7 +161,7 @@ fn a_purge_keeps_the_tokens_of_all_versions_until_their_pointers_are_gone() {
 
     let (marked, key) = (prefixes(&world.state().unscrubbed().expect("reads")), POINTERS.key(&pointer(0, "ben", 1)));
     assert!(marked.iter().any(|prefix| key.starts_with(prefix)), "the purge rewrites the pointer's files");
-    let late = Change::Add((world.time, vec![(pointer(0, "ben", 1), false)]));
+    let late = Change::Add((world.time, vec![(pointer(0, "ben", 1), Traits(0))]));
     assert_eq!((change(&mut world, late), pointed(&world, "ben")), (Some(WrongState), vec![]));
 }
 
@@ -173,11 +174,32 @@ fn a_group_takes_only_the_rows_of_its_slots_and_a_lasting_pointer_stays_so() {
     let mut world = World::default();
     assert_eq!(change(&mut world, Change::Remove(vec![one; ROWS_MAX + 1])), Some(WrongState));
     for (sent, stored) in [(true, true), (false, false), (true, false)] {
-        add(&mut world, vec![(one, sent)]);
-        let found = world.state().pointed((0, BCI, one.token), None, 9).expect("reads");
-        assert_eq!(found, [Pointed { place: one.place, is_brief: stored }]);
+        add(&mut world, vec![(one, Traits(u64::from(sent)))]);
+        let found = world.state().pointed((0, BCI, one.token), (None, 9), None).expect("reads");
+        assert_eq!(found, [Pointed { place: one.place, traits: Traits(u64::from(stored)) }]);
         assert_eq!([13, 14].map(|days| found[0].is_over(Day::of(one.place.at).plus(days).start())), [false, stored]);
     }
+}
+
+#[test]
+fn a_sight_leaves_out_the_pointers_of_hidden_crossings_before_the_limit() {
+    let mut world = World::default();
+    cross(&mut world, 1, "ann");
+    let header = world.state().record(BCI, id(1)).expect("reads").expect("is stored").header;
+    let traits = |owner: &str, is_enhanced| {
+        let owner = AgencyId::new(owner).expect("valid");
+        Traits::of(&RecordHeader { owner, level: AccessLevel::One, ..header.clone() }, false, is_enhanced)
+    };
+    // The versions of crossing 1 have two owners, and only one has an enhanced document.
+    let rows = [(1, "ICE", true), (1, "CBP", false), (2, "USCG", false), (3, "USCG", true), (4, "CBP", false)];
+    add(&mut world, rows.map(|(number, owner, flag)| (pointer(0, "ann", number), traits(owner, flag))).into());
+    let seen = |label: &str, with_enhanced| {
+        let sight = Sight { labels: vec![label.into()], with_enhanced };
+        let all = world.state().pointed((0, BCI, token("ann")), (None, 2), Some(&sight)).expect("reads");
+        Vec::from_iter(all.iter().map(|it| it.place.id.0[15]))
+    };
+    assert_eq!([seen("L1", true), seen("L1", false)], [[4, 3], [4, 2]]);
+    assert_eq!([seen("C:agency:USCG", true), seen("C:agency:USCG", false)], [[3, 2], [2, 1]]);
 }
 
 #[test]
@@ -196,12 +218,12 @@ fn a_recovery_starts_a_generation_and_a_restore_drops_all() {
     let (stored, first) = world.state().pointer_progress(slots(), 2).expect("reads");
     assert_eq!((stored, first.len()), (Progress::new(), 3));
     let old = [pointer(0, "ann", 2), pointer(0, "ann", 1), pointer(0, "ben", 1)];
-    add(&mut world, old.into_iter().chain([pointer(2, "ann", 1)]).map(|it| (it, false)).collect());
+    add(&mut world, old.into_iter().chain([pointer(2, "ann", 1)]).map(|it| (it, Traits(0))).collect());
     let outdated = |after, limit| world.state().outdated_pointers((slots(), 2), after, limit).expect("reads");
     assert_eq!((outdated(None, 2), outdated(Some(old[1]), 2)), (old[..2].to_vec(), vec![old[2]]));
     assert!(world.state().has_pointers_to_remove(&[], (slots(), 2)).expect("reads"));
 
     let dropped = Vec::from_iter(dropped_by_restore(GroupId::Records(0)));
-    let own = [POINTERS.tag, POINTER_PROGRESS.tag, PURGED_POINTERS.tag, POINTER_COVERAGE.tag];
+    let own = [POINTERS.tag, POINTER_PROGRESS.tag, PURGED_POINTERS.tag];
     assert!(own.iter().all(|tag| dropped.contains(tag)));
 }

@@ -12,12 +12,13 @@ use super::{Key, Result, Slotted, State};
 use crate::base::codec::Stored;
 use crate::base::ids::{RecordId, SlotId, Token};
 use crate::base::known_bugs::injected;
-use crate::base::limits::SLOTS;
+use crate::base::limits::{LIST_LOOKED_AT_MAX, SLOTS};
 use crate::base::time::UnixMillis;
 use crate::cluster::slots::SlotSet;
 use crate::records::case::Day;
 use crate::records::change_log::ring_key;
-use crate::records::record::{Dataset, RecordKind, StoredRecord};
+use crate::records::labels::{ClassId, Label, Labels, Visibility};
+use crate::records::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::Timed;
 
 /// The datasets whose records can have pointers, in key order.
@@ -58,18 +59,73 @@ impl Key for Pointer {
     }
 }
 
+/// The value of a pointer: who need not follow it. It holds two flags and the digest of an owner, or 0 for no owner.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Traits(pub u64);
+
+impl Traits {
+    const BRIEF: u64 = 1;
+    const ENHANCED: u64 = 2;
+    const OWNER: u64 = !0xff;
+
+    /// A pointer is *brief* if its manifest entry's journey is over within [`BRIEF_DAYS`]. It is *enhanced* if it leads
+    /// to an enhanced document, or from one to a crossing. Only a record of level 1 names its owner.
+    pub fn of(header: &RecordHeader, is_brief: bool, is_enhanced: bool) -> Self {
+        let owner = match Labels::of(header).visibility {
+            Visibility::LevelOne => Self::owner(&Label::Class(ClassId::members(&header.owner)).to_string()),
+            _ => 0,
+        };
+        Self(owner | (u64::from(is_brief) * Self::BRIEF) | (u64::from(is_enhanced) * Self::ENHANCED))
+    }
+
+    /// FNV-1a, which is part of the stored format. A collision only makes a lane fetch a record that it then drops.
+    fn owner(label: &str) -> u64 {
+        let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+        label.bytes().fold(0xcbf2_9ce4_8422_2325, step) << 8
+    }
+
+    pub fn is_brief(self) -> bool {
+        self.0 & Self::BRIEF != 0
+    }
+
+    pub fn is_enhanced(self) -> bool {
+        self.0 & Self::ENHANCED != 0
+    }
+
+    /// What holds for both of two versions of a record. They may arrive in either order.
+    pub fn shared_with(self, other: Self) -> Self {
+        let owner = if (self.0 ^ other.0) & Self::OWNER == 0 { self.0 & Self::OWNER } else { 0 };
+        Self(owner | (self.0 & other.0 & !Self::OWNER))
+    }
+}
+
+/// An upper bound on what a caller sees, if that is not everything.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Sight {
+    /// A crossing or manifest entry must have one of these.
+    pub labels: Vec<String>,
+    pub with_enhanced: bool,
+}
+
+impl Sight {
+    /// The digests of the owners whose level 1 records it has. None: all.
+    fn owners(&self) -> Option<Vec<u64>> {
+        let has_all = self.labels.contains(&Label::LevelOne.to_string());
+        (!has_all).then(|| self.labels.iter().map(|label| Traits::owner(label)).chain([0]).collect())
+    }
+}
+
 /// A pointer as a lane reads it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pointed {
     pub place: Timed,
-    /// Set for a manifest entry whose journey is over within [`BRIEF_DAYS`].
-    pub is_brief: bool,
+    pub traits: Traits,
 }
 
 impl Pointed {
     /// Whether a lane need not read the record any more.
     pub fn is_over(&self, now: UnixMillis) -> bool {
-        self.is_brief && Day::of(now) >= Day::of(self.place.at).plus(BRIEF_DAYS)
+        self.traits.is_brief() && Day::of(now) >= Day::of(self.place.at).plus(BRIEF_DAYS)
     }
 }
 
@@ -98,21 +154,6 @@ impl SlotProgress {
 /// The progress of a group's slots.
 pub type Progress = BTreeMap<SlotId, SlotProgress>;
 
-/// A leader's claim that the records of its slots have their pointers, but for the last few seconds. It lapses when the
-/// generation, the term or the slots change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Coverage {
-    pub generation: u32,
-    /// The Raft term, and the node that leads in it.
-    pub leader: (u64, u64),
-    pub slots: SlotSet,
-}
-
-impl Stored for Coverage {
-    const TAG: u16 = 621;
-    const VERSION: u8 = 1;
-}
-
 /// What a purge leaves of a record until its pointers are removed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Purged {
@@ -140,16 +181,28 @@ impl State<'_> {
         Ok(all.iter().all(|it| it.is_open).then_some(newest))
     }
 
-    /// The pointers of a token, newest first, after a place in the same dataset.
+    /// The pointers of a token, newest first, after a place in the same dataset. A sight leaves out no document,
+    /// because a lane needs the hidden ones too. `limit` is at least 1.
     pub fn pointed(
         &self,
         (generation, dataset, token): (u32, Dataset, Token),
-        after: Option<Timed>,
-        limit: usize,
+        (after, limit): (Option<Timed>, usize),
+        sight: Option<&Sight>,
     ) -> Result<Vec<Pointed>> {
+        let sight = sight.filter(|_| dataset != Dataset::Tecs);
+        let (owners, with_enhanced) = (sight.and_then(Sight::owners), sight.is_none_or(|it| it.with_enhanced));
         let prefix = after_tag(POINTERS.tag, &((dataset, slot_of(token), generation), token));
         let rows = POINTERS.scan_bytes(self, prefix).after(after.map(|place| Pointer { generation, token, place }));
-        rows.rows(limit, |pointer, is_brief| Pointed { place: pointer.place, is_brief: is_brief != 0 })
+        let (mut found, mut looked_at) = (Vec::new(), 0);
+        rows.each(|pointer, value| {
+            let has_owner = owners.as_ref().is_none_or(|owners| owners.contains(&(value & Traits::OWNER)));
+            if has_owner && (with_enhanced || !Traits(value).is_enhanced()) {
+                found.push(Pointed { place: pointer.place, traits: Traits(value) });
+            }
+            looked_at += 1;
+            found.len() < limit && looked_at < LIST_LOOKED_AT_MAX
+        })?;
+        Ok(found)
     }
 
     /// Whether any slot has begun to keep pointers.

@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 use super::archive::RowKey;
 use super::audit_index::{Bin, LeafSummaries, Postings};
 use super::expiry::{ExpiryBuild, Filed};
-use super::pointers::{Coverage, Pointer, Purged, SlotProgress};
+use super::pointers::{Pointer, Purged, SlotProgress};
 use super::proposals::{Proposal, ProposedUser};
 use super::purges::{PurgeProgress, PurgeStage};
 use super::rows::{Result, damaged};
@@ -308,12 +308,11 @@ declare! {
     [0x28] SCRUB_ORDER: () => u64, Group, Plain, Always;
 
     // Pointers. From feature level 14. Restored groups are of different times, so a restore builds them again.
-    /// The value is 1 for a brief pointer.
+    /// The value is its `Traits`.
     [0x29] POINTERS: Pointer => u64, AfterDataset, Plain, UntilRestore;
     [0x2a] POINTER_PROGRESS: SlotId => SlotProgress, Leading, Plain, UntilRestore;
     /// By the purged record and the time at which it was made.
     [0x2b] PURGED_POINTERS: (Dataset, Slotted, UnixMillis) => Purged, AfterDataset, Plain, UntilRestore;
-    [0x2c] POINTER_COVERAGE: () => Coverage, Group, Plain, UntilRestore;
 
     // Working state.
     [0xac] ENTRIES: EntryId => StoredEntry, Leading, Rotated(|it| vec![(Body::Entry(it.id), it.sealed)]), Pruned;

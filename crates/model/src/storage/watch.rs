@@ -26,7 +26,6 @@ const OF_RECORDS: &[&[u8]] = &[
     FENCE.tag,
     SLOT_MAP.tag,
     HELD.tag,
-    POINTER_COVERAGE.tag,
     OVERRIDES.tag,
     IMPORTS.tag,
     IMPORT_RUNS.tag,

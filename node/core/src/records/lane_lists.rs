@@ -2,11 +2,11 @@
 //! Send these queries only from feature level 14.
 
 use model::base::ids::{RecordId, Token};
-use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::cluster::slots::SlotSet;
 use model::records::labels::Labels;
 use model::records::record::{Dataset, StoredRecord};
-use model::storage::pointers::Pointed;
+use model::storage::pointers::{Pointed, Sight};
 use model::storage::view::Timed;
 use model::storage::{Recent, Result};
 use raft::machine::State;
@@ -18,8 +18,10 @@ use crate::runtime::queries::queries;
 
 /// The documents with one number that are read by pointers. If there are more, every group is asked.
 const DOCUMENTS_MAX: usize = 64;
-/// The crossings of a list that a group looks through for those with the caller's labels.
-const FILTERED_MAX: usize = 1_024;
+/// The least crossings of a list that a group returns when it filters by labels. Some may be another traveller's.
+const FILTERED_MIN: usize = 16;
+/// The places that it reads at a time.
+const FILTER_STEP: usize = 128;
 
 /// The newest active documents, manifest entries or crossings that have any of some tokens.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -30,11 +32,13 @@ pub struct List {
     pub after: Option<Timed>,
     /// At least 1.
     pub limit: usize,
+    /// Whether the tokens are those of a document's number.
+    pub is_by_document: bool,
 }
 
 impl List {
     pub fn documents(number: Token) -> Self {
-        Self { dataset: DATASET, tokens: vec![number], after: None, limit: DOCUMENTS_MAX }
+        Self { dataset: DATASET, tokens: vec![number], after: None, limit: DOCUMENTS_MAX, is_by_document: true }
     }
 
     /// Whether history rows answer it.
@@ -99,13 +103,13 @@ queries! {
         Ok(all)
     };
 
-    /// For each list, the first pointers of each token: one more than its limit.
-    light LanePointers { generation: u32, lists: Vec<List> } -> Vec<Vec<Pointed>> = |state, _| {
+    /// For each list, the first pointers of each token that are within the sight: one more than its limit.
+    light LanePointers { generation: u32, lists: Vec<List>, sight: Option<Sight> } -> Vec<Vec<Pointed>> = |state, _| {
         let mut all = Vec::with_capacity(lists.len());
-        for List { dataset, tokens, after, limit } in lists {
-            let mut found = Vec::new();
+        for List { dataset, tokens, after, limit, .. } in lists {
+            let (mut found, page) = (Vec::new(), (*after, limit.saturating_add(1)));
             for token in tokens {
-                found.extend(state.pointed((*generation, *dataset, *token), *after, limit.saturating_add(1))?);
+                found.extend(state.pointed((*generation, *dataset, *token), page, sight.as_ref())?);
             }
             all.push(found);
         }
@@ -125,16 +129,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
                 listed.records.extend(documents_in(state, *token)?);
             }
         }
-        (CROSSINGS, Some([])) => {}
-        (CROSSINGS, Some(labels)) => {
-            for place in timeline(state, list, FILTERED_MAX)? {
-                let record = state.record(place.dataset, place.id)?;
-                listed.records.extend(record.filter(|it| has_any(it, labels)));
-                if listed.records.len() == list.limit {
-                    break;
-                }
-            }
-        }
+        (CROSSINGS, Some(labels)) => listed.records = with_labels(state, list, labels)?,
         _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
         _ => {
             let mut places = timeline(state, list, list.limit.saturating_add(1))?;
@@ -145,6 +140,25 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
         }
     }
     Ok(listed)
+}
+
+/// The first crossings of a list that have one of the labels.
+fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Vec<StoredRecord>> {
+    let (mut found, mut rest) = (Vec::new(), list.clone());
+    for _ in 0..LIST_LOOKED_AT_MAX.div_ceil(FILTER_STEP) {
+        let places = timeline(state, &rest, FILTER_STEP)?;
+        for place in &places {
+            found.extend(state.record(place.dataset, place.id)?.filter(|it| has_any(it, labels)));
+            if found.len() == list.limit.max(FILTERED_MIN) {
+                return Ok(found);
+            }
+        }
+        if places.len() < FILTER_STEP {
+            break;
+        }
+        rest.after = places.last().copied();
+    }
+    Ok(found)
 }
 
 /// As in a search, the labels are an upper bound on what the caller sees.

@@ -1,13 +1,13 @@
 //! How many groups an inspection asks, and what it finds by pointers.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::principal::{ClassId, Principal};
 use model::command::envelope::Caller;
 use model::records::record::Dataset;
-use model::storage::tables::POINTER_COVERAGE;
 use portcullis_node::cut::{Cut, Cuts};
 use serde_json::{Value, json};
 
@@ -67,12 +67,11 @@ fn queries(cluster: &Cluster, agency: &str, traveller: &Value) -> u64 {
 
 fn await_coverage(cluster: &Cluster) {
     let groups = cluster.node(cluster.serving(1)).groups();
-    let is_covered = |share: &raft::routing::Share| {
-        share
-            .read(|state| POINTER_COVERAGE.get(state.0, &()))
-            .is_ok_and(|it| it.is_some_and(|it| it.slots == share.slots()))
-    };
-    eventually(|| groups.routing().ok()?.shares().all(is_covered).then_some(()));
+    eventually(|| {
+        let routing = groups.routing().ok()?;
+        let covered = groups.covered_by_pointers(&routing, 0, Duration::from_secs(4));
+        (covered.len() == routing.shares().count()).then_some(())
+    });
 }
 
 /// Outside the operating agency, an officer sees only the agency's own crossings.
@@ -97,6 +96,24 @@ fn hidden_crossings_cost_no_further_query_and_displace_no_visible_one() {
     assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
     assert_eq!([&ivo, &stranger].map(|it| queries(&cluster, "USCG", it)), [2, 2]);
     assert_eq!(history(&cluster, "CBP", &ivo).as_array().unwrap().len(), 5);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
+    let cluster = Cluster::with_groups(MANY, Cuts::by(by_agency), 0).behind_a_port();
+    let ivo = traveller("Ivo Brandt", "G1000001");
+    let own = cross(&cluster, "USCG", (&ivo, ""), "departed");
+    eventually(|| (history(&cluster, "USCG", &ivo) == json!([own])).then_some(()));
+    await_coverage(&cluster);
+    // Five for the tokens, and one for the crossing.
+    eventually(|| (queries(&cluster, "USCG", &ivo) <= 6).then_some(()));
+    let before = queries(&cluster, "USCG", &ivo);
+    let hidden = [(); 12].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    eventually(|| (history(&cluster, "CBP", &ivo)[0] == hidden[11]).then_some(()));
+    await_coverage(&cluster);
+    assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
+    eventually(|| (queries(&cluster, "USCG", &ivo) <= before).then_some(()));
 }
 
 #[test]

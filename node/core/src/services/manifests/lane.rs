@@ -45,7 +45,7 @@ impl ManifestReader {
         let tokens = Self::manifest_keys(person).iter().map(|key| self.records.case_token(key)).collect();
         // A manifest may arrive after its travellers.
         let after = Timed { at: Day::of(at).plus(2).start(), dataset: APIS, id: RecordId([u8::MAX; 16]) };
-        List { dataset: APIS, tokens, after: Some(after), limit: LOOKED_AT_MAX }
+        List { dataset: APIS, tokens, after: Some(after), limit: LOOKED_AT_MAX, is_by_document: false }
     }
 
     fn has_lane_manifests(&self, admitted: &Admitted) -> bool {

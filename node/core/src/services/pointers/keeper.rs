@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::join3;
 use model::base::ids::GroupId;
 use model::cluster::slots::SlotSet;
 use model::command::pointers::Change;
-use model::storage::pointers::{Coverage, Pointer, Progress, RECORD_COST, slot_of};
+use model::storage::pointers::{Pointer, Progress, RECORD_COST, Traits, slot_of};
 use prometheus::IntGauge;
 use raft::routing::{Routing, Share};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{DEADLINE, Pointers, VALID_MS, coverage, pointers_of, propose};
+use super::{DEADLINE, Pointers, VALID_MS, pointers_of};
 use crate::records::Records;
 use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, Result};
@@ -23,13 +23,15 @@ use crate::services::shards::reach::{is_up, out_of_reach};
 /// A cluster with more records groups keeps pointers. Asking so few costs less than pointers do.
 pub const GROUPS_WITHOUT_POINTERS: usize = 8;
 
-const ROUND: Duration = Duration::from_secs(2);
+/// A round, a call for its claim and a beat to a port must together take well under [`LOCAL_AGE_MAX`].
+const ROUND: Duration = Duration::from_secs(1);
+const LEARN_EVERY: Duration = Duration::from_millis(500);
+/// The pause of a task that has nothing to keep.
+const IDLE: Duration = Duration::from_secs(2);
 /// The shortest rest between rounds while work is left.
 const REST_MIN: Duration = Duration::from_millis(20);
 /// What one round may read.
 const BUDGET: usize = 1_024 * RECORD_COST;
-/// A group is covered once it has kept up for this long, so that every copy which a lane may read has the pointers.
-const SETTLE: Duration = LOCAL_AGE_MAX.saturating_add(Duration::from_secs(1));
 /// How often a group that keeps up stores its progress. The next leader repeats what was done since.
 const SAVE_EVERY: Duration = Duration::from_secs(30);
 /// The pointers of a purged record are removed after this time, when none can be stored any more. They may have been
@@ -50,16 +52,15 @@ pub struct PointerKeeper {
 
 /// A group that this node leads. Losing it only repeats work.
 struct Led {
-    /// What it publishes while it keeps up.
-    coverage: Coverage,
-    published: Option<Coverage>,
+    /// The slots and the generation that the rest is of.
+    of: (SlotSet, u32),
     progress: Progress,
     /// When the progress was last stored, and what it was.
     saved: (Instant, Progress),
     /// Whether the last round read all records that lacked pointers.
     is_complete: bool,
-    /// The end of the first round since which that has held.
-    complete_since: Option<Instant>,
+    /// The log index of the last such reading.
+    pointed: Option<u64>,
 }
 
 /// How far the removal has come in a group.
@@ -75,7 +76,7 @@ struct Cleaning {
 }
 
 fn leading(routing: &Routing) -> Vec<&Share> {
-    routing.shares().filter(|share| share.group().leads() && share.slots() != SlotSet::default()).collect()
+    routing.shares().filter(|share| share.group().leads()).collect()
 }
 
 fn panicked() -> ApiError {
@@ -85,14 +86,14 @@ fn panicked() -> ApiError {
 impl PointerKeeper {
     /// Never returns.
     pub async fn keep(self) {
-        join(self.keep_storing(), self.keep_removing()).await;
+        join3(self.keep_storing(), self.keep_learning(), self.keep_removing()).await;
     }
 
     /// With work left, it takes at most half of the time.
-    async fn rest(&self, begun: Instant, has_work: bool) {
+    async fn rest(&self, begun: Instant, has_work: bool, period: Duration) {
         match has_work {
-            true => sleep(begun.elapsed().clamp(REST_MIN, ROUND)).await,
-            false => self.pointers.groups.pause(ROUND).await,
+            true => sleep(begun.elapsed().clamp(REST_MIN, period)).await,
+            false => self.pointers.groups.pause(period).await,
         }
     }
 
@@ -104,35 +105,42 @@ impl PointerKeeper {
                 Ok(next) => led = next,
                 Err(error) => {
                     tracing::debug!(%error, "pointers are stored later; lanes ask this node's groups meanwhile");
-                    self.withdraw().await;
                 }
             }
+            let period = if led.is_empty() && !self.learns() { IDLE } else { ROUND };
+            self.rest(begun, led.values().any(|it| !it.is_complete), period).await;
+        }
+    }
+
+    /// Whether this is a core node of a cluster with pointers. A port gets the claims with its beats.
+    fn learns(&self) -> bool {
+        let groups = &self.pointers.groups;
+        let is_port = groups.layout().ok().flatten().is_some_and(|it| it.ports.contains_key(&groups.router().me()));
+        let is_wanted = || groups.routing().is_ok_and(|routing| routing.shares().count() > self.above_groups);
+        !is_port && (groups.has_pointer_claims() || is_wanted())
+    }
+
+    async fn keep_learning(&self) {
+        loop {
+            let generation = self.learns().then(|| self.pointers.generation().ok().flatten()).flatten();
+            let pause = self.pointers.groups.pause(if generation.is_some() { LEARN_EVERY } else { IDLE });
+            if let Some(generation) = generation
+                && let Err(error) = Box::pin(self.pointers.groups.learn_pointer_claims(generation)).await
+            {
+                tracing::debug!(%error, "the leaders were not asked how far their pointers are");
+            }
+            // It also makes a leader note its commit index, by which it dates claims.
             self.measure();
-            self.rest(begun, led.values().any(|it| !it.is_complete)).await;
+            pause.await;
         }
     }
 
     fn measure(&self) {
         let Ok(routing) = self.pointers.groups.routing() else { return };
         let groups = routing.shares().count();
-        let missing = match groups > self.above_groups {
-            true => groups - self.pointers.covered(&routing).map_or(0, |it| it.groups.len()),
-            false => 0,
-        };
+        let covered = self.pointers.covered(&routing).map(|it| it.groups.len());
+        let missing = if groups > self.above_groups { groups - covered.unwrap_or(0) } else { 0 };
         self.missing_groups.set(missing as i64);
-    }
-
-    /// A group that cannot commit this has no leader, and its coverage lapses with the term.
-    async fn withdraw(&self) {
-        let (Ok(routing), mut calls) = (self.pointers.groups.routing(), Vec::new()) else { return };
-        for share in leading(&routing) {
-            if self.pointers.has_level() && !matches!(coverage(share, 0), Ok((_, None))) {
-                calls.push(propose(share.group(), Change::Cover(None)));
-            }
-        }
-        for error in join_all(calls).await.into_iter().filter_map(Result::err) {
-            tracing::debug!(%error, "a coverage was not withdrawn");
-        }
     }
 
     async fn round(&self, mut before: BTreeMap<GroupId, Led>) -> Result<BTreeMap<GroupId, Led>> {
@@ -140,11 +148,18 @@ impl PointerKeeper {
         let shares = leading(&routing);
         let generation = if shares.is_empty() { None } else { self.pointers.generation()? };
         let Some(generation) = generation else { return Ok(BTreeMap::new()) };
-        let (is_wanted, mut led, mut first) = (routing.shares().count() > self.above_groups, Vec::new(), Vec::new());
+        let (mut led, mut first) = (Vec::<(Share, Led)>::new(), Vec::new());
+        let is_wanted = routing.shares().count() > self.above_groups;
+        let mut has_resumed = false;
         for share in shares {
             let known = before.remove(&share.id());
             if known.is_some() || is_wanted || share.read(|state| state.keeps_pointers())? {
-                let (one, begun) = Led::resume(share, generation, known)?;
+                let known = known.filter(|it| it.of == (share.slots(), generation));
+                has_resumed |= known.is_none();
+                let (one, begun) = match known {
+                    Some(known) => (known, Progress::new()),
+                    None => Led::resume(share, generation)?,
+                };
                 first.extend(begun);
                 led.push((share.clone(), one));
             }
@@ -158,26 +173,28 @@ impl PointerKeeper {
         }
         // From here on, a purge in these slots removes pointers.
         self.pointers.send(first, |row| row.0, Change::Advance).await?;
-        let records = self.pointers.records.clone();
-        let (mut led, pointers) =
-            self.work.run(move || read(&records, generation, led)).await.ok_or_else(panicked)??;
-
-        let mut calls = Vec::new();
-        for (share, one) in &led {
-            let due = one.complete_since.filter(|since| since.elapsed() >= SETTLE).map(|_| one.coverage);
-            calls.extend((due != one.published).then(|| propose(share.group(), Change::Cover(due))));
+        if has_resumed {
+            // A claim must also cover what earlier leaders have stored.
+            self.pointers.groups.linearize(DEADLINE).await?;
         }
-        let (published, added) = join(join_all(calls), self.pointers.add(until, pointers)).await;
-        published.into_iter().chain([added]).collect::<Result<()>>()?;
+        if !led.iter().all(|(share, one)| one.is_current(share)) {
+            let (records, earlier) = (self.pointers.records.clone(), std::mem::take(&mut led));
+            let (later, pointers) =
+                self.work.run(move || read(&records, generation, earlier)).await.ok_or_else(panicked)??;
+            led = later;
+            self.pointers.add(until, pointers).await?;
+        }
+        let pointed = BTreeMap::from_iter(led.iter().filter_map(|(share, one)| Some((share.id(), one.pointed?))));
+        self.pointers.groups.claim_pointers(generation, pointed)?;
 
         let mut progress = Vec::new();
         for (_, one) in &mut led {
-            if !one.is_complete || one.complete_since.is_none() || one.saved.0.elapsed() >= SAVE_EVERY {
+            let has_backfilled = one.saved.1.values().any(|it| it.backfill.is_some());
+            if !one.is_complete || has_backfilled || one.saved.0.elapsed() >= SAVE_EVERY {
                 let changed = one.progress.iter().filter(|(slot, it)| one.saved.1.get(*slot) != Some(*it));
                 progress.extend(changed.map(|(slot, it)| (*slot, *it)));
                 one.saved = (Instant::now(), one.progress.clone());
             }
-            one.complete_since = one.complete_since.or(one.is_complete.then(Instant::now));
         }
         self.pointers.send(progress, |row| row.0, Change::Advance).await?;
         Ok(led.into_iter().map(|(share, one)| (share.id(), one)).collect())
@@ -191,7 +208,7 @@ impl PointerKeeper {
                 tracing::debug!(%error, "pointers are removed later");
                 false
             });
-            self.rest(begun, has_work).await;
+            self.rest(begun, has_work, IDLE).await;
         }
     }
 
@@ -238,29 +255,35 @@ impl PointerKeeper {
 }
 
 impl Led {
-    /// Goes on from the last round, or else from the stored progress. Also returns that of the slots which begin now.
-    fn resume(share: &Share, generation: u32, known: Option<Self>) -> Result<(Self, Progress)> {
-        let (coverage, published) = coverage(share, generation)?;
-        if let Some(known) = known.filter(|it| it.coverage == coverage) {
-            return Ok((Self { published, ..known }, Progress::new()));
-        }
+    /// Goes on from the stored progress. Also returns that of the slots which begin now.
+    fn resume(share: &Share, generation: u32) -> Result<(Self, Progress)> {
         let (mut progress, first) = share.read(|state| state.pointer_progress(share.slots(), generation))?;
         progress.extend(first.clone());
-        let saved = (Instant::now(), progress.clone());
-        Ok((Self { coverage, published, progress, saved, is_complete: false, complete_since: None }, first))
+        let (of, saved) = ((share.slots(), generation), (Instant::now(), progress.clone()));
+        Ok((Self { of, progress, saved, is_complete: false, pointed: None }, first))
+    }
+
+    /// Whether the group has applied nothing since its last complete reading.
+    fn is_current(&self, share: &Share) -> bool {
+        self.is_complete && self.pointed >= Some(share.group().machine().progress_now().applied)
     }
 }
 
 /// The groups after a reading, and the pointers that it found.
-type Read = (Vec<(Share, Led)>, Vec<(Pointer, bool)>);
+type Read = (Vec<(Share, Led)>, Vec<(Pointer, Traits)>);
 
 /// Groups that keep up come first, so that another's backfill does not cost them their coverage.
 fn read(records: &Records, generation: u32, mut led: Vec<(Share, Led)>) -> Result<Read> {
     led.sort_by_key(|(_, one)| !one.is_complete);
     let (mut budget, mut pointers) = (BUDGET, Vec::new());
-    for (share, one) in &mut led {
-        let (found, is_complete) = share.read(|state| state.without_pointers(&mut one.progress, &mut budget))?;
-        (one.is_complete, one.complete_since) = (is_complete, one.complete_since.filter(|_| is_complete));
+    for (share, one) in led.iter_mut().filter(|(share, one)| !one.is_current(share)) {
+        let (found, pointed) = share.read(|state| {
+            let (found, is_complete) = state.without_pointers(&mut one.progress, &mut budget)?;
+            // A slot that the group has just adopted was not read.
+            let (is_complete, index) = (is_complete && !share.has_gained(state)?, state.position()?.index());
+            Ok((found, is_complete.then_some(index)))
+        })?;
+        (one.is_complete, one.pointed) = (pointed.is_some(), pointed.or(one.pointed));
         pointers.extend(found.iter().flat_map(|record| pointers_of(records, generation, record)));
     }
     Ok((led, pointers))

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::{join_all, try_join, try_join_all};
-use model::base::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId, SlotId};
+use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, SLOTS};
 use model::base::time::UnixMillis;
 use model::records::record::{Dataset, StoredRecord};
-use model::storage::pointers::{Pointed, slot_of};
+use model::storage::pointers::{Pointed, Sight, slot_of};
 use raft::routing::{Routing, Share};
 
 use super::{Covered, Pointers};
@@ -20,9 +21,10 @@ use crate::services::shards::reach::Reach;
 /// What one request reads.
 pub struct Reading<'a> {
     pub lists: &'a [List],
-    /// Set for a caller from whom some crossings or documents are hidden: a crossing must have one of these. Following
-    /// pointers would show in the time taken, so every group is asked, once.
-    pub labels: Option<&'a [String]>,
+    /// Set for a caller from whom some crossings or documents are hidden. Which groups are asked must not show them.
+    pub sight: Option<&'a Sight>,
+    /// Whether ordinary documents may be hidden too. Pointers cannot tell which, so every group is asked.
+    pub asks_all: bool,
     /// The groups whose documents are wanted.
     pub documents_of: &'a BTreeSet<GroupId>,
     pub at: UnixMillis,
@@ -36,6 +38,19 @@ impl Reading<'_> {
     fn needs_any(&self, share: &Share) -> bool {
         self.lists.iter().any(|list| self.needs(share, list))
     }
+
+    /// The slots that are asked for nothing. Only its record tells whether a number is that of an enhanced document,
+    /// which hides the document and the crossings made with it. So a caller who may not see those asks as many slots
+    /// without them as with them. Record ids are as random as tokens.
+    fn decoys(&self, list: &List, pointed: &[Pointed]) -> Vec<SlotId> {
+        let is_padded = list.is_by_document && list.after.is_none() && self.sight.is_some_and(|it| !it.with_enhanced);
+        let Some(token) = list.tokens.first().filter(|_| is_padded) else { return Vec::new() };
+        let lacking = match list.dataset {
+            DATASET => usize::from(!pointed.iter().any(|it| it.traits.is_enhanced())),
+            _ => CROSSINGS_AT_THE_LANE_MAX.saturating_sub(pointed.len()),
+        };
+        (0..lacking).map(|at| SlotId(u16::from_be_bytes([token.0[2 * at], token.0[2 * at + 1]]) % SLOTS)).collect()
+    }
 }
 
 impl Pointers {
@@ -46,7 +61,7 @@ impl Pointers {
             return all;
         }
         // A group that is down may have records without pointers.
-        let may_follow = reading.labels.is_none() && reach.missing.is_empty();
+        let may_follow = !reading.asks_all && reach.missing.is_empty();
         if let Some(covered) = may_follow.then(|| self.covered(&routing)).flatten() {
             match reach.within_half(Box::pin(follow(&routing, &covered, reading))).await {
                 Ok(found) => return found,
@@ -86,7 +101,7 @@ async fn ask(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level:
     let query = LaneLists {
         lists: reading.lists.to_vec(),
         with_documents: reading.documents_of.contains(&share.id()),
-        labels: reading.labels.map(<[String]>::to_vec),
+        labels: reading.sight.map(|sight| sight.labels.clone()),
         bytes: bytes_max(share.group()),
     };
     Ok(share.query(&query).await?)
@@ -107,21 +122,23 @@ async fn follow(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> 
 
 /// The covered groups' part of each list.
 async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading<'_>) -> Result<Vec<Listed>> {
-    let mut pointers = read_pointers(routing, covered.generation, reading.lists).await?;
+    let mut pointers = read_pointers(routing, covered.generation, reading).await?;
     let (mut all, mut wanted) = (Vec::new(), BTreeMap::<GroupId, (&Share, BTreeSet<(Dataset, RecordId)>)>::new());
     for (list, pointed) in reading.lists.iter().zip(&mut pointers) {
         // A record can have a pointer under several tokens. If one is lasting, that one stays.
-        pointed.sort_by_key(|it| (it.place.order(), it.is_brief));
+        pointed.sort_by_key(|it| (it.place.order(), it.traits.is_brief()));
         pointed.dedup_by_key(|it| it.place);
         let continues_after = cut(pointed, list.limit).map(|last| last.place);
         if list.dataset == DATASET && continues_after.is_some() {
             return Err(ApiError::Internal("a number has too many documents to follow".into()));
         }
         all.push(Listed { continues_after, ..Listed::default() });
-        for Pointed { place, .. } in pointed.iter().filter(|it| !it.is_over(reading.at)) {
-            let share = routing.holder(place.id.slot())?;
+        let places = pointed.iter().filter(|it| !it.is_over(reading.at)).map(|it| (it.place.id.slot(), Some(it.place)));
+        for (slot, place) in places.chain(reading.decoys(list, pointed).into_iter().map(|slot| (slot, None))) {
+            let share = routing.holder(slot)?;
             if covered.groups.contains(&share.id()) && reading.needs(share, list) {
-                wanted.entry(share.id()).or_insert((share, BTreeSet::new())).1.insert((place.dataset, place.id));
+                let (_, records) = wanted.entry(share.id()).or_insert((share, BTreeSet::new()));
+                records.extend(place.map(|place| (place.dataset, place.id)));
             }
         }
     }
@@ -142,7 +159,8 @@ async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading
 }
 
 /// For each list, the first pointers of each of its tokens.
-async fn read_pointers(routing: &Routing, generation: u32, lists: &[List]) -> Result<Vec<Vec<Pointed>>> {
+async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>) -> Result<Vec<Vec<Pointed>>> {
+    let lists = reading.lists;
     let mut by_group = BTreeMap::<GroupId, (&Share, Vec<usize>, Vec<List>)>::new();
     for (index, list) in lists.iter().enumerate() {
         for token in &list.tokens {
@@ -155,7 +173,8 @@ async fn read_pointers(routing: &Routing, generation: u32, lists: &[List]) -> Re
     let (mut order, mut calls) = (Vec::new(), Vec::new());
     for (share, indexes, own) in by_group.into_values() {
         order.extend(indexes);
-        calls.push(async move { share.query(&LanePointers { generation, lists: own }).await });
+        let query = LanePointers { generation, lists: own, sight: reading.sight.cloned() };
+        calls.push(async move { share.query(&query).await });
     }
     let (answers, mut all) = (try_join_all(calls).await?, vec![Vec::new(); lists.len()]);
     for (index, pointed) in order.into_iter().zip(answers.into_iter().flatten()) {

@@ -21,19 +21,18 @@ use model::records::crossing::{Crossing, Way};
 use model::records::record::{RecordKind, StoredRecord};
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
-use model::storage::pointers::{BRIEF_DAYS, Coverage, Pointer, slot_of};
-use model::storage::tables::POINTER_COVERAGE;
+use model::storage::pointers::{BRIEF_DAYS, Pointer, Traits, slot_of};
 use model::storage::view::Timed;
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
-use raft::routing::{Routing, Share};
+use raft::routing::Routing;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::records::{CROSSINGS, Records, batches};
 use crate::runtime::error::{ApiError, Result};
 use crate::services::manifests::ManifestReader;
-use crate::services::shards::reach::is_up;
+use crate::services::screening::LOCAL_AGE_MAX;
 
 /// How long storing or removing some pointers may take.
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -42,9 +41,9 @@ const VALID_MS: u64 = 5_000;
 /// The wait for a slot that is between two groups.
 const MOVING: Duration = Duration::from_millis(100);
 /// How long lanes rely on one reading of the groups' coverage.
-const REREAD_AFTER: Duration = Duration::from_secs(1);
+const REREAD_AFTER: Duration = Duration::from_millis(200);
 
-/// The groups whose records can be found by pointers. There is at least one.
+/// The groups whose pointers are no staler than a local read may be. There is at least one.
 struct Covered {
     generation: u32,
     groups: BTreeSet<GroupId>,
@@ -96,10 +95,7 @@ impl Pointers {
     /// What cannot be read counts as not covered.
     fn read_covered(&self, routing: &Routing) -> Option<Covered> {
         let generation = self.generation().ok()??;
-        let is_covered = |share: &&Share| {
-            is_up(share.group()) && coverage(share, generation).is_ok_and(|(due, published)| published == Some(due))
-        };
-        let groups = BTreeSet::from_iter(routing.shares().filter(is_covered).map(Share::id));
+        let groups = self.groups.covered_by_pointers(routing, generation, LOCAL_AGE_MAX.saturating_sub(REREAD_AFTER));
         (!groups.is_empty()).then_some(Covered { generation, groups })
     }
 
@@ -124,7 +120,7 @@ impl Pointers {
         self.records.keys().now().after(VALID_MS)
     }
 
-    async fn add(&self, until: UnixMillis, pointers: Vec<(Pointer, bool)>) -> Result<()> {
+    async fn add(&self, until: UnixMillis, pointers: Vec<(Pointer, Traits)>) -> Result<()> {
         self.send(pointers, |row| slot_of(row.0.token), move |rows| Change::Add((until, rows))).await
     }
 
@@ -174,24 +170,19 @@ async fn propose(group: &Group, change: Change) -> Result<()> {
     }
 }
 
-/// The coverage that would hold for a share now, and the one that its group has published.
-fn coverage(share: &Share, generation: u32) -> Result<(Coverage, Option<Coverage>)> {
-    let (applied, published) =
-        share.read(|state| Ok((state.position()?.applied, POINTER_COVERAGE.get(state.0, &())?)))?;
-    let leader = applied.map_or((0, 0), |id| (id.term, id.node));
-    Ok((Coverage { generation, leader, slots: share.slots() }, published))
-}
-
-/// A record's pointers, each with whether it is brief. They are among its tokens, by which a purge removes them. A
-/// record that cannot be decrypted gets one for every token.
-fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec<(Pointer, bool)> {
+/// A record's pointers. They are among its tokens, by which a purge removes them. A record that cannot be decrypted gets
+/// one for every token.
+fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec<(Pointer, Traits)> {
     let (header, ring) = (&record.header, records.keys().ring());
     let (mut tokens, mut is_brief) = (BTreeSet::from_iter(header.indexed_tokens().iter().copied()), false);
+    let mut enhanced = if header.kind == RecordKind::EnhancedDocument { tokens.clone() } else { BTreeSet::new() };
     match header.kind {
         RecordKind::Crossing => {
             if let Ok(crossing) = records.open_as::<Crossing>(record) {
                 tokens.remove(&ring.tally(&crossing, &header.owner));
-                for way in crossing.ways() {
+                let (all, shown) = (crossing.ways(), crossing.without_enhanced_document().ways());
+                enhanced.extend(all.difference(&shown).map(|way| ring.crossing(way)));
+                for way in all {
                     if matches!(way, Way::Born(_) | Way::Port(_) | Way::Encounter(_)) {
                         tokens.remove(&ring.crossing(&way));
                     }
@@ -215,5 +206,6 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
         }
     }
     let place = Timed { at: header.created.at, dataset: header.dataset, id: header.id };
-    tokens.into_iter().map(|token| (Pointer { generation, token, place }, is_brief)).collect()
+    let traits = |token| Traits::of(header, is_brief, enhanced.contains(&token));
+    tokens.into_iter().map(|token| (Pointer { generation, token, place }, traits(token))).collect()
 }

@@ -9,6 +9,7 @@ use model::records::crossing::Wanted;
 use model::records::labels::Label;
 use model::records::record::StoredRecord;
 use model::screening::verdict::history_flags;
+use model::storage::pointers::Sight;
 use raft::routing::Share;
 use search::presented::Presented;
 use tokio::time::{Instant, sleep_until};
@@ -26,8 +27,6 @@ use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
 use crate::services::shards::reach::{Reach, out_of_reach};
 
-/// The crossings per list and group for a caller who gets only one round. Some may be another traveller's or vehicle's.
-const IN_ONE_ROUND: usize = 16;
 /// The most crossings that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
 
@@ -80,39 +79,56 @@ fn add_if_flagged(found: &mut Vec<VisibleCrossing>, mut others: Vec<VisibleCross
     }
 }
 
-/// The labels of which a crossing must have one. None if no crossing or document is hidden from the caller: all
-/// crossings are of level 1.
-fn labels_of(admitted: &Admitted, with_enhanced: bool) -> Option<Vec<String>> {
+/// None if no crossing or document is hidden from a caller who has their datasets: all crossings are of level 1.
+fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight> {
     let Visibility::Gated { grants, .. } = &admitted.visibility else { return None };
-    if !grants.datasets().contains(&Label::Dataset(CROSSINGS)) {
-        return Some(Vec::new());
-    }
     let labels = grants.labels();
-    (!with_enhanced || !labels.contains(&Label::LevelOne)).then(|| labels.iter().map(Label::to_string).collect())
+    let is_partial = !with_enhanced || !labels.contains(&Label::LevelOne);
+    is_partial.then(|| Sight { labels: labels.iter().map(Label::to_string).collect(), with_enhanced })
+}
+
+fn has_crossings(admitted: &Admitted) -> bool {
+    let Visibility::Gated { grants, .. } = &admitted.visibility else { return true };
+    grants.datasets().contains(&Label::Dataset(CROSSINGS))
+}
+
+fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
+    all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
+}
+
+/// Who reads a party's crossings.
+#[derive(Clone, Copy)]
+struct Reader<'a> {
+    admitted: &'a Admitted,
+    with_enhanced: bool,
+    sight: Option<&'a Sight>,
 }
 
 impl Inspector {
     /// The issuer records of documents outside an inspection.
     pub(super) async fn fetch_round(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
-        let hides = reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted);
-        self.read_lists(admitted, reach, (&mut Vec::new(), hides.then_some(&[][..])), all).await.0
+        let sight = (reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted)).then(Sight::default);
+        let asks_all = sight.is_some() && !admitted.visibility.at_the_lane();
+        self.read_lists((admitted.at, sight.as_ref(), asks_all), reach, &mut Vec::new(), numbers_of(all)).await.0
     }
 
-    /// Reads lists, and the issuer records of the presented documents that this node may lack.
+    /// Reads lists, and the issuer records with some numbers that this node may lack.
     async fn read_lists(
         &self,
-        admitted: &Admitted,
+        (at, sight, asks_all): (UnixMillis, Option<&Sight>, bool),
         mut reach: Reach,
-        (lists, labels): (&mut Vec<List>, Option<&[String]>),
-        all: Vec<&Presented>,
+        lists: &mut Vec<List>,
+        mut numbers: Vec<&str>,
     ) -> (Round, Vec<Listed>) {
         let (routing, count) = (reach.routing.clone(), lists.len());
         let documents_of =
             BTreeSet::from_iter(routing.shares().filter(|share| !share.group().has_all_documents()).map(Share::id));
-        let shown = all.into_iter().filter(|_| !documents_of.is_empty()).filter_map(|it| it.documents.first());
-        let numbers = Vec::from_iter(shown.filter_map(|shown| self.documents.document_number_token(&shown.number)));
+        if documents_of.is_empty() {
+            numbers.clear();
+        }
+        let numbers = Vec::from_iter(numbers.iter().filter_map(|number| self.documents.document_number_token(number)));
         lists.extend(numbers.iter().copied().map(List::documents));
-        let reading = Reading { lists, labels, documents_of: &documents_of, at: admitted.at };
+        let reading = Reading { lists, sight, asks_all, documents_of: &documents_of, at };
         let mut listed = self.pointers.read(&mut reach, &reading).await;
         let answered =
             routing.shares().filter(|it| documents_of.contains(&it.id()) && !reach.missing.contains(&it.id()));
@@ -126,8 +142,8 @@ impl Inspector {
 
     /// The newest visible crossings of a party.
     ///
-    /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So such a caller
-    /// gets exactly one round to every group, which filters by labels, and the result is held until the next tick.
+    /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So the groups
+    /// filter records and pointers by the caller's sight, and the result is held until the next tick.
     pub(super) async fn party_history(
         &self,
         admitted: &Admitted,
@@ -136,14 +152,21 @@ impl Inspector {
     ) -> (Round, Histories) {
         let (begun, ring) = (Instant::now(), self.records.keys().ring());
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
-        let labels = labels_of(admitted, with_enhanced).filter(|_| self.pointers.has_level());
-        let limit = if labels.is_some() { IN_ONE_ROUND } else { CROSSINGS_AT_THE_LANE_MAX };
+        let sight = sight_of(admitted, with_enhanced).filter(|_| self.pointers.has_level());
+        let (has_crossings, limit) = (has_crossings(admitted), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
         let mut lists = Vec::new();
         for wanted in all.iter().chain(people.iter().flatten()) {
-            let tokens = BTreeSet::from_iter(wanted.ways()).iter().map(|way| ring.crossing(way)).collect();
-            lists.push(List { dataset: CROSSINGS, tokens, after: None, limit });
+            let ways = if has_crossings { BTreeSet::from_iter(wanted.ways()) } else { BTreeSet::new() };
+            let tokens = ways.iter().map(|way| ring.crossing(way)).collect();
+            lists.push(List {
+                dataset: CROSSINGS,
+                tokens,
+                after: None,
+                limit,
+                is_by_document: wanted.document.is_some(),
+            });
         }
         let (histories, mut has_manifest_list) = (lists.len(), Vec::new());
         for input in &party.travellers {
@@ -151,8 +174,9 @@ impl Inspector {
             has_manifest_list.push(list.is_some());
             lists.extend(list);
         }
-        let (mut round, mut listed) =
-            self.read_lists(admitted, reach, (&mut lists, labels.as_deref()), party.presented()).await;
+        let (mut round, mut listed) = self
+            .read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers_of(party.presented()))
+            .await;
 
         let (mut entries, is_whole) = (
             listed.split_off(histories).into_iter(),
@@ -163,7 +187,7 @@ impl Inspector {
             round.manifests.push(listed.filter(|it| is_whole && !it.is_unknown).map(|it| it.records));
         }
         let mut of_people = lists[all.len()..].iter().zip(listed.split_off(all.len()));
-        let (reach, reader) = (&round.reach, (admitted, with_enhanced));
+        let (reach, reader) = (&round.reach, Reader { admitted, with_enhanced, sight: sight.as_ref() });
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
         let mut crossings = Vec::new();
         for ((wanted, person), (list, listed)) in all.iter().zip(&people).zip(lists.iter().zip(listed)) {
@@ -186,7 +210,7 @@ impl Inspector {
             }
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
-        if labels.is_some_and(|labels| !labels.is_empty()) {
+        if sight.is_some() && has_crossings {
             let _parked = admitted.park();
             sleep_until(tick_after(begun, Instant::now(), TICK)).await;
         }
@@ -196,12 +220,13 @@ impl Inspector {
     /// Filters before the limit: if unrelated crossings fill the start of a list, it reads on.
     async fn visible_history(
         &self,
-        (admitted, with_enhanced): (&Admitted, bool),
+        reader: Reader<'_>,
         round: &Round,
         (wanted, list, mut listed): (&Wanted, &List, Listed),
         found: &mut Vec<VisibleCrossing>,
     ) -> Result<(), ApiError> {
-        let (mut limit, mut looked_at) = (list.limit, 0);
+        let Reader { admitted, with_enhanced, .. } = reader;
+        let (mut limit, mut looked_at, mut is_all_hidden) = (list.limit, 0, false);
         loop {
             for record in listed.records {
                 let Some(mut seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else {
@@ -212,6 +237,8 @@ impl Inspector {
                     if let Some(document) = &seen.crossing.document
                         && self.is_enhanced_within(&round.reach, &round.documents, &document.number).await?
                     {
+                        // The rest of the list has this number too. Reading on would show that there is more.
+                        is_all_hidden |= list.is_by_document && wanted.is(&seen.crossing);
                         seen.crossing.document = None;
                     }
                 }
@@ -221,21 +248,23 @@ impl Inspector {
                 }
             }
             looked_at += limit;
-            if listed.continues_after.is_none() || looked_at >= LIST_LOOKED_AT_MAX {
+            if listed.continues_after.is_none() || is_all_hidden || looked_at >= LIST_LOOKED_AT_MAX {
                 return Ok(());
             }
             limit = (2 * limit).min(FURTHER_MAX);
             let further = List { after: listed.continues_after, limit, ..list.clone() };
-            listed = self.read_on(admitted, &round.reach, further).await?;
+            listed = self.read_on(reader, &round.reach, further).await?;
         }
     }
 
     /// The next part of a list. It needs every group that may have some of it.
-    async fn read_on(&self, admitted: &Admitted, reach: &Reach, list: List) -> Result<Listed, ApiError> {
+    async fn read_on(&self, reader: Reader<'_>, reach: &Reach, list: List) -> Result<Listed, ApiError> {
+        let Reader { admitted, sight, .. } = reader;
         admitted.left()?;
         let (mut reach, mut listed) = (reach.clone(), Vec::new());
         if reach.missing.is_empty() {
-            let reading = Reading { lists: &[list], labels: None, documents_of: &BTreeSet::new(), at: admitted.at };
+            let reading =
+                Reading { lists: &[list], sight, asks_all: false, documents_of: &BTreeSet::new(), at: admitted.at };
             listed = self.pointers.read(&mut reach, &reading).await;
         }
         reach.routing.whole()?;
@@ -253,6 +282,12 @@ impl Inspector {
         if known.unchecked.is_none() && reach.routing.whole().is_ok() {
             return known.has_enhanced();
         }
-        reach.of_all(Box::pin(self.documents.is_primary_only(number))).await
+        if !reach.missing.is_empty() || reach.routing.whole().is_err() {
+            return reach.of_all(Box::pin(self.documents.is_primary_only(number))).await;
+        }
+        let (now, sight, mut lists) = (self.records.keys().now(), Sight::default(), Vec::new());
+        let (round, _) =
+            Box::pin(self.read_lists((now, Some(&sight), false), reach.clone(), &mut lists, vec![number])).await;
+        self.documents.known_documents(number, None, &round.documents)?.has_enhanced()
     }
 }

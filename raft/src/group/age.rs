@@ -187,6 +187,12 @@ impl Group {
         self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).committed_before(Instant::now(), age)
     }
 
+    /// [`Self::staleness`], and the round trip to the copy's source.
+    #[doc(hidden)]
+    pub fn staleness_and_round_trip(&self) -> Option<(Duration, Duration)> {
+        self.fresh_at().map(|(at, round_trip)| (self.age(at), round_trip))
+    }
+
     fn age(&self, fresh_at: Instant) -> Duration {
         fresh_at.elapsed() + self.missed_since(fresh_at)
     }

@@ -157,13 +157,6 @@ impl Group {
         self.0.machine.serving_mirror().is_none_or(|mirror| mirror.has_all_documents)
     }
 
-    /// [`Self::staleness`], and the round trip to the copy's source.
-    #[doc(hidden)]
-    pub fn staleness_and_round_trip(&self) -> Option<(Duration, Duration)> {
-        let (at, round_trip) = self.fresh_at()?;
-        Some((at.elapsed() + self.missed_since(at), round_trip))
-    }
-
     /// The mirror's position, unless this node's Raft instance knows better.
     fn mirrored(&self) -> Option<Arc<crate::Position>> {
         Some(self.0.machine.serving_mirror().filter(|_| !self.leads())?.journal.position())

@@ -86,8 +86,8 @@ impl Listed {
 }
 
 queries! {
-    /// The group's own part of each list. With `labels`, it has only the crossings that have one of them, and never
-    /// says that more follow. Manifest entries are left out once the answer has `bytes`.
+    /// The group's own part of each list. With `labels`, it has only the crossings that have one of them, and says
+    /// that more may follow only if those fill the answer. Manifest entries are left out once the answer has `bytes`.
     light LaneLists { lists: Vec<List>, with_documents: bool, labels: Option<Vec<String>>, bytes: usize } -> Vec<Listed>
         = |state, slots| {
         let (mut all, mut size) = (Vec::with_capacity(lists.len()), 0);
@@ -129,7 +129,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
                 listed.records.extend(documents_in(state, *token)?);
             }
         }
-        (CROSSINGS, Some(labels)) => listed.records = with_labels(state, list, labels)?,
+        (CROSSINGS, Some(labels)) => listed = with_labels(state, list, labels)?,
         _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
         _ => {
             let mut places = timeline(state, list, list.limit.saturating_add(1))?;
@@ -143,14 +143,14 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
 }
 
 /// The first crossings of a list that have one of the labels.
-fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Vec<StoredRecord>> {
+fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Listed> {
     let (mut found, mut rest) = (Vec::new(), list.clone());
     for _ in 0..LIST_LOOKED_AT_MAX.div_ceil(FILTER_STEP) {
         let places = timeline(state, &rest, FILTER_STEP)?;
         for place in &places {
             found.extend(state.record(place.dataset, place.id)?.filter(|it| has_any(it, labels)));
             if found.len() == list.limit.max(FILTERED_MIN) {
-                return Ok(found);
+                return Ok(Listed { continues_after: Some(*place), ..found.into() });
             }
         }
         if places.len() < FILTER_STEP {
@@ -158,7 +158,7 @@ fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Vec<S
         }
         rest.after = places.last().copied();
     }
-    Ok(found)
+    Ok(found.into())
 }
 
 /// As in a search, the labels are an upper bound on what the caller sees.

@@ -1,6 +1,6 @@
 //! Compares an import with what its source holds. Previews and imports share this, so that they count alike.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use futures_util::future::try_join_all;
 use model::base::codec;
@@ -118,28 +118,9 @@ impl SourceRuns {
         ids: &[RecordId],
     ) -> Result<Vec<Option<StoredRecord>>, ApiError> {
         match running.brings {
-            ImportKind::Lookouts => self.watched_records(ids),
+            ImportKind::Lookouts => ids.iter().map(|id| self.store.watched(*id, None)).collect(),
             _ => self.newest_records(ids).await,
         }
-    }
-
-    /// Reads from this node's watch set, with one view of each group.
-    fn watched_records(&self, ids: &[RecordId]) -> Result<Vec<Option<StoredRecord>>, ApiError> {
-        let (routing, mut groups) = (self.shards.routing()?, BTreeMap::<_, (_, Vec<usize>)>::new());
-        for (at, id) in ids.iter().enumerate() {
-            let share = routing.holder(id.slot())?;
-            groups.entry(share.id()).or_insert((share, Vec::new())).1.push(at);
-        }
-        let mut records = vec![None; ids.len()];
-        for (share, places) in groups.into_values() {
-            share.read_watch(|state| {
-                for at in places {
-                    records[at] = state.record(DATASET, ids[at])?;
-                }
-                Ok(())
-            })?;
-        }
-        Ok(records)
     }
 
     pub(super) fn body(&self, record: &StoredRecord) -> Result<Body, ApiError> {

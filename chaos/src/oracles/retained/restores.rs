@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::base::ids::RecordId;
 use model::cluster::backup::Manifest;
 use model::storage::Slotted;
-use model::storage::tables::LEGAL_HOLDS;
+use model::storage::tables::{LEGAL_HOLDS, dropped_by_restore};
 use node::backup::{Archive, Found};
 
 use super::holds::Hold;
@@ -82,7 +82,12 @@ impl Backup {
             for (id, tag) in restored.read(group, |state| case.seen.remains(state.0))? {
                 // The spare copy of a slot that was moving is never read, and is deleted when the cluster starts.
                 let is_discarded = holdings.held(group, id.slot()).litter && holdings.taker(id.slot()) != Some(group);
-                if !is_discarded && case.seen.purges.get(&id).is_some_and(|purge| purge.at_ms < *ledger_ms) {
+                // The rehearsal stops before the last step of a restore, which empties these tables.
+                let is_dropped = dropped_by_restore(group).any(|dropped| dropped == [tag]);
+                if !is_discarded
+                    && !is_dropped
+                    && case.seen.purges.get(&id).is_some_and(|purge| purge.at_ms < *ledger_ms)
+                {
                     return Err(format!(
                         "the backup of {written_ms} ms restores purged {id} to table {tag:#04x} of {group}"
                     )

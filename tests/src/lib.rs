@@ -41,4 +41,4 @@ pub use process::{Program, binary, free_port, memory, processor_time, program_wi
 pub use relay::Relay;
 pub use rng::{Rng, seed};
 pub use system::SystemClock;
-pub use wait::{measured, wait_for};
+pub use wait::{measured, polled, wait_for};

@@ -21,7 +21,7 @@ pub fn wait_for<T>(what: &str, within: Duration, look: impl FnMut() -> Option<T>
 }
 
 /// Looks until there is something or the time is over.
-pub(crate) fn polled<T>(within: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
+pub fn polled<T>(within: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let started = Instant::now();
     loop {
         match look() {

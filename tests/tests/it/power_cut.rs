@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, metric, program_with_flags, question_named, seed,
-    wait_for, wanted, without_event,
+    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, metric, polled, program_with_flags, question_named,
+    seed, wait_for, wanted, without_event,
 };
 use serde_json::{Value, json};
 
@@ -33,6 +33,8 @@ const CHANGES_MAX: usize = 200;
 const FLAGS: &str = "--snapshot-entries 150 --keep-entries 20";
 /// Between two attempts at what failed, so as not to spin while everything is down.
 const AGAIN_AFTER: Duration = Duration::from_millis(20);
+/// Cuts of a leader at most, of which three must lose an entry that a follower has.
+const TURNS_MAX: usize = 9;
 const ALWAYS_THERE: &str = "Leontine Okonjo-Baptiste";
 
 /// Id of a record, with the version that was acknowledged last and its document.
@@ -331,7 +333,11 @@ async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
     let (client, mut rng) = (playground.client(), Rng(1));
     let watcher = Watcher::new(&playground);
     let mut written = Vec::new();
-    for (turn, group) in ["records-0", "records-1", "records-0"].into_iter().enumerate() {
+    // If another entry reaches the dead disk first, its sync blocks the log file, and the leader sends nothing more. Such a
+    // turn is checked like the others, and repeated.
+    let mut groups = vec!["records-0", "records-1", "records-0"];
+    for turn in 0..TURNS_MAX {
+        let Some(&group) = groups.last() else { break };
         let leader = playground.leader_of(group);
         let checkpoint = watcher.look(&playground.auditor()).await;
         playground.disk(leader).power_off();
@@ -347,9 +353,9 @@ async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
             })
         });
         let doubtful: Vec<_> = doubtful.collect();
-        wait_for("a follower has more than the leader's disk", Duration::from_secs(5), || {
-            (last() > before).then_some(())
-        });
+        if polled(Duration::from_secs(5), || (last() > before).then_some(())).is_some() {
+            groups.pop();
+        }
         playground.cut_power(leader, 0, Survives::Nothing, &mut rng);
         playground.restart(leader);
         doubtful.iter().for_each(|task| task.abort());
@@ -361,6 +367,7 @@ async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
         }
         watcher.grown_out_of(&playground, &checkpoint);
     }
+    assert_eq!(groups, [""; 0], "in {TURNS_MAX} turns no follower of these had more than the leader's disk");
 }
 
 /// Creates lookouts, all of which are acknowledged.

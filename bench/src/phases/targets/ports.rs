@@ -26,8 +26,10 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     let (after, port) = idle(build, &cluster).await?;
     build.record("core-with-one-port", [(IdleCpuMs, before)])?;
     build.record("port-node", [(IdleCpuMs, port)])?;
-    // Noise can exceed a very small cost.
-    build.record("each-port", [(IdleCpuMs, (after - before).max(0.0) / f64::from(further))])
+    if after <= before {
+        return Err(BenchError::Cluster("noise exceeds the cost of the ports; raise --idle-ports or --seconds".into()));
+    }
+    build.record("each-port", [(IdleCpuMs, (after - before) / f64::from(further))])
 }
 
 /// CPU milliseconds a second of all core nodes, and of one port node.

@@ -99,6 +99,18 @@ fn hidden_crossings_cost_no_further_query_and_displace_no_visible_one() {
 }
 
 #[test]
+fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
+    let cluster = Cluster::with_groups(1, Cuts::by(by_agency), usize::MAX);
+    let (ivo, eva) = (traveller("Ivo Brandt", "G1000001"), traveller("Eva Lind", "G2000002"));
+    let own = cross(&cluster, "USCG", (&ivo, "TX 4471KLM"), "departed");
+    // More than a group returns at once, under the same number of another state.
+    (0..17).for_each(|_| drop(cross(&cluster, "USCG", (&eva, "CA 4471KLM"), "departed")));
+    let request = json!({ "lane": "1", "plate": "TX 4471KLM", "travellers": [ivo] });
+    let answer = try_call(&cluster, "USCG", "Primary/Inspect", request).unwrap();
+    assert_eq!(each(&answer["vehicle_crossings"], "id"), json!([own]));
+}
+
+#[test]
 #[ignore = "long: scripts/test --full"]
 fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     let cluster = Cluster::with_groups(MANY, Cuts::by(by_agency), 0).behind_a_port();

@@ -89,6 +89,20 @@ fn the_copies_of_a_resumed_machine_are_as_old_as_its_suspension_until_they_are_c
     cluster.run(1, async |_| until("the copies are fresh again", are_fresh).await);
 }
 
+#[test]
+fn a_step_of_every_clock_delays_a_query_and_refuses_none() {
+    let cluster = Cluster::gated_with(&[("ann", &[Function::PrimaryQuery])]);
+    let session = cluster.signed_on("ann");
+    for node in 1..=3 {
+        cluster.run(node, async |channel| {
+            let ann = Person::new(&channel, "ann").in_session(&session, "primary");
+            let question = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+            (1..=3).for_each(|each| cluster.clock(each).put_ahead(node as i64 * 10_000));
+            call!(&ann, screening_client::ScreeningClient.screen(question)).unwrap();
+        });
+    }
+}
+
 /// Gives somebody a function for a while, by the word of his control officer.
 async fn assigned(cluster: &Cluster, whom: &str, assignment: Assignment) {
     let (request, caller) = (new_id(), caller("sco"));

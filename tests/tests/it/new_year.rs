@@ -54,9 +54,7 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     assert_eq!(cli.json(&["audit", "verify", "--year", "2026"])["consistent_with"]["size"], last["size"]);
 
     // Events are numbered on, and are found in one log.
-    let mut found = cli.run(&["audit", "search", "--user", "officer", "--kind", "query"]).ok().lines();
-    // After the step of their clocks the nodes refuse, until their copies are confirmed again.
-    found.retain(|event| event["code"] != "unavailable");
+    let found = cli.run(&["audit", "search", "--user", "officer", "--kind", "query"]).ok().lines();
     assert_eq!(found.len(), 10);
     let indexes: Vec<u64> = found.iter().map(|event| event["index"].as_u64().unwrap()).collect();
     assert!(

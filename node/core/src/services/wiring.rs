@@ -27,6 +27,7 @@ use crate::services::primary::queries::QueryHistory;
 use crate::services::reading::RecordReader;
 use crate::services::reference::ReferenceService;
 use crate::services::requests::Requests;
+use crate::services::requests::clock_steps::ClockSteps;
 use crate::services::screening::ScreeningService;
 use crate::services::screening::calibration::Calibrator;
 use crate::services::search::Searcher;
@@ -91,6 +92,7 @@ impl Core {
             metrics: parts.metrics.clone(),
             keepers: parts.keepers.clone(),
             accounts_for_everybody: Arc::default(),
+            clock_steps: Arc::new(ClockSteps::new(&parts.groups)),
         });
         let reader = Arc::new(RecordReader {
             gate: parts.gate.clone(),

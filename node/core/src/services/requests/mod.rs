@@ -1,5 +1,6 @@
 //! The path of every request: admission, authorisation, the audit of refusals, and the release of answers.
 
+pub(crate) mod clock_steps;
 pub mod disclosed;
 pub mod image_need;
 mod rows;
@@ -137,6 +138,7 @@ pub struct Requests {
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) keepers: TaskTracker,
     pub(crate) accounts_for_everybody: Arc<Cached<bool>>,
+    pub(crate) clock_steps: Arc<clock_steps::ClockSteps>,
 }
 
 impl Requests {
@@ -180,6 +182,7 @@ impl Requests {
 
     /// Checks that the certificate matches the caller, and that the caller may make the call.
     async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
+        self.clock_steps.settle(&self.groups, admitted.left().unwrap_or_default()).await;
         let island =
             self.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
         let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));

@@ -52,7 +52,15 @@ impl Steps {
         let (position, head) = (Arc::new(state.position()?), WATCH_HEAD.get(state.0, &())?);
         let mut history = History::default();
         history.extend(position.applied);
-        Ok(Self { position, head, floor: head.unwrap_or(u64::MAX), steps: VecDeque::new(), bytes: 0, history, listener: None })
+        Ok(Self {
+            position,
+            head,
+            floor: head.unwrap_or(u64::MAX),
+            steps: VecDeque::new(),
+            bytes: 0,
+            history,
+            listener: None,
+        })
     }
 }
 

@@ -12,8 +12,9 @@ use model::base::time::UnixMillis;
 use model::identity::mrz;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use crate::args::Args;
 use crate::clients::client;
@@ -200,11 +201,9 @@ pub async fn at_rate(
     per_second: u32,
     seconds: u64,
 ) -> Result<Rate, BenchError> {
-    let (began, mut asked) = (Instant::now(), JoinSet::new());
-    for (number, call) in (0..u64::from(per_second) * seconds).zip(calls) {
-        let (due, lane) =
-            (began + Duration::from_secs(number) / per_second, lanes[number as usize % lanes.len()].clone());
-        sleep_until(due).await;
+    let (mut schedule, mut asked) = (schedule(per_second, seconds), JoinSet::new());
+    for (call, lane) in calls.zip(lanes.iter().cycle().cloned()) {
+        let Some(due) = schedule.recv().await else { break };
         asked.spawn(async move {
             let sent = Instant::now();
             (lane.inspect(call).await, due.elapsed(), sent.elapsed())
@@ -231,6 +230,20 @@ pub async fn at_rate(
         latency_ms: Latency::of(&took),
         from_send_ms: Latency::of(&from_send),
     })
+}
+
+/// Gives each moment of a steady rate when it has come. A thread keeps the time, because tokio's timers fire about a
+/// millisecond late, which would count as latency.
+fn schedule(per_second: u32, seconds: u64) -> mpsc::UnboundedReceiver<Instant> {
+    let (began, (sender, receiver)) = (Instant::now(), mpsc::unbounded_channel());
+    std::thread::spawn(move || {
+        (0..u64::from(per_second) * seconds).try_for_each(|number| {
+            let due = began + Duration::from_secs(number) / per_second;
+            std::thread::sleep(due.saturating_duration_since(Instant::now()));
+            sender.send(due)
+        })
+    });
+    receiver
 }
 
 fn disk_mb(cluster: &Cluster) -> Result<f64, BenchError> {

@@ -11,8 +11,8 @@ use crate::kept::Recipe;
 use crate::output::measuring;
 
 const GROUPS: u16 = 6;
-/// Time for the work of a rebalance and of new mirrors to end.
-const CALM: Duration = Duration::from_secs(8);
+/// Time for the work of a rebalance and of new mirrors to end, and for the connections that it used to close.
+const CALM: Duration = Duration::from_secs(20);
 
 /// The cluster grows between the two windows, so it is never kept.
 pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {

@@ -111,8 +111,14 @@ impl RemoteGroup {
             let at_least = status.applied.max(group.upstream().written.load(Ordering::Relaxed)).max(group.log_start());
             let body = encode(group.id(), &Request { at_least, slots, query })?.into();
             let mut peers = Vec::from_iter(status.addresses);
-            peers.retain(|(node, _)| *node != group.router().me() && status.voters.contains(node));
-            peers.sort_by_cached_key(|peer| (group.distance(peer), group.spread(peer.0)));
+            // Every core node has the directory. A port that reaches only one without a vote still hears of every change,
+            // so it is no island, and needs that node for sessions and quotas.
+            let asks_learners = group.id() == GroupId::Directory;
+            peers.retain(|(node, _)| *node != group.router().me() && (asks_learners || status.voters.contains(node)));
+            peers.sort_by_cached_key(|peer| {
+                let (is_suspect, steps) = group.distance(peer);
+                (is_suspect, !status.voters.contains(&peer.0), steps, group.spread(peer.0))
+            });
             let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
             // When every replica is slow, asking a second one would only add load.
             let (average, begun) = (&group.shared().query_micros, tokio::time::Instant::now());

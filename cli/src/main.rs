@@ -7,6 +7,10 @@ use cli_base::output::{Form, note};
 use portcullis_cli::playground::suspension;
 use portcullis_cli::{command_line, commands};
 
+/// With glibc's allocator, a third of an import's work in this program was allocation.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let invocation = command_line::parse_invocation(std::env::args_os()).unwrap_or_else(|error| error.exit());
     let (context, form) = (invocation.context.clone(), invocation.output);

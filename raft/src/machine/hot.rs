@@ -6,13 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use model::cluster::slots::SlotMap;
 use model::storage::MemoryRows;
 use model::storage::tables::{
-    CHANGE_HEADS, CURSORS, FENCE, FLOORS, FRONTIER, HELD, HOME_LOGS, LEVEL, PORT_SEQUENCES, POSTED, PUBLISHED,
-    REQUESTS_BY_TIME, SESSION_SEQUENCES, SHARDS, SLOT_MAP,
+    CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, HOME_LOGS, LEVEL, PORT_SEQUENCES, POSTED, PUBLISHED, REQUESTS_BY_TIME,
+    SESSION_SEQUENCES, SHARDS, SLOT_MAP,
 };
 
 use crate::storage::{Op, Reader, Result, Visit, after_prefix};
 
-const TABLES: [&[u8]; 12] = [
+const TABLES: [&[u8]; 11] = [
     LEVEL.tag,
     FENCE.tag,
     HELD.tag,
@@ -21,7 +21,6 @@ const TABLES: [&[u8]; 12] = [
     CURSORS.tag,
     CHANGE_HEADS.tag,
     PUBLISHED.tag,
-    FRONTIER.tag,
     HOME_LOGS.tag,
     PORT_SEQUENCES.tag,
     SESSION_SEQUENCES.tag,

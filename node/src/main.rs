@@ -2,9 +2,8 @@
 
 use std::io::{Read, Write};
 use std::num::NonZeroU64;
-use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,10 +26,7 @@ use tracing_subscriber::filter::{EnvFilter, LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-/// The variable and value for how long the allocator keeps freed pages. It is read before `main`.
-const PURGE_DELAY: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "10");
+static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 /// How many nodes share this machine. It is a variable because a playground also starts releases that would refuse a
 /// new flag.
@@ -38,18 +34,6 @@ const NODES_ON_MACHINE: &str = "PORTCULLIS_NODES_ON_MACHINE";
 
 /// The interval between checks of certificates and revocation lists.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
-
-/// Re-executes the program with the allocator set to release freed pages quickly. By default it keeps them for a
-/// second, which adds a quarter to memory use during an import. An existing setting is kept.
-fn give_pages_back_soon() {
-    let (variable, delay_ms) = PURGE_DELAY;
-    if std::env::var_os(variable).is_some() {
-        return;
-    }
-    let Ok(program) = std::env::current_exe() else { return };
-    // This returns only on failure. The node then just uses more memory.
-    let _ = Command::new(program).args(std::env::args_os().skip(1)).env(variable, delay_ms).exec();
-}
 
 /// Keeps keys and decrypted records off the disk: disables core dumps and, with `lock`, swapping.
 fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
@@ -165,7 +149,6 @@ fn say(text: &str) -> ExitCode {
 }
 
 fn main() -> ExitCode {
-    give_pages_back_soon();
     allow_all_descriptors();
     if let Some(text) = portcullis_node::config::version_asked() {
         return say(&text);

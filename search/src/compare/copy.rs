@@ -67,7 +67,7 @@ impl Letters {
             pairs |= 1 << (mixed(u32::from(last) << 8 | u32::from(next)) >> 27);
             last = next;
         }
-        let (begins, sum) = (begins & (u128::MAX >> (LETTERS_MAX - row.len())), sums::sum(&row) as u32);
+        let (begins, sum) = (begins & (u128::MAX >> (LETTERS_MAX - row.len())), sums::sum(&row).letters);
         Some(Self { row, begins, fingerprint: Fingerprint { sum, pairs } })
     }
 
@@ -101,7 +101,7 @@ pub(crate) struct Originals {
     pub letters: Letters,
     pattern: Box<Pattern>,
     typos: Typos,
-    /// How undoing each likely typo changes the sum. Empty if two typos are not considered.
+    /// How undoing each likely typo changes the sum, ordered by area. Empty if two typos are not considered.
     steps: Vec<Sum>,
 }
 
@@ -113,6 +113,7 @@ impl Originals {
         if has_unattested && letters.row.len() >= TWO_TYPOS_FROM {
             steps.reserve(128);
             typos.changes(Slip::Likely, |step| steps.push(step));
+            steps.sort_unstable_by_key(|step| step.areas);
         }
         Self { pattern: Box::new(Pattern::of(&letters.row)), letters, typos, steps }
     }
@@ -122,22 +123,35 @@ impl Originals {
         self.pattern.in_common(other)
     }
 
-    /// The fingerprint sums for all wanted typos, sorted and distinct, apart from those that `may_be_listed` rules out.
-    /// Wanting a typo implies wanting all likelier ones.
-    pub fn sums(&self, is_wanted: impl Fn(Slip) -> bool, may_be_listed: impl Fn(Sum) -> bool) -> Vec<u32> {
+    /// The fingerprint sums for all wanted typos, sorted and distinct, apart from those that cannot be listed.
+    /// Wanting a typo implies wanting all likelier ones. `listed` gives the test of the letters for each value of the
+    /// areas that a listed name may have.
+    pub fn sums<F: Fn(u32) -> bool>(
+        &self,
+        is_wanted: impl Fn(Slip) -> bool,
+        listed: impl Fn(u32) -> Option<F>,
+    ) -> Vec<u32> {
         let worst = [Slip::Unlikely, Slip::Two, Slip::Likely, Slip::None].into_iter().find(|typo| is_wanted(*typo));
         let Some(worst) = worst else { return Vec::new() };
         let (own, mut found) = (sums::sum(&self.letters.row), Vec::new());
         let mut consider = |sum: Sum| {
-            if may_be_listed(sum) {
-                found.push(sum as u32);
+            if listed(sum.areas).is_some_and(|may_have| may_have(sum.letters)) {
+                found.push(sum.letters);
             }
         };
         consider(own);
-        self.typos.changes(worst, |change| consider(own.wrapping_add(change)));
-        for (at, one) in self.steps.iter().enumerate().filter(|_| Slip::Two <= worst) {
-            let after_one = own.wrapping_add(*one);
-            self.steps[at..].iter().for_each(|other| consider(after_one.wrapping_add(*other)));
+        self.typos.changes(worst, |change| consider(own + change));
+        let steps = if Slip::Two <= worst { &self.steps[..] } else { &[] };
+        let groups: Vec<&[Sum]> = steps.chunk_by(|one, next| one.areas == next.areas).collect();
+        for (first, ones) in groups.iter().enumerate() {
+            for (further, others) in groups[first..].iter().enumerate() {
+                let Some(may_have) = listed((own + ones[0] + others[0]).areas) else { continue };
+                for (at, one) in ones.iter().enumerate() {
+                    let sums =
+                        others[if further == 0 { at } else { 0 }..].iter().map(|other| (own + *one + *other).letters);
+                    found.extend(sums.filter(|letters| may_have(*letters)));
+                }
+            }
         }
         found.sort_unstable();
         found.dedup();
@@ -154,7 +168,7 @@ impl Originals {
         }
         let change = original.sum.wrapping_sub(own.sum);
         let by_one = if change == 0 { Some(Slip::None) } else { self.typos.with_change(change) };
-        let leaves_one = |step: &Sum| self.typos.with_change(change.wrapping_sub(*step as u32)) == Some(Slip::Likely);
+        let leaves_one = |step: &Sum| self.typos.with_change(change.wrapping_sub(step.letters)) == Some(Slip::Likely);
         match (broken, by_one) {
             (0, Some(Slip::None)) => Some(Slip::None),
             (..=3, Some(Slip::None)) | (..=2, Some(Slip::Likely)) => Some(Slip::Likely),
@@ -237,6 +251,12 @@ mod tests {
         Letters::new(name.replace(' ', "").into_bytes().into(), begins).expect("letters")
     }
 
+    /// A list of one name.
+    fn only(name: &Letters) -> impl Fn(u32) -> Option<Box<dyn Fn(u32) -> bool>> {
+        let sum = sums::sum(&name.row);
+        move |areas| (areas == sum.areas).then(|| Box::new(move |letters| letters == sum.letters) as _)
+    }
+
     #[test]
     fn a_copy_has_one_slip_at_most_and_begins_at_any_word() {
         for (asked, original, copy) in [
@@ -309,7 +329,7 @@ mod tests {
             let [asked, original] = [row, name].map(|row| letters(&String::from_utf8(row).expect("ascii")));
             let asked = Originals::of(asked, true);
             prop_assert_eq!(asked.typo_from(&original), Some((Slip::Two, false)));
-            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two, |sum| sum == sums::sum(&original.row)) == [original.fingerprint.sum]);
+            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two, only(&original)) == [original.fingerprint.sum]);
         }
 
         #[test]
@@ -334,7 +354,7 @@ mod tests {
                 prop_assert!(asked.may_have(original.fingerprint).is_some_and(|likeliest| likeliest <= typo), "{:?}", typo);
             }
             if let Some((typo, _)) = asked.typo_from(&original) {
-                prop_assert!(asked.sums(|wanted| wanted <= typo, |sum| sum == sums::sum(&original.row)) == [original.fingerprint.sum], "{:?}", typo);
+                prop_assert!(asked.sums(|wanted| wanted <= typo, only(&original)) == [original.fingerprint.sum], "{:?}", typo);
             }
             prop_assert_eq!(Fingerprint::unpack(original.fingerprint.pack()), original.fingerprint);
         }

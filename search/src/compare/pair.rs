@@ -5,6 +5,7 @@
 //! list contains: `-log2( P(query) / P(query | listed) + P(listed) )`. Only words that are [`near`] are compared. The
 //! keys of `index::keys` find all of those, which a property test checks.
 
+use std::borrow::Cow;
 use std::sync::OnceLock;
 
 use crate::compare::copy;
@@ -15,6 +16,7 @@ use crate::normalise::skeleton;
 use crate::normalise::sound::{self, Marks};
 use crate::normalise::text::equal;
 use crate::normalise::tokens::{Derived, Token};
+use crate::tables::channel::{Channel, Source};
 use crate::tables::frozen::{Class, Tables};
 
 /// The cost of the same spelling, and of another one on top of the channel's cost: nine in ten spellings are the same.
@@ -67,6 +69,9 @@ const UNATTESTED_TYPO: u32 = 250;
 /// misses the default threshold, so most such words are never compared (`lookup::near`).
 pub const FAR_MAX: u32 = 1_600;
 
+/// The scripts for which a query word stays prepared.
+const SOURCES_KEPT: usize = 3;
+
 /// How two words agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum How {
@@ -103,6 +108,8 @@ pub struct QueryWord {
     /// For its text, its folded form and its skeleton. Lazy, because most joined words are near no word.
     patterns: Derived<Box<[Pattern; 3]>>,
     sounds: Derived<[Vec<u8>; 2]>,
+    /// A Latin word as the source of each script's channel, in order of first use.
+    sources: [Derived<Box<(Script, Source)>>; SOURCES_KEPT],
 }
 
 impl QueryWord {
@@ -110,7 +117,15 @@ impl QueryWord {
         let is_name = token.script == Script::Latin && token.class == Class::Name && !joined;
         let unattested = is_name && !tables.is_attested(&token.text);
         let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Forms::default() };
-        Self { token, joined, unattested, respelt, patterns: Derived(OnceLock::new()), sounds: Derived::default() }
+        let (patterns, sources) = (Derived(OnceLock::new()), std::array::from_fn(|_| Derived(OnceLock::new())));
+        Self { token, joined, unattested, respelt, patterns, sounds: Derived::default(), sources }
+    }
+
+    /// A Latin word as the source of a script's channel.
+    fn source(&self, script: Script, channel: &Channel) -> Cow<'_, Source> {
+        let make = || channel.source(&self.token.text);
+        let mut kept = self.sources.iter().map(|kept| kept.0.get_or_init(|| Box::new((script, make()))));
+        kept.find(|kept| kept.0 == script).map_or_else(|| Cow::Owned(make()), |kept| Cow::Borrowed(&kept.1))
     }
 
     fn patterns(&self) -> &[Pattern; 3] {
@@ -184,7 +199,11 @@ pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Li
     };
     let (channel, rarity) = (tables.channel(native.script)?, u32::from(native.rarity));
     let limit = rarity.saturating_sub(VARIANT) + DOUBT_MAX;
-    let cost = channel.cost(&channel.source(&latin.text), native.target(tables)?, limit);
+    let source = match token.script {
+        Script::Latin => query.source(native.script, channel),
+        _ => Cow::Owned(channel.source(&latin.text)),
+    };
+    let cost = channel.cost(&source, native.target(tables)?, limit);
     let cost = cost.filter(|_| near(query, listed, tables));
     let cost = VARIANT + doubted(cheaper(cost, variant(token, Shape::of(listed), tables))?);
     let bits = evidence(rarity, cost, latin.rarity)?;

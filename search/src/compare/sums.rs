@@ -1,13 +1,29 @@
 //! The sum of a name's letters, and how one typo changes it.
 //!
-//! The lower half of a [`Sum`] tells multisets of letters apart, and is the sum of a fingerprint. The upper half counts
-//! only the letters in each area of the keyboard. Most likely typos stay within an area, so the thousands of sums that
-//! a query tries have few upper halves, and a table that is ordered by them is read in few places.
+//! Most likely typos stay within an area of the keyboard. So the thousands of sums that a query tries have few values
+//! of [`Sum::areas`], and those that no listed name has are skipped together.
+
+use std::ops::Add;
 
 use crate::compare::copy::Slip;
 use crate::tables::channel::are_adjacent_keys;
 
-pub type Sum = u64;
+/// Both parts wrap around.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Sum {
+    /// Counts only the letters in each area of the keyboard.
+    pub areas: u32,
+    /// Tells multisets of letters apart. It is the sum of a fingerprint.
+    pub letters: u32,
+}
+
+impl Add for Sum {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        Self { areas: self.areas.wrapping_add(other.areas), letters: self.letters.wrapping_add(other.letters) }
+    }
+}
 
 /// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
 const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
@@ -20,11 +36,11 @@ const SLOTS: usize = 2_048;
 
 /// The term of each letter and digit.
 const TERMS: &[Sum; 128] = &{
-    let (mut terms, mut area, mut at) = ([0; 128], 256, 0);
+    let (mut terms, mut area, mut at) = ([Sum { areas: 0, letters: 0 }; 128], 256, 0);
     while at < AREAS.len() {
         match AREAS[at] {
             b' ' => area += 1,
-            sign => terms[sign as usize] = (mixed(area) as Sum) << 32 | mixed(sign as u32) as Sum,
+            sign => terms[sign as usize] = Sum { areas: mixed(area), letters: mixed(sign as u32) },
         }
         at += 1;
     }
@@ -41,14 +57,26 @@ const SLIPS: &[[Option<Slip>; 32]; 32] = &{
     slips
 };
 
-/// A hash table of all typos: their change of a sum's lower half, and the positions in [`SIGNS`] of what was written
+/// For each of the [`SIGNS`] as written, a bit for each that may have been meant: by a likely typo, and by any.
+const MEANT: &[[u32; 2]; 32] = &{
+    let (mut meant, mut at) = ([[0; 2]; 32], 0);
+    while at < 32 * 32 {
+        let slip = SLIPS[at / 32][at % 32];
+        meant[at / 32][0] |= (matches!(slip, Some(Slip::Likely)) as u32) << (at % 32);
+        meant[at / 32][1] |= (slip.is_some() as u32) << (at % 32);
+        at += 1;
+    }
+    meant
+};
+
+/// A hash table of all typos: their change of [`Sum::letters`], and the positions in [`SIGNS`] of what was written
 /// and what was meant. A free slot has the change 0.
 const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
     while at < 32 * 32 {
         let (written, meant) = (at / 32, at % 32);
         if SLIPS[written][meant].is_some() {
-            let change = change(written, meant) as u32;
+            let change = change(written, meant).letters;
             let mut slot = change as usize % SLOTS;
             while typos[slot].0 != 0 {
                 slot = (slot + 1) % SLOTS;
@@ -83,7 +111,8 @@ pub const fn is_misread(one: u8, other: u8) -> bool {
 
 /// What undoing a typo adds to a sum, by positions in [`SIGNS`].
 const fn change(written: usize, meant: usize) -> Sum {
-    TERMS[SIGNS[meant] as usize].wrapping_sub(TERMS[SIGNS[written] as usize])
+    let (written, meant) = (TERMS[SIGNS[written] as usize], TERMS[SIGNS[meant] as usize]);
+    Sum { areas: meant.areas.wrapping_sub(written.areas), letters: meant.letters.wrapping_sub(written.letters) }
 }
 
 /// The finaliser of MurmurHash3.
@@ -95,7 +124,16 @@ pub const fn mixed(number: u32) -> u32 {
 
 /// The sum of letters of `a` to `z` and digits.
 pub fn sum(row: &[u8]) -> Sum {
-    row.iter().fold(0, |sum: Sum, letter| sum.wrapping_add(TERMS[usize::from(letter & 127)]))
+    row.iter().fold(Sum::default(), |sum, letter| sum + TERMS[usize::from(letter & 127)])
+}
+
+/// The positions of the bits that are set.
+fn ones(mut bits: u32) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let at = (bits != 0).then_some(bits.trailing_zeros())?;
+        bits &= bits - 1;
+        Some(at as usize)
+    })
 }
 
 /// The typos that a name may contain: a bit for each of the [`SIGNS`] that it has.
@@ -113,13 +151,17 @@ impl Typos {
 
     /// Calls `each` with what undoing each typo up to `worst` adds to the sum.
     pub fn changes(self, worst: Slip, mut each: impl FnMut(Sum)) {
-        for (written, slips) in SLIPS.iter().enumerate().filter(|(written, _)| self.0 >> written & 1 == 1) {
-            let wanted = slips.iter().enumerate().filter(|(_, slip)| slip.is_some_and(|slip| slip <= worst));
-            wanted.for_each(|(meant, _)| each(change(written, meant)));
+        let kind = match worst {
+            Slip::None => return,
+            Slip::Likely | Slip::Two => 0,
+            Slip::Unlikely => 1,
+        };
+        for written in ones(self.0) {
+            ones(MEANT[written][kind]).for_each(|meant| each(change(written, meant)));
         }
     }
 
-    /// The typo whose undoing adds this to the lower half of the sum.
+    /// The typo whose undoing adds this to [`Sum::letters`].
     pub fn with_change(self, change: u32) -> Option<Slip> {
         let mut slot = change as usize % SLOTS;
         while TYPOS[slot].0 != 0 && TYPOS[slot].0 != change {
@@ -168,10 +210,10 @@ mod tests {
         #[test]
         fn the_tables_hold_the_typos_of_a_name_and_no_others(name in "[a-z0-9]{1,20}") {
             let (typos, expected) = (Typos::of(name.as_bytes()), plainly(name.as_bytes()));
-            prop_assert_eq!(sum(name.as_bytes()) as u32, name.bytes().map(|it| mixed(it.into())).fold(0, u32::wrapping_add));
+            prop_assert_eq!(sum(name.as_bytes()).letters, name.bytes().map(|it| mixed(it.into())).fold(0, u32::wrapping_add));
             for worst in [Slip::None, Slip::Likely, Slip::Two, Slip::Unlikely] {
                 let mut changes = BTreeSet::<u32>::new();
-                typos.changes(worst, |change| changes.extend([change as u32]));
+                typos.changes(worst, |change| changes.extend([change.letters]));
                 let wanted = expected.iter().filter(|(_, slip)| **slip <= worst).map(|(change, _)| *change);
                 prop_assert_eq!(changes, wanted.collect::<BTreeSet<u32>>());
             }

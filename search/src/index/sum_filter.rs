@@ -1,7 +1,8 @@
 //! A Bloom filter of the sums of all listed names (`compare::sums`). A query tries thousands of sums, nearly all
 //! absent. It tries them here once, and looks up only the few that pass in each segment.
 //!
-//! The upper half of a sum selects a cache line, so the sums of one query share a few hundred lines.
+//! The areas of a sum select a cache line, so the sums of one query share a few hundred lines. A smaller filter of the
+//! areas alone spares most of those too, unless the lists are long.
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -11,6 +12,8 @@ use crate::index::key_table::place;
 
 /// The sums per line in a new filter. It is full with twice as many.
 const PER_LINE: usize = 16;
+/// The words in the filter of areas for each line.
+const AREA_WORDS: usize = 2;
 
 #[derive(Debug, Default)]
 #[repr(align(64))]
@@ -19,7 +22,10 @@ struct Line([AtomicU64; 8]);
 /// Sums are only added. A reader sees those of every segment that it can reach, because a segment is published under a
 /// lock after its sums were added.
 #[derive(Debug)]
-pub struct SumFilter(Box<[Line]>);
+pub struct SumFilter {
+    areas: Box<[AtomicU64]>,
+    lines: Box<[Line]>,
+}
 
 impl Default for SumFilter {
     fn default() -> Self {
@@ -27,36 +33,58 @@ impl Default for SumFilter {
     }
 }
 
+impl Line {
+    #[inline]
+    fn bits(&self, letters: u32) -> (&AtomicU64, u64) {
+        (
+            &self.0[(letters >> 18 & 7) as usize],
+            1 << (letters & 63) | 1 << (letters >> 6 & 63) | 1 << (letters >> 12 & 63),
+        )
+    }
+}
+
+#[inline]
+fn are_set((word, bits): (&AtomicU64, u64)) -> bool {
+    !word.load(Relaxed) & bits == 0
+}
+
 impl SumFilter {
     pub fn of(sums: &[Sum]) -> Self {
-        let filter = Self((0..=sums.len() / PER_LINE).map(|_| Line::default()).collect());
+        let count = sums.len() / PER_LINE + 1;
+        let areas = (0..AREA_WORDS * count).map(|_| AtomicU64::default()).collect();
+        let filter = Self { areas, lines: (0..count).map(|_| Line::default()).collect() };
         filter.add(sums);
         filter
     }
 
     /// How many sums it can hold before it passes too many others.
     pub fn room(&self) -> usize {
-        2 * PER_LINE * self.0.len()
+        2 * PER_LINE * self.lines.len()
     }
 
     /// Only one thread at a time may call this.
     pub fn add(&self, sums: &[Sum]) {
         for sum in sums {
-            let (word, bits) = self.bits(*sum);
-            word.store(word.load(Relaxed) | bits, Relaxed);
+            for (word, bits) in [self.area_bits(sum.areas), self.line(sum.areas).bits(sum.letters)] {
+                word.store(word.load(Relaxed) | bits, Relaxed);
+            }
         }
     }
 
-    /// If `false`, no listed name has this sum.
+    /// Whether a listed name with these areas may have some letters. None if no listed name has these areas.
     #[inline]
-    pub fn may_have(&self, sum: Sum) -> bool {
-        let (word, bits) = self.bits(sum);
-        !word.load(Relaxed) & bits == 0
+    pub fn within(&self, areas: u32) -> Option<impl Fn(u32) -> bool> {
+        let line = are_set(self.area_bits(areas)).then(|| self.line(areas))?;
+        Some(|letters| are_set(line.bits(letters)))
     }
 
     #[inline]
-    fn bits(&self, sum: Sum) -> (&AtomicU64, u64) {
-        let line = &self.0[place((sum >> 32) as u32, self.0.len())];
-        (&line.0[(sum >> 18 & 7) as usize], 1 << (sum & 63) | 1 << (sum >> 6 & 63) | 1 << (sum >> 12 & 63))
+    fn area_bits(&self, areas: u32) -> (&AtomicU64, u64) {
+        (&self.areas[place(areas, self.areas.len())], 1 << (areas & 63) | 1 << (areas >> 6 & 63))
+    }
+
+    #[inline]
+    fn line(&self, areas: u32) -> &Line {
+        &self.lines[place(areas, self.lines.len())]
     }
 }

@@ -120,17 +120,19 @@ mod tests {
     #[test]
     fn the_filter_keeps_every_sum_as_it_grows_and_passes_few_others() {
         let words = Vocabulary::default();
-        let sum = |n: u32| u64::from(mixed(n + 1)) << 32 | u64::from(mixed(!n));
+        let sum = |n: u32| Sum { areas: mixed(n % 2_500 + 1), letters: mixed(!n) };
+        let may_have = |filter: &SumFilter, sum: &Sum| filter.within(sum.areas).is_some_and(|has| has(sum.letters));
         let sums: Vec<Sum> = (0..5_000).map(sum).collect();
         for (round, some) in sums.chunks(100).enumerate() {
             // Records that are indexed again add the same sums.
             words.add_sums(some);
             words.add_sums(&sums[..100]);
             let filter = words.snapshot().sums.clone();
-            assert!(sums[..100 * (round + 1)].iter().all(|sum| filter.may_have(*sum)), "{round}");
+            assert!(sums[..100 * (round + 1)].iter().all(|sum| may_have(&filter, sum)), "{round}");
         }
         let filter = words.snapshot().sums.clone();
-        assert!((5_000..10_000).map(sum).filter(|sum| filter.may_have(*sum)).count() < 150);
+        assert!((5_000..10_000).map(sum).filter(|sum| may_have(&filter, sum)).count() < 150);
+        assert!((2_501..7_501).filter(|n| filter.within(mixed(*n)).is_some()).count() < 500);
         assert!(filter.room() < 3 * sums.len());
     }
 

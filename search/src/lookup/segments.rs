@@ -66,7 +66,7 @@ impl Lookup<'_> {
         // Any copy can exempt a record from `needs_namesake`.
         let is_wanted = |typo| query.is_graded && best_date.is_some() || query.admits_copy(typo, best_date).is_some();
         let filter = &*dictionary.sums;
-        let sums = query.originals.as_ref().map(|originals| originals.sums(is_wanted, |sum| filter.may_have(sum)));
+        let sums = query.originals.as_ref().map(|originals| originals.sums(is_wanted, |areas| filter.within(areas)));
         let (sums, mut admitted) = (sums.unwrap_or_default(), Vec::<Admitted>::new());
         let numbers: Vec<Key> = query.number_keys().iter().map(keys::of_number).collect();
         for (at, live) in searched {

@@ -136,6 +136,6 @@ impl<'a> Identifiers<'a> {
 /// Words of a name as search will split it, or a few more.
 fn count_words(name: &str) -> usize {
     use unicode_normalization::UnicodeNormalization;
-    let name: String = name.nfkc().collect();
-    name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).count()
+    let count = |name: &str| name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).count();
+    if name.is_ascii() { count(name) } else { count(&name.nfkc().collect::<String>()) }
 }

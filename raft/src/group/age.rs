@@ -145,6 +145,12 @@ impl Group {
             return;
         }
         at.into_iter().for_each(|at| heard.heard(at, freshness.committed, self.applied_now()));
+        self.0.was_confirmed.notify_one();
+    }
+
+    /// Ends once a leader's message or a pull has confirmed the copy since the last call. One task may wait for it.
+    pub(crate) async fn confirmed_again(&self) {
+        self.0.was_confirmed.notified().await;
     }
 
     /// The group, for whom it must not keep alive.
@@ -257,6 +263,7 @@ impl Group {
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.round_trip = round_trip;
         heard.heard(sent, index, self.applied_now());
+        self.0.was_confirmed.notify_one();
     }
 
     /// Whether the node's mirror is known to be of another log. Nothing may be answered from it.

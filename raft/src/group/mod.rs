@@ -87,6 +87,7 @@ struct Inner {
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
+    was_confirmed: tokio::sync::Notify,
     /// The same from the directory's watch marks.
     vouched: std::sync::Mutex<age::Heard>,
     missed: std::sync::Mutex<missed::Missed>,
@@ -118,6 +119,7 @@ impl Group {
             transfer: Arc::default(),
             changes: Mutex::default(),
             heard: std::sync::Mutex::default(),
+            was_confirmed: tokio::sync::Notify::new(),
             catching_up: std::sync::Mutex::default(),
             backed_up: std::sync::Mutex::default(),
             backup_end: Default::default(),

@@ -77,11 +77,30 @@ async fn mark(groups: &Groups, group: &Group) -> Result<(), GroupError> {
 /// Passes the directory's freshness on to the copies that have reached their marks, and hurries the others.
 pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
     let (shared, mut missed) = (directory.shared(), Missed::new());
+    let (heartbeat, gap) = (shared.heartbeat, shared.heartbeat / 5);
     loop {
+        let soon = shared.next_beat(gap);
         // An unreadable directory is reported by its own group.
-        let has_marks = vouch(&groups, &directory, &mut missed).unwrap_or(false);
-        sleep_until(shared.next_beat(if has_marks { shared.heartbeat / 5 } else { shared.heartbeat * 2 })).await;
+        match vouch(&groups, &directory, &mut missed).unwrap_or(Marks::Unknown) {
+            Marks::Unknown => sleep_until(shared.next_beat(heartbeat * 2)).await,
+            Marks::Missed => sleep_until(soon).await,
+            // A leader is told nothing. Its heartbeat has confirmed it by then.
+            Marks::Reached if directory.leads() => sleep_until(shared.next_beat(heartbeat) + gap).await,
+            Marks::Reached => {
+                drop(timeout_at(shared.next_beat(heartbeat) + heartbeat, directory.confirmed_again()).await);
+                if Instant::now() < soon {
+                    sleep_until(soon).await;
+                }
+            }
+        }
     }
+}
+
+/// How this node's copies stand to the directory's marks.
+enum Marks {
+    Unknown,
+    Missed,
+    Reached,
 }
 
 /// By group, the oldest mark that its copy has not reached, and when that was first seen.
@@ -96,19 +115,20 @@ fn must_hurry(group: &Group, mark: u64, missed: &mut Missed) -> bool {
     !group.upstream().is_pushed.load(Ordering::Relaxed) || oldest.1.elapsed() >= group.shared().heartbeat / 2
 }
 
-fn vouch(groups: &Groups, directory: &Group, missed: &mut Missed) -> Result<bool, GroupError> {
+fn vouch(groups: &Groups, directory: &Group, missed: &mut Missed) -> Result<Marks, GroupError> {
     // In this order, so that the marks are at least as new as the moment.
-    let Some((at, round_trip)) = directory.fresh_at() else { return Ok(false) };
+    let Some((at, round_trip)) = directory.fresh_at() else { return Ok(Marks::Unknown) };
     let (marks, split) = directory.read(|state| Ok((WATCH_MARKS.get(state.0, &())?, state.open_split()?)))?;
-    let Some(mut marks) = marks else { return Ok(false) };
+    let Some(mut marks) = marks else { return Ok(Marks::Unknown) };
     // The new group of a split takes no slot before it is ready, and its first copy can take long to build.
     if let Some((_, order)) = split.filter(|(split, _)| !split.is_ready) {
         marks.0.remove(&order.to);
     }
-    let (routing, mut may_lack_a_slot) = (groups.routing()?, false);
+    let (routing, mut may_lack_a_slot, mut found) = (groups.routing()?, false, Marks::Reached);
     for (id, mark) in &marks.0 {
         let group = groups.get(*id).ok();
         if group.is_none_or(|group| group.applied_for_mark() < *mark) {
+            found = Marks::Missed;
             // A group that queries do not ask yet may have taken a slot, with new lookouts in it.
             may_lack_a_slot |= routing.share(*id).is_none();
             if let Some(group) = group.filter(|group| must_hurry(group, *mark, missed)) {
@@ -119,5 +139,5 @@ fn vouch(groups: &Groups, directory: &Group, missed: &mut Missed) -> Result<bool
     for (id, mark) in marks.0.into_iter().filter(|_| !may_lack_a_slot) {
         groups.get(id)?.vouched(at, mark, round_trip);
     }
-    Ok(true)
+    Ok(found)
 }

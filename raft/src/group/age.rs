@@ -148,6 +148,11 @@ impl Group {
         self.0.was_confirmed.notify_one();
     }
 
+    /// Whether the copy had not applied a commit that it has heard of, when its age was last taken.
+    pub(crate) fn awaits_commit(&self) -> bool {
+        !self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).waiting.is_empty()
+    }
+
     /// Ends once a leader's message or a pull has confirmed the copy since the last call. One task may wait for it.
     pub(crate) async fn confirmed_again(&self) {
         self.0.was_confirmed.notified().await;

@@ -10,6 +10,8 @@ use raft::group::Group;
 use raft::groups::Groups;
 use tokio::time::Instant;
 
+use crate::gate::Admitted;
+
 /// A smaller change between the clocks is drift or rounding.
 const STEP_MIN: Duration = Duration::from_millis(250);
 /// No request waits longer, or at all for a group that has been silent so long.
@@ -28,12 +30,14 @@ impl ClockSteps {
     }
 
     /// Returns at once unless the clock has stepped. It grants nothing: each copy's age is still checked where it is read.
-    pub(super) async fn settle(&self, groups: &Groups, left: Duration) {
+    pub(super) async fn settle(&self, groups: &Groups, admitted: &Admitted) {
         let ahead_ms = groups.router().clock().now().0 as i64 - self.began.elapsed().as_millis() as i64;
         if Duration::from_millis(ahead_ms.abs_diff(self.settled_ms.load(Ordering::Relaxed))) < STEP_MIN {
             return;
         }
-        let end = Instant::now() + WAIT_MAX.min(left / 2);
+        let end = Instant::now() + WAIT_MAX.min(admitted.left().unwrap_or_default() / 2);
+        // Otherwise those that wait would take all permits, and the others would be refused as busy.
+        let _parked = admitted.park();
         while groups.iter().any(awaits_confirmation) {
             if Instant::now() >= end {
                 return;

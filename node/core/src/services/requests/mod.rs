@@ -182,7 +182,7 @@ impl Requests {
 
     /// Checks that the certificate matches the caller, and that the caller may make the call.
     async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
-        self.clock_steps.settle(&self.groups, admitted.left().unwrap_or_default()).await;
+        self.clock_steps.settle(&self.groups, admitted).await;
         let island =
             self.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
         let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));

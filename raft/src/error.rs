@@ -4,6 +4,9 @@ use model::base::ids::{GroupId, NodeId};
 
 use crate::storage::StorageError;
 
+/// What a caller reads of a storage failure.
+pub(crate) const STORAGE_FAILED: &str = "a node's storage failed: see its log";
+
 /// Why a proposal or a read of a group failed.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum GroupError {
@@ -39,5 +42,13 @@ impl GroupError {
     /// Whether the write may have taken place.
     pub fn is_unknown(&self) -> bool {
         matches!(self, Self::Unknown { .. })
+    }
+
+    /// Its text as the cause of another error. A storage failure names keys and paths, so those go only to the log.
+    #[doc(hidden)]
+    pub fn as_cause(&self) -> String {
+        let Self::Storage(error) = self else { return self.to_string() };
+        tracing::warn!(%error, "a storage failure was reported without its details");
+        STORAGE_FAILED.into()
     }
 }

@@ -9,14 +9,14 @@ use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::level::Level;
 use openraft::ReadPolicy;
-use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::errors::{Fatal, LinearizableReadError, RaftError};
 use proto::peer::{self, call, reply};
 use proto::transport::BoxFuture;
 use tokio::sync::{Mutex, mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::{ATTEMPT, BARRIERS_MAX, Group};
-use crate::error::GroupError;
+use crate::error::{GroupError, STORAGE_FAILED};
 use crate::types::{Membership, Raft, Vote, vote_to};
 
 /// How long after a follower's read nothing is held back from followers. It covers a commit that was just being sent.
@@ -163,6 +163,9 @@ pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiv
             Ok((read, _)) => Ok(read.index()),
             Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
                 Err(GroupError::NotLeader { group, leader: forward.leader_id.map(NodeId) })
+            }
+            Err(RaftError::Fatal(Fatal::StorageError(_))) => {
+                Err(GroupError::Unavailable { group, reason: STORAGE_FAILED.into() })
             }
             Err(error) => Err(GroupError::Unavailable { group, reason: error.to_string() }),
         };

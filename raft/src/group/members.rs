@@ -6,11 +6,11 @@ use std::time::Duration;
 use model::base::ids::NodeId;
 use openraft::ChangeMembers;
 use openraft::async_runtime::WatchReceiver;
-use openraft::errors::{ClientWriteError, RaftError};
+use openraft::errors::{ClientWriteError, Fatal, RaftError};
 use proto::peer;
 
 use super::{Group, Role, Status, status};
-use crate::error::GroupError;
+use crate::error::{GroupError, STORAGE_FAILED};
 use crate::types::{Config, Member};
 
 /// A voter that is up to date takes leadership over within this time, or is not there.
@@ -129,6 +129,9 @@ impl Group {
             Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(error))) => {
                 Err(self.unavailable(error.to_string()))
             }
+            Err(RaftError::Fatal(Fatal::StorageError(_))) => {
+                Err(GroupError::Unknown { group: self.0.id, reason: STORAGE_FAILED.into() })
+            }
             Err(error) => Err(GroupError::Unknown { group: self.0.id, reason: error.to_string() }),
         }
     }
@@ -143,7 +146,7 @@ impl Group {
         let changed = tokio::spawn(async move { raft.change_membership(changes, retain).await.map(drop) });
         match changed.await {
             Ok(changed) => changed,
-            Err(_) => Err(RaftError::Fatal(openraft::errors::Fatal::Stopped)),
+            Err(_) => Err(RaftError::Fatal(Fatal::Stopped)),
         }
     }
 

@@ -235,7 +235,7 @@ fn fault_of(error: &GroupError) -> peer::Fault {
         GroupError::Refused { .. } => (fault::Kind::Refused, 0),
         _ => (fault::Kind::Unavailable, 0),
     };
-    peer::Fault { kind: kind.into(), leader, text: error.to_string() }
+    peer::Fault { kind: kind.into(), leader, text: error.as_cause() }
 }
 
 /// The calls that arrive both alone and through a pipe.

@@ -266,7 +266,7 @@ impl ClusterService {
                     Err(error) if begun.is_empty() => return Err(error),
                     Err(error) => {
                         let begun = begun.iter().map(GroupId::to_string).collect::<Vec<_>>().join(", ");
-                        let reason = format!("{error}; changed so far: {begun}; run the command again");
+                        let reason = format!("{}; changed so far: {begun}; run the command again", error.as_cause());
                         return Err(GroupError::Unknown { group: group.id(), reason }.into());
                     }
                 }

@@ -238,7 +238,7 @@ impl JoiningService {
         } else if let Err(error) = self.cluster.check_level("level", &said) {
             Some(error.to_string())
         } else if joiner.is_port() {
-            self.placement_obstacle().unwrap_or_else(|error| Some(error.to_string()))
+            self.placement_obstacle().unwrap_or_else(|error| Some(error.as_cause()))
         } else {
             None
         }

@@ -55,7 +55,7 @@ pub(super) struct Home {
 }
 
 fn unavailable(error: GroupError) -> AuditError {
-    AuditError::Unavailable(error.to_string())
+    AuditError::Unavailable(error.as_cause())
 }
 
 impl Home {

@@ -237,6 +237,19 @@ impl ApiError {
         }
     }
 
+    /// Its text as the cause of another error. The details that a caller may not read go only to the log.
+    #[doc(hidden)]
+    pub fn as_cause(&self) -> String {
+        match self {
+            Self::Group(error) => error.as_cause(),
+            Self::Internal(error) => {
+                tracing::warn!(%error, "an internal error was reported without its details");
+                self.public_text()
+            }
+            other => other.to_string(),
+        }
+    }
+
     fn grpc(&self) -> Code {
         match self {
             Self::Invalid(_) => Code::InvalidArgument,
@@ -338,6 +351,18 @@ mod tests {
     fn an_absent_object_reads_as_any_missing_record() {
         let told = |error: ApiError| (error.code(), error.grpc(), error.public_text(), error.audit_text());
         assert_eq!(told(ApiError::Absent), told(ApiError::NoRecord));
+    }
+
+    #[test]
+    fn the_details_of_a_failure_do_not_reach_the_caller_inside_another_error() {
+        let damaged = raft::storage::StorageError::Damaged { place: "/data/SECRET".into(), reason: "SECRET".into() };
+        for cause in [ApiError::Internal("record SECRET".into()), damaged.into()] {
+            assert!(cause.to_string().contains("SECRET"));
+            let group = model::base::ids::GroupId::Directory;
+            let told = Status::from(ApiError::from(GroupError::Unknown { group, reason: cause.as_cause() }));
+            assert!(told.message().ends_with(" log") && !told.message().contains("SECRET"), "{told}");
+        }
+        assert_eq!(ApiError::Deadline.as_cause(), ApiError::Deadline.to_string());
     }
 
     #[test]

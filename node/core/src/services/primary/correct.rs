@@ -112,7 +112,7 @@ impl Dispositions {
         if matches!(outcome, Outcome::Changed(_)) && newest <= header.version + 1 {
             // The same request finishes it.
             let group = self.shards.routing()?.holder(id.slot())?.id();
-            let unfinished = |error: ApiError| GroupError::Unknown { group, reason: error.to_string() };
+            let unfinished = |error: ApiError| GroupError::Unknown { group, reason: error.as_cause() };
             Box::pin(self.finish_correction(admitted, &correction)).await.map_err(unfinished)?;
         }
         change_answer(outcome, warnings)

@@ -150,7 +150,7 @@ impl Dispositions {
                 let group = reach.routing.holder(first.slot()).map_or(GroupId::Directory, Share::id);
                 return match Box::pin(self.pending.defer_decision(admitted, id, decision)).await {
                     Ok(decision) => Ok(Released::pending(response(&decision))),
-                    Err(error) => Err(GroupError::Unknown { group, reason: error.to_string() }.into()),
+                    Err(error) => Err(GroupError::Unknown { group, reason: error.as_cause() }.into()),
                 };
             }
             outcome => outcome?,

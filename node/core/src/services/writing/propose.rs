@@ -132,7 +132,7 @@ impl RecordWriter {
                 // A proposal is retried if its reply is lost, so the group may have applied it before freezing the
                 // slot.
                 (Err(error), Some(group)) => {
-                    return Err(GroupError::Unknown { group, reason: error.to_string() }.into());
+                    return Err(GroupError::Unknown { group, reason: error.as_cause() }.into());
                 }
             }
         }

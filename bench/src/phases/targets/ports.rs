@@ -1,4 +1,7 @@
 //! The idle CPU that each further port node adds to three core nodes. The first port also pays for work that all share.
+//!
+//! The figure is a small difference of two large ones. So two clusters idle side by side, and both meet the same drift of
+//! the machine and the same competition from the ports' own processes.
 
 use std::time::{Duration, Instant};
 
@@ -14,35 +17,36 @@ const GROUPS: u16 = 6;
 /// Time for the work of a rebalance and of new mirrors to end, and for the connections that it used to close.
 const CALM: Duration = Duration::from_secs(20);
 
-/// The cluster grows between the two windows, so it is never kept.
+/// The clusters are never kept.
 pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     let further = build.args.targets.idle_ports;
-    let mut cluster = build.store.start(&Recipe { groups: GROUPS, ..Recipe::new("ports", "") }).await?;
-    shard_with_a_port(&mut cluster).await?;
-    let (before, _) = idle(build, &cluster).await?;
-    let led = leaders(&cluster).await?;
-    add_ports(&mut cluster, 1..1 + further).await?;
-    restore_leaders(&cluster, &led).await?;
-    let (after, port) = idle(build, &cluster).await?;
-    build.record("core-with-one-port", [(IdleCpuMs, before)])?;
-    build.record("port-node", [(IdleCpuMs, port)])?;
-    if after <= before {
+    let (small, mut large) = (with_a_port(build, "one-port").await?, with_a_port(build, "ports").await?);
+    add_ports(&mut large, 1..1 + further).await?;
+    restore_leaders(&large, &leaders(&small).await?).await?;
+    tokio::time::sleep(CALM).await;
+
+    let (core, ports) = large.nodes().split_at(NODES);
+    let cpu = || Ok::<_, BenchError>([cpu_of(&small.nodes()[..NODES])?, cpu_of(core)?, cpu_of(ports)?]);
+    let window = measuring(&build.named("ports"));
+    let (begun, before) = (Instant::now(), cpu()?);
+    tokio::time::sleep(Duration::from_secs(LONG * build.args.seconds)).await;
+    let (after, per_second) = (cpu()?, 1e3 / begun.elapsed().as_secs_f64());
+    drop(window);
+    let [with_one, with_all, of_ports] = std::array::from_fn(|at| (after[at] - before[at]) * per_second);
+
+    // A port that has lost the core would be cheap too.
+    small.until_all_serve(Duration::ZERO).await?;
+    large.until_all_serve(Duration::ZERO).await?;
+    build.record("core-with-one-port", [(IdleCpuMs, with_one)])?;
+    build.record("port-node", [(IdleCpuMs, of_ports / ports.len() as f64)])?;
+    if with_all <= with_one {
         return Err(BenchError::Cluster("noise exceeds the cost of the ports; raise --idle-ports or --seconds".into()));
     }
-    build.record("each-port", [(IdleCpuMs, (after - before) / f64::from(further))])
+    build.record("each-port", [(IdleCpuMs, (with_all - with_one) / f64::from(further))])
 }
 
-/// CPU milliseconds a second of all core nodes, and of one port node.
-async fn idle(build: &Build<'_>, cluster: &Cluster) -> Result<(f64, f64), BenchError> {
-    let (core, ports) = cluster.nodes().split_at(NODES);
-    tokio::time::sleep(CALM).await;
-    let window = measuring(&build.named(&format!("ports-{}", ports.len())));
-    let (begun, before) = (Instant::now(), (cpu_of(core)?, cpu_of(ports)?));
-    tokio::time::sleep(Duration::from_secs(LONG * build.args.seconds)).await;
-    let per_second = 1e3 / begun.elapsed().as_secs_f64();
-    let used = ((cpu_of(core)? - before.0) * per_second, (cpu_of(ports)? - before.1) * per_second / ports.len() as f64);
-    drop(window);
-    // A port that has lost the core would be cheap too.
-    cluster.until_all_serve(Duration::ZERO).await?;
-    Ok(used)
+async fn with_a_port(build: &mut Build<'_>, name: &str) -> Result<Cluster, BenchError> {
+    let mut cluster = build.store.start(&Recipe { groups: GROUPS, ..Recipe::new(name, "") }).await?;
+    shard_with_a_port(&mut cluster).await?;
+    Ok(cluster)
 }

@@ -10,19 +10,21 @@ use tantivy::error::DataCorruption;
 use tantivy::index::{SegmentId, SegmentReader};
 use tantivy::indexer::{IndexWriterOptions, NoMergePolicy, UserOperation};
 use tantivy::query::AllQuery;
-use tantivy::schema::{BytesOptions, Field, Schema, Value};
-use tantivy::{IndexSettings, IndexWriter, TantivyDocument, TantivyError, Term};
+use tantivy::schema::{BytesOptions, FAST, Field, Schema, Value};
+use tantivy::{IndexSettings, IndexWriter, TantivyDocument, TantivyError};
 
+use crate::index::by_ids::{self, ByIds};
 use crate::index::merging;
 use crate::index::replica::IndexError;
 use crate::index::row::Row;
 use crate::tables::frozen::Tables;
 
 /// Files of another layout are emptied, and the index is rebuilt.
-const LAYOUT_VERSION: u32 = 11;
+const LAYOUT_VERSION: u32 = 12;
 const OTHER_LAYOUT: &str = "another layout";
 const ID: Field = Field::from_field_id(0);
 const ROW: Field = Field::from_field_id(1);
+const ID_HALVES: [Field; 2] = [Field::from_field_id(2), Field::from_field_id(3)];
 /// Rows that are loaded at a time.
 const LOAD_BATCH: usize = 50_000;
 
@@ -36,7 +38,7 @@ pub struct Pending {
 
 #[derive(Default)]
 pub struct PendingRow {
-    /// Whether the files may hold an older version. A delete costs a lookup in every segment.
+    /// Whether the files may hold an older version. A commit with deletes scans the ids of all rows.
     pub replaces: bool,
     pub row: Option<Row>,
 }
@@ -78,8 +80,11 @@ impl Files {
 
     fn verified(path: &Path) -> Result<Self, IndexError> {
         let mut schema = Schema::builder();
-        schema.add_bytes_field("id", BytesOptions::default().set_indexed().set_stored());
+        schema.add_bytes_field("id", BytesOptions::default().set_stored());
         schema.add_bytes_field("row", BytesOptions::default().set_stored());
+        for name in by_ids::COLUMNS {
+            schema.add_u64_field(name, FAST);
+        }
         let settings = IndexSettings { docstore_compress_dedicated_thread: false, ..IndexSettings::default() };
         let directory = MmapDirectory::open(path).map_err(TantivyError::from)?;
         let index = tantivy::Index::builder().schema(schema.build()).settings(settings).open_or_create(directory)?;
@@ -168,19 +173,26 @@ impl Files {
 }
 
 fn commit(writer: &mut IndexWriter, pending: &Pending, payload: &str) -> Result<(), IndexError> {
+    // A new writer gives its first operation the number of the last commit. A concurrent merge would take such a delete
+    // for committed, and skip it in some segments. An empty batch uses that number up.
+    writer.run(Vec::new())?;
     if pending.clears {
         // `delete_all_documents` resets tantivy's operation numbers, after which older deletes would remove newer rows.
         writer.delete_query(Box::new(AllQuery))?;
     }
+    // A delete affects only the rows that were added before it.
+    if let Some(replaced) = ByIds::new(pending.rows.iter().filter(|(_, row)| row.replaces).map(|(id, _)| *id)) {
+        writer.delete_query(Box::new(replaced))?;
+    }
     let mut operations = Vec::with_capacity(pending.rows.len());
-    for (id, PendingRow { replaces, row }) in &pending.rows {
-        if *replaces {
-            operations.push(UserOperation::Delete(Term::from_field_bytes(ID, &id.0)));
-        }
+    for (id, PendingRow { row, .. }) in &pending.rows {
         if let Some(row) = row.as_ref().map(Row::encode) {
-            let mut document = TantivyDocument::with_capacity(row.len() + 32);
+            let mut document = TantivyDocument::with_capacity(row.len() + 48);
             document.add_bytes(ID, &id.0);
             document.add_bytes(ROW, &row);
+            for (field, half) in ID_HALVES.into_iter().zip(by_ids::halves(*id)) {
+                document.add_u64(field, half);
+            }
             operations.push(UserOperation::Add(document));
         }
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod birth_hint;
 pub(crate) mod blocking_keys;
+pub(crate) mod by_ids;
 pub(crate) mod compartments;
 pub(crate) mod dictionary;
 pub(crate) mod files;

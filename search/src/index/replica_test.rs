@@ -622,3 +622,17 @@ fn files_hold_the_last_commit_whatever_is_merged_beside_it() {
     check(index);
     check(open());
 }
+
+#[test]
+fn a_stored_row_is_replaced_only_by_its_whole_id() {
+    let (directory, tables) = (tempfile::tempdir().expect("a directory"), tables());
+    let open = || Index::open(Place::Directory(directory.path().into()), tables.clone()).expect("opens");
+    let all = [0, 1, 1 << 64, (1 << 64) + 1, u128::MAX].map(|number| RecordId(number.to_be_bytes()));
+    let put =
+        |id, name| IndexChange::Put(id, Arc::new(PreparedRecord::new(&lookout(&[name], None), &tables)), level_one());
+    open().write(&all.map(|id| put(id, "Zawahiri")), 1).expect("writes");
+    open().write(&[IndexChange::Delete(all[0]), put(all[3], "Kowalczyk")], 2).expect("writes");
+    let found = |name| ids(open().candidates(&query(Some(name), None, &tables), Sought::All));
+    assert_eq!(found("Zawahiri"), [all[1], all[2], all[4]]);
+    assert_eq!(found("Kowalczyk"), [all[3]]);
+}

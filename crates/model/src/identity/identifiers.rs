@@ -36,46 +36,39 @@ impl<'a> Identifiers<'a> {
             bounded(field, count, IDENTIFIERS_MAX)?;
         }
         for (at, country) in self.countries.iter().enumerate() {
-            text(&format!("countries[{at}]"), &country.code, NUMBER_CHARS_MAX, true)?;
+            let named = |error: Invalid| Invalid::new(format!("countries[{at}]"), error.reason);
+            text("code", &country.code, NUMBER_CHARS_MAX, true).map_err(named)?;
         }
-        for (at, document) in self.documents.iter().enumerate() {
-            let field = format!("documents[{at}].number");
+        check_each("documents", self.documents, |document| {
             if document.kind == DocumentKind::SocialSecurity || ssn::is_masked(&document.number) {
-                ssn::check(&field, &document.number)?;
+                ssn::check("number", &document.number)?;
             }
-            number(&field, &document.number)?;
-            if let Some(country) = &document.country {
-                text(&format!("documents[{at}].country"), country, NUMBER_CHARS_MAX, true)?;
-            }
-        }
-        for (at, plate) in self.plates.iter().enumerate() {
-            number(&format!("plates[{at}].number"), &plate.number)?;
-            if let Some(jurisdiction) = &plate.jurisdiction {
-                text(&format!("plates[{at}].jurisdiction"), jurisdiction, NUMBER_CHARS_MAX, true)?;
-            }
-        }
-        for (at, registration) in self.registrations.iter().enumerate() {
-            number(&format!("registrations[{at}].number"), &registration.number)?;
-        }
-        Ok(())
+            number("number", &document.number)?;
+            document.country.iter().try_for_each(|country| text("country", country, NUMBER_CHARS_MAX, true))
+        })?;
+        check_each("plates", self.plates, |plate| {
+            number("number", &plate.number)?;
+            plate.jurisdiction.iter().try_for_each(|it| text("jurisdiction", it, NUMBER_CHARS_MAX, true))
+        })?;
+        check_each("registrations", self.registrations, |registration| number("number", &registration.number))
     }
 
     fn check_names(self) -> Result<(), Invalid> {
         bounded("names", self.names.len(), NAMES_MAX)?;
         let mut words = 0;
-        for (at, name) in self.names.iter().enumerate() {
-            let field = |part: &str| format!("names[{at}].{part}");
-            text(&field("full"), &name.full, NAME_CHARS_MAX, true)?;
+        check_each("names", self.names, |name| {
+            text("full", &name.full, NAME_CHARS_MAX, true)?;
             // A name of signs alone could never be found.
-            name_letters(&field("full"), &name.full)?;
+            name_letters("full", &name.full)?;
             let all = [Some(&name.full), name.family.as_ref(), name.original.as_ref()];
             words += all.into_iter().flatten().map(|text| count_words(text)).sum::<usize>();
             for (part, value) in [("family", &name.family), ("given", &name.given), ("original", &name.original)] {
                 if let Some(value) = value {
-                    text(&field(part), value, NAME_CHARS_MAX, true)?;
+                    text(part, value, NAME_CHARS_MAX, true)?;
                 }
             }
-        }
+            Ok(())
+        })?;
         if words > NAME_WORDS_MAX {
             let reason = format!("have {words} words together, at most {NAME_WORDS_MAX} are allowed");
             return Err(Invalid::new("names", reason));
@@ -131,6 +124,14 @@ impl<'a> Identifiers<'a> {
         };
         self.registrations.iter().enumerate().filter_map(check).collect()
     }
+}
+
+/// Checks the items of a list. An item's path is formatted only for an error.
+fn check_each<T>(list: &str, items: &[T], mut check: impl FnMut(&T) -> Result<(), Invalid>) -> Result<(), Invalid> {
+    items
+        .iter()
+        .enumerate()
+        .try_for_each(|(at, item)| check(item).map_err(|error| error.within(&format!("{list}[{at}]"))))
 }
 
 /// Words of a name as search will split it, or a few more.

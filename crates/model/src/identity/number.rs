@@ -122,11 +122,13 @@ impl Number {
 
     /// The keys of the number, sorted, each once; none of an empty number.
     pub fn keys(&self) -> Vec<NumberKey> {
-        let writings = self.writings();
-        let exact = writings.iter().map(|text| (NumberForm::Exact, text.clone()));
-        let alike = writings.iter().filter(|text| is_long(text)).map(|text| (NumberForm::Alike, folded(text)));
-        let key = |(form, text)| NumberKey { kind: self.kind, form, text };
-        let mut keys: Vec<NumberKey> = exact.chain(alike).map(key).collect();
+        let (writings, kind) = (self.writings(), self.kind);
+        let mut keys = Vec::with_capacity(2 * writings.len());
+        for text in writings {
+            let alike = is_long(&text).then(|| NumberKey { kind, form: NumberForm::Alike, text: folded(&text) });
+            keys.push(NumberKey { kind, form: NumberForm::Exact, text });
+            keys.extend(alike);
+        }
         keys.sort();
         keys.dedup();
         keys
@@ -239,7 +241,9 @@ fn is_long(text: &str) -> bool {
 }
 
 fn folded(text: &str) -> String {
-    text.chars().map(alike).collect()
+    let mut folded = String::with_capacity(text.len());
+    folded.extend(text.chars().map(alike));
+    folded
 }
 
 /// One sign for those that stand for each other on documents and plates: what OCR of a machine readable zone confuses and

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::tables::HISTORY;
+use super::tables::{HISTORY, TIMED};
 use super::{Overlay, Result, State};
 use crate::base::codec::Stored;
 use crate::base::ids::{RecordId, Token};
@@ -61,7 +61,8 @@ impl State<'_> {
     /// The newest crossings in these slots that have any of the tokens.
     pub fn recent_crossings(&self, tokens: &[Token], slots: &SlotSet) -> Result<Recent> {
         let (mut recent, mut without_row) = (Recent::default(), Vec::new());
-        for token in tokens {
+        // A token without a timeline has no row either.
+        for token in tokens.iter().filter(|token| !self.rules_out(&TIMED.prefix(&(**token,)))) {
             match HISTORY.get(self, token)? {
                 Some(HistoryRow { crossings, has_older }) => {
                     let continues_after = crossings.last().filter(|_| has_older).map(place);

@@ -68,6 +68,10 @@ pub trait Reader: Send + Sync {
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()>;
     /// Visits `from..to` downwards.
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()>;
+    /// Whether it is known without a read that no key has this prefix. `false` is always a correct answer.
+    fn rules_out(&self, _prefix: &[u8]) -> bool {
+        false
+    }
 }
 
 /// A store that stands before another one, to watch or hold up what goes through it: what is read of it is read there.

@@ -143,4 +143,8 @@ impl Reader for Among<'_> {
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         self.0.scan_back(from, to, &mut |key, value| self.hides(key) || visit(key, value))
     }
+
+    fn rules_out(&self, prefix: &[u8]) -> bool {
+        self.0.rules_out(prefix)
+    }
 }

@@ -1,8 +1,11 @@
 //! Views through the memory against views of the store itself.
 
+use model::cluster::slots::SlotSet;
+use model::storage::watch::Guarded;
+
 use super::*;
 use crate::storage::memory::MemoryEngine;
-use crate::storage::{Engine, Op, conformance};
+use crate::storage::{Engine, Op, StorageError, conformance};
 
 const GROUP: GroupId = GroupId::Records(0);
 
@@ -115,4 +118,38 @@ async fn an_installed_snapshot_replaces_all_that_is_remembered() {
     let manifest = conformance::transfer(&from, "one", &to, None).await;
     to.install(&manifest).await.expect("installs");
     assert_eq!(read_now(&to, 1), (Some(Vec::new()), 1, 1));
+}
+
+#[test]
+fn a_timeline_is_ruled_out_only_if_it_is_empty_and_a_long_one_takes_one_step() {
+    let (store, timeline) = (cached(), |number| TIMED.prefix(&(token(number),)));
+    let row = |number, place: u16| Op::Put([timeline(number), place.to_be_bytes().to_vec()].concat(), Vec::new());
+    store.store.write((0..2_000).map(|place| row(1, place)).chain([row(2, 0)]).collect()).expect("writes");
+    let mut check = |rows: &dyn Reader| {
+        let ruled_out = || [0, 1, 2, 3].map(|number| rows.rules_out(&timeline(number)));
+        assert_eq!(ruled_out(), [false; 4], "the filter has read nothing");
+        rows.timed(token(3), None, 1)?;
+        assert_eq!(ruled_out(), [true, false, false, false]);
+        rows.timed(token(3), None, 1)?;
+        assert_eq!(ruled_out(), [true, false, false, true]);
+        store.write(vec![row(3, 0)])?;
+        assert_eq!(ruled_out(), [true, false, false, false]);
+        Ok(())
+    };
+    store.view(&mut check).expect("reads");
+}
+
+/// A mirror has no timelines, so its filter rules out all of them. Believing that would hide an earlier refusal.
+#[test]
+fn a_mirror_does_not_report_that_there_are_no_crossings() {
+    let store = cached();
+    store.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
+    let mut check = |rows: &dyn Reader| {
+        assert!(rows.rules_out(&TIMED.prefix(&(token(1),))));
+        let mirror: &dyn Reader = &Guarded { rows, group: GROUP, is_watch_read: true };
+        let read = mirror.recent_crossings(&[token(1)], &SlotSet::all());
+        assert!(matches!(read, Err(StorageError::NotMirrored(_))), "{read:?}");
+        Ok(())
+    };
+    store.view(&mut check).expect("reads");
 }

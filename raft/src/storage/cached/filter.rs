@@ -3,6 +3,8 @@
 
 use std::hash::{DefaultHasher, Hasher};
 
+use crate::storage::after_prefix;
+
 /// The words of the first layer. Each further layer has four times as many as the one before.
 const FIRST_WORDS: usize = 1 << 10;
 /// Together they take 11 MiB and hold 5.6 million prefixes. A larger table has no filter.
@@ -81,7 +83,11 @@ impl Filter {
     /// Adds stored keys, in order, that were read from `next` or from an earlier value of it.
     pub fn advance(&mut self, keys: &[Vec<u8>], is_last: bool) {
         keys.iter().for_each(|key| self.add(key));
-        let reached = keys.last().filter(|_| !is_last).map(|last| [last.as_slice(), &[0]].concat());
+        // The other rows of the last prefix add nothing, and a port's timeline has millions.
+        let after = |last: &Vec<u8>| {
+            last.get(..self.prefix_bytes).map_or_else(|| [last.as_slice(), &[0]].concat(), after_prefix)
+        };
+        let reached = keys.last().filter(|_| !is_last).map(after);
         self.next = self.next.take().zip(reached).map(|(next, reached)| next.max(reached));
     }
 }

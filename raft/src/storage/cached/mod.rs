@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use model::base::ids::{GroupId, RecordId, Token};
 use model::records::record::Dataset;
 use model::storage::Slotted;
-use model::storage::tables::{APPLIED, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, RECORDS, TOKENS};
+use model::storage::tables::{APPLIED, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, RECORDS, TIMED, TOKENS};
 use proto::transport::BoxFuture;
 
 use self::memory::{Memory, Presence};
@@ -39,7 +39,8 @@ impl Scope {
                 rows.push(RECORDS.prefix(&(Dataset::Tecs,)));
                 let of_token = TOKENS.prefix(&(Token::default(),));
                 let of_record = OVERRIDES.prefix(&(Dataset::Tecs, Slotted(RecordId::default())));
-                let filters = vec![(TOKENS.tag[0], of_token.len()), (OVERRIDES.tag[0], of_record.len())];
+                let of_timeline = TIMED.prefix(&(Token::default(),));
+                let filters = [of_token, of_record, of_timeline].map(|prefix| (prefix[0], prefix.len())).into();
                 Self { rows, empty_ranges: vec![FEED.tag.to_vec()], filters }
             }
         }
@@ -273,6 +274,12 @@ impl<S: Store + ?Sized> Reader for View<'_, S> {
 
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         self.scan_with((from, to), visit, |visit| self.rows.scan_back(from, to, visit))
+    }
+
+    fn rules_out(&self, prefix: &[u8]) -> bool {
+        let CachedStore { scope, memory, .. } = self.cached;
+        let sought = scope.filter_for(prefix, prefix);
+        sought.is_some_and(|sought| matches!(lock(memory).presence(sought, self.version), Presence::Absent))
     }
 }
 

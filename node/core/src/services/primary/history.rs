@@ -152,7 +152,8 @@ impl Inspector {
     ) -> (Round, Histories) {
         let (begun, ring) = (Instant::now(), self.records.keys().ring());
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
-        let sight = sight_of(admitted, with_enhanced).filter(|_| self.pointers.has_level());
+        let sight = sight_of(admitted, with_enhanced);
+        let (may_have_hidden, sight) = (sight.is_some(), sight.filter(|_| self.pointers.has_level()));
         let (has_crossings, limit) = (has_crossings(admitted), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
@@ -210,7 +211,7 @@ impl Inspector {
             }
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
-        if sight.is_some() && has_crossings {
+        if may_have_hidden && has_crossings {
             let _parked = admitted.park();
             sleep_until(tick_after(begun, Instant::now(), TICK)).await;
         }

@@ -1,11 +1,18 @@
 //! What can go wrong with a group, for those who ask it something.
 
 use model::base::ids::{GroupId, NodeId};
+use openraft::errors::Fatal;
 
 use crate::storage::StorageError;
+use crate::types::Config;
 
 /// What a caller reads of a storage failure.
 pub(crate) const STORAGE_FAILED: &str = "a node's storage failed: see its log";
+
+/// Why a replica has stopped, without the keys and paths that a storage failure names.
+pub(crate) fn cause_of(fatal: &Fatal<Config>) -> String {
+    if matches!(fatal, Fatal::StorageError(_)) { STORAGE_FAILED.into() } else { fatal.to_string() }
+}
 
 /// Why a proposal or a read of a group failed.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -10,7 +10,7 @@ use openraft::errors::{ClientWriteError, Fatal, RaftError};
 use proto::peer;
 
 use super::{Group, Role, Status, status};
-use crate::error::{GroupError, STORAGE_FAILED};
+use crate::error::{GroupError, STORAGE_FAILED, cause_of};
 use crate::types::{Config, Member};
 
 /// A voter that is up to date takes leadership over within this time, or is not there.
@@ -243,7 +243,7 @@ impl Group {
     async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {
         // The successor needs every entry.
         self.0.machine.pace().be_prompt(HAND_OVER);
-        self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(error.to_string()))?;
+        self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(cause_of(&error)))?;
         let mut metrics = self.raft().metrics();
         let changed = async {
             loop {

@@ -45,7 +45,7 @@ use proto::transport::BoxFuture;
 use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 
-use crate::error::GroupError;
+use crate::error::{GroupError, cause_of};
 use crate::machine::{Machine, State};
 use crate::mirror::{Marking, Upstream};
 use crate::network::{PIPED_BYTES_MAX, Router};
@@ -425,7 +425,7 @@ impl Group {
         let mut metrics = self.raft().metrics();
         let taken = async {
             loop {
-                self.raft().trigger().snapshot().await.map_err(|error| self.unavailable(error.to_string()))?;
+                self.raft().trigger().snapshot().await.map_err(|error| self.unavailable(cause_of(&error)))?;
                 let reached = async {
                     loop {
                         let index = metrics.borrow_watched().snapshot.map_or(0, |id| id.index);

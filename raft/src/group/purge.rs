@@ -12,7 +12,7 @@ use model::base::ids::NodeId;
 use tokio::time::Instant;
 
 use super::Group;
-use crate::error::GroupError;
+use crate::error::{GroupError, cause_of};
 
 /// The log is kept for a member no longer than this from the start of a transfer: as long as that may take, and as long again
 /// for the entries. It bounds what a member that stalls can cost its leader's disk.
@@ -109,7 +109,7 @@ impl Group {
         if upto <= status.purged {
             return Ok(());
         }
-        self.raft().trigger().purge_log(upto).await.map_err(|error| self.unavailable(error.to_string()))
+        self.raft().trigger().purge_log(upto).await.map_err(|error| self.unavailable(cause_of(&error)))
     }
 }
 

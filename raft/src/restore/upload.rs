@@ -95,7 +95,7 @@ impl Groups {
     /// Answers an encoded upload from a node that has proved its id. As before the restore, that may be a removed node,
     /// whose spools are the only record of its answers. Revoking its certificate shuts it out.
     pub(crate) async fn take_upload(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, Status> {
-        let unavailable = |error: GroupError| Status::unavailable(error.to_string());
+        let unavailable = |error: GroupError| Status::unavailable(error.as_cause());
         let Upload { index_min, keys, events } =
             decode(FIRST, request).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
         let upload = HandOver { node: from, events };

@@ -20,6 +20,7 @@ mod report;
 mod room;
 mod run;
 mod sample;
+mod schedule;
 mod settle;
 mod sys;
 mod tables;

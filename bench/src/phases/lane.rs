@@ -12,7 +12,6 @@ use model::base::time::UnixMillis;
 use model::identity::mrz;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -23,6 +22,7 @@ use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::output::{figure, measuring, note, table};
 use crate::phases::memory::{self, Memory};
+use crate::schedule::when_due;
 use crate::settle::settle;
 
 /// Clients that share the calls.
@@ -201,9 +201,10 @@ pub async fn at_rate(
     per_second: u32,
     seconds: u64,
 ) -> Result<Rate, BenchError> {
-    let (mut schedule, mut asked) = (schedule(per_second, seconds), JoinSet::new());
+    let delays = (0..u64::from(per_second) * seconds).map(|number| (Duration::from_secs(number) / per_second, ()));
+    let (mut schedule, mut asked) = (when_due(delays.collect()), JoinSet::new());
     for (call, lane) in calls.zip(lanes.iter().cycle().cloned()) {
-        let Some(due) = schedule.recv().await else { break };
+        let Some((due, ())) = schedule.recv().await else { break };
         asked.spawn(async move {
             let sent = Instant::now();
             (lane.inspect(call).await, due.elapsed(), sent.elapsed())
@@ -230,20 +231,6 @@ pub async fn at_rate(
         latency_ms: Latency::of(&took),
         from_send_ms: Latency::of(&from_send),
     })
-}
-
-/// Gives each moment of a steady rate when it has come. A thread keeps the time, because tokio's timers fire about a
-/// millisecond late, which would count as latency.
-fn schedule(per_second: u32, seconds: u64) -> mpsc::UnboundedReceiver<Instant> {
-    let (began, (sender, receiver)) = (Instant::now(), mpsc::unbounded_channel());
-    std::thread::spawn(move || {
-        (0..u64::from(per_second) * seconds).try_for_each(|number| {
-            let due = began + Duration::from_secs(number) / per_second;
-            std::thread::sleep(due.saturating_duration_since(Instant::now()));
-            sender.send(due)
-        })
-    });
-    receiver
 }
 
 fn disk_mb(cluster: &Cluster) -> Result<f64, BenchError> {

@@ -28,6 +28,8 @@ pub struct Submissions {
     /// Results of review or do-not-board.
     stopped: usize,
     latency_ms: Latency,
+    /// Of all nodes, with their idle work and the second screening in the pauses.
+    node_cpu_ms_per_traveller: f64,
     /// Travellers without a result, or whose screening was not complete.
     pub errors: u64,
 }
@@ -64,6 +66,7 @@ pub async fn measure(cluster: &Cluster, travellers: &[Traveller]) -> Result<Vec<
     for (name, messages, travellers_each, per_flight, pause) in LOADS {
         let _window = measuring(&format!("manifest {name}"));
         let (mut took, mut stopped, mut errors) = (latencies()?, 0, 0);
+        let before = cluster.cpu_seconds()?;
         for message in 0..messages {
             flight += usize::from(message % per_flight == 0);
             let edifact = paxlst(flight, &String::from_iter(people.by_ref().take(travellers_each)));
@@ -77,7 +80,16 @@ pub async fn measure(cluster: &Cluster, travellers: &[Traveller]) -> Result<Vec<
             errors += travellers_each.abs_diff(screened) as u64;
             sleep(Duration::from_millis(pause)).await;
         }
-        measured.push(Submissions { name, messages, travellers_each, stopped, latency_ms: Latency::of(&took), errors });
+        let node_cpu_ms_per_traveller = (cluster.cpu_seconds()? - before) * 1e3 / (messages * travellers_each) as f64;
+        measured.push(Submissions {
+            name,
+            messages,
+            travellers_each,
+            stopped,
+            latency_ms: Latency::of(&took),
+            node_cpu_ms_per_traveller,
+            errors,
+        });
     }
     Ok(measured)
 }
@@ -87,8 +99,28 @@ pub fn to_text(measured: &[Submissions]) -> String {
     let row = |it: &Submissions| {
         let [p50, p99, max] = [it.latency_ms.p50, it.latency_ms.p99, it.latency_ms.max].map(figure);
         let [messages, each, stopped] = [it.messages, it.travellers_each, it.stopped].map(|count| count.to_string());
-        [it.name.to_string(), messages, each, stopped, p50, p99, max, it.errors.to_string()]
+        [
+            it.name.to_string(),
+            messages,
+            each,
+            stopped,
+            p50,
+            p99,
+            max,
+            figure(it.node_cpu_ms_per_traveller),
+            it.errors.to_string(),
+        ]
     };
-    let head = ["", "messages", "travellers each", "stopped", "p50 ms", "p99 ms", "max ms", "errors"];
+    let head = [
+        "",
+        "messages",
+        "travellers each",
+        "stopped",
+        "p50 ms",
+        "p99 ms",
+        "max ms",
+        "node CPU ms a traveller",
+        "errors",
+    ];
     table("Manifests, from PAXLST to CUSRES", head, &measured.iter().map(row).collect::<Vec<_>>())
 }

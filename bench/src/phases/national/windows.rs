@@ -17,6 +17,7 @@ use crate::load::{Latency, latencies};
 use crate::output::measuring;
 use crate::phases::users::shift::{Calls, inspect, tallies};
 use crate::process::cpu_seconds;
+use crate::schedule::when_due;
 use crate::settle::rest;
 use crate::work::Supply;
 
@@ -177,7 +178,7 @@ async fn cross<'a>(
     per_second: u32,
     time: Duration,
 ) -> Result<(u32, Vec<Calls>), BenchError> {
-    let (begun, mut travellers, mut tasks) = (Instant::now(), 0_u32, JoinSet::new());
+    let (mut travellers, mut planned) = (0_u32, Vec::new());
     loop {
         let after = Duration::from_secs(travellers.into()) / per_second;
         if after >= time {
@@ -185,8 +186,11 @@ async fn cross<'a>(
         }
         let Some((lane, call)) = parties.next() else { break };
         travellers += call.travellers.len().max(1) as u32;
-        sleep_until(begun + after).await;
-        tasks.spawn(inspect(lane.clone(), begun + after, call));
+        planned.push((after, (lane.clone(), call)));
+    }
+    let (mut schedule, mut tasks) = (when_due(planned), JoinSet::new());
+    while let Some((due, (lane, call))) = schedule.recv().await {
+        tasks.spawn(inspect(lane, due, call));
     }
     Ok((travellers, tallies(tasks).await?))
 }

@@ -9,13 +9,14 @@ use generator::Rng;
 use generator::border::Border;
 use serde::Serialize;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::Instant;
 
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::phases::lane::shuffled_calls;
+use crate::schedule::when_due;
 use crate::work::Supply;
 
 /// Lookouts that are read by id.
@@ -121,10 +122,10 @@ impl<'a> Shift<'a> {
 
     /// Starts each action when it is due, whether or not earlier ones have finished.
     pub async fn work(&self, users: &[Client], schedule: Vec<(Duration, u32)>) -> Result<Vec<Calls>, BenchError> {
-        let (begun, mut tasks) = (Instant::now(), JoinSet::new());
-        for (turn, ((after, user), call)) in schedule.into_iter().zip(self.inspections.iter().cycle()).enumerate() {
-            let (due, client) = (begun + after, users[user as usize].clone());
-            sleep_until(due).await;
+        let (mut schedule, mut tasks) = (when_due(schedule), JoinSet::new());
+        for (turn, call) in self.inspections.iter().cycle().enumerate() {
+            let Some((due, user)) = schedule.recv().await else { break };
+            let client = users[user as usize].clone();
             match Job::of(user) {
                 Job::Inspect => tasks.spawn(inspect(client, due, call.clone())),
                 Job::Search => tasks.spawn(search(client, due, call.travellers.first().cloned().unwrap_or_default())),

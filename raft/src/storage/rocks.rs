@@ -81,11 +81,50 @@ fn folders(group: GroupId, part: Part) -> Vec<(&'static str, String)> {
     }
 }
 
+/// The write buffers of all stores.
+#[derive(Clone)]
+struct Buffers {
+    manager: WriteBufferManager,
+    bytes: usize,
+}
+
+impl Buffers {
+    /// With more unmerged tables, RocksDB could make the caller of a flush wait for a compaction.
+    const UNMERGED_MAX: usize = 16;
+
+    fn new(bytes: usize) -> Self {
+        Self { manager: WriteBufferManager::new_write_buffer_manager(bytes, false), bytes }
+    }
+
+    /// Starts a flush of a store that holds more than is still free. So the largest buffers go first, and idle stores
+    /// leave room. At seven eighths, the manager would flush whichever store writes next, however little it holds, and
+    /// every fourth flush costs a compaction.
+    fn flush_if_large(&self, db: &DB) -> Result<()> {
+        let free = (self.bytes / 8 * 7).saturating_sub(self.manager.get_usage());
+        let property = |name: &str| db.property_value(name).ok().flatten().and_then(|it| it.parse::<usize>().ok());
+        let is_due = free < self.bytes / 3
+            && property("rocksdb.cur-size-active-mem-table").is_some_and(|own| own > free.max(self.bytes / 64))
+            && property("rocksdb.num-immutable-mem-table") == Some(0)
+            && property("rocksdb.num-files-at-level0").is_some_and(|files| files < Self::UNMERGED_MAX);
+        if is_due { start_flush(db) } else { Ok(()) }
+    }
+}
+
+fn start_flush(db: &DB) -> Result<()> {
+    let mut options = FlushOptions::default();
+    options.set_wait(false);
+    match db.flush_opt(&options) {
+        // It is refused while writes wait for earlier flushes or a compaction, which is no failure of the store.
+        Err(error) if error.kind() == rocksdb::ErrorKind::TryAgain => Ok(()),
+        started => started.map_err(|error| broken("flushing", db.path(), error)),
+    }
+}
+
 /// The stores of one node on disk.
 pub struct RocksEngine {
     root: PathBuf,
     cache: Cache,
-    buffers: WriteBufferManager,
+    buffers: Buffers,
     limits: Limits,
     scrubbing: Arc<Mutex<()>>,
 }
@@ -95,7 +134,7 @@ impl RocksEngine {
     pub fn new(root: &Path, limits: Limits) -> Result<Self> {
         make_dir(root)?;
         let cache = Cache::new_lru_cache(limits.cache_bytes);
-        let buffers = WriteBufferManager::new_write_buffer_manager(limits.write_buffer_bytes, false);
+        let buffers = Buffers::new(limits.write_buffer_bytes);
         Ok(Self { root: root.to_path_buf(), cache, buffers, limits, scrubbing: Arc::default() })
     }
 
@@ -127,7 +166,7 @@ impl RocksEngine {
         // Concurrent inserts do not use the hints.
         options.set_allow_concurrent_memtable_write(false);
         options.set_block_based_table_factory(&table);
-        options.set_write_buffer_manager(&self.buffers);
+        options.set_write_buffer_manager(&self.buffers.manager);
         options.set_write_buffer_size(write_buffer);
         // By default a store takes a mebibyte for its first row, and a node has one or two stores per group.
         options.set_arena_block_size(32 << 10);
@@ -214,7 +253,7 @@ impl Engine for RocksEngine {
         options.set_recycle_log_file_num(0);
         let db = DB::open(&options, &path).map_err(|error| broken("opening the log", &path, error))?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog { db: Arc::new(db), path, mirror_writes: None }))
+        Ok(Arc::new(RocksLog { db: Arc::new(db), path, buffers: self.buffers.clone(), mirror_writes: None }))
     }
 
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
@@ -249,6 +288,7 @@ impl Engine for RocksEngine {
         Ok(Arc::new(RocksState {
             home,
             options,
+            buffers: self.buffers.clone(),
             digests: Digests::default(),
             scrubbing: self.scrubbing.clone(),
             open: RwLock::new(Open { db: Arc::new(db), number }),
@@ -268,7 +308,12 @@ impl Engine for RocksEngine {
         let db = DB::open(&options, &path).map_err(|error| broken("opening a mirror", &path, error))?;
         sync_dir(&home)?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog { db: Arc::new(db), path, mirror_writes: Some(Default::default()) }))
+        Ok(Arc::new(RocksLog {
+            db: Arc::new(db),
+            path,
+            buffers: self.buffers.clone(),
+            mirror_writes: Some(Default::default()),
+        }))
     }
 
     fn remove_group(&self, group: GroupId) -> Result<()> {
@@ -327,11 +372,13 @@ struct RocksLog {
     mirror_writes: Option<std::sync::atomic::AtomicU64>,
     db: Arc<DB>,
     path: PathBuf,
+    buffers: Buffers,
 }
 
 struct RocksState {
     home: PathBuf,
     options: Options,
+    buffers: Buffers,
     digests: Digests,
     /// A purge ends in all groups together, and their compactions take turns at the node's disk.
     scrubbing: Arc<Mutex<()>>,
@@ -533,11 +580,10 @@ impl Store for RocksLog {
         // Most writes of a mirror only replace its position. Without a flush they fill the WAL to the size of a write buffer.
         const FLUSH_EVERY: u64 = 1_024;
         write(&self.db, batch, true)?;
+        self.buffers.flush_if_large(&self.db)?;
         let count = self.mirror_writes.as_ref().map(|it| it.fetch_add(1, std::sync::atomic::Ordering::Relaxed) + 1);
         if count.is_some_and(|count| count.is_multiple_of(FLUSH_EVERY)) {
-            let mut options = FlushOptions::default();
-            options.set_wait(false);
-            self.db.flush_opt(&options).map_err(|error| broken("flushing a mirror", &self.path, error))?;
+            start_flush(&self.db)?;
         }
         Ok(())
     }
@@ -570,7 +616,9 @@ impl Store for RocksState {
     }
 
     fn write(&self, batch: Batch) -> Result<()> {
-        write(&self.db(), batch, false)
+        let db = self.db();
+        write(&db, batch, false)?;
+        self.buffers.flush_if_large(&db)
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
@@ -590,7 +638,12 @@ impl Store for RocksState {
 impl StateStore for RocksState {
     fn retain(&self) -> Option<Arc<dyn Store>> {
         // All its files are open, so they outlive their folder.
-        Some(Arc::new(RocksLog { db: self.db(), path: self.home.clone(), mirror_writes: None }))
+        Some(Arc::new(RocksLog {
+            db: self.db(),
+            path: self.home.clone(),
+            buffers: self.buffers.clone(),
+            mirror_writes: None,
+        }))
     }
 
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
@@ -785,6 +838,27 @@ mod tests {
         let path = home.path().to_path_buf();
         let open = move || Arc::new(RocksEngine::new(&path, Limits::default()).expect("opens")) as Arc<dyn Engine>;
         conformance::run(open(), &open).await;
+    }
+
+    #[test]
+    fn a_store_that_holds_little_is_not_flushed_for_those_that_hold_much() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::of(16)).expect("opens");
+        let open = |name: u8| {
+            let (path, buffers) = (home.path().join(name.to_string()), engine.buffers.clone());
+            let db = DB::open(&engine.options(16 << 20).expect("options"), &path).expect("opens");
+            RocksLog { db: Arc::new(db), path, buffers, mirror_writes: None }
+        };
+        let (small, large) = (open(0), [1, 2, 3, 4].map(open));
+        for (row, store) in (0..400_u16).zip(large.iter().cycle()) {
+            for (store, bytes) in [(store, 50_000), (&small, 1)] {
+                store.write(vec![Op::Put(row.to_be_bytes().into(), vec![0; bytes])]).expect("writes");
+                store.db.wait_for_compact(&Default::default()).expect("comes to rest");
+            }
+        }
+        let tables = |store: &RocksLog| store.db.live_files().expect("lists").len();
+        assert!(large.iter().all(|store| tables(store) > 0));
+        assert_eq!(tables(&small), 0);
     }
 
     #[test]

@@ -45,10 +45,10 @@ impl Cluster {
         clients.start(SEED, 1, std::future::pending());
         let mut cluster = Self { nodes: Vec::new(), clients, net, clock, machine_clock, now_ms: 0 };
         (1..=NODES).for_each(|id| cluster.add_node(&world, id));
-        let founder = cluster.client(people::MAINTENANCE);
+        let founder = cluster.client(people::MAINTENANCE, workload::PURPOSE);
         cluster.run(async move {
             // It is refused until the new cluster has raised its feature level.
-            while let Err(error) = founder.found(people::founding(&world), people::SECRET).await {
+            while let Err(error) = founder.found(founding(&world), people::SECRET).await {
                 assert_eq!(error.code, "wrong-state", "{error}");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -77,13 +77,13 @@ impl Cluster {
         self.nodes.push((process, metrics.try_recv().expect("the task has run")));
     }
 
-    pub fn client(&mut self, user: &str) -> Client {
+    pub fn client(&mut self, user: &str, purpose: &str) -> Client {
         let endpoints = (1..=NODES).map(host::address).collect();
         let config = Config {
             deadline: Duration::from_millis(WAIT_MAX_MS),
             acknowledges: Some(people::banner()),
             signing_key: people::signing_key(user),
-            ..Config::new(endpoints, user, people::AGENCY, people::STATION, workload::PURPOSE)
+            ..Config::new(endpoints, user, people::AGENCY, people::STATION, purpose)
         };
         let net = Arc::new(self.net.of_user(people::certificate_name(user).expect("a valid name")));
         let entropy = SeededEntropy::new(SEED, NODES + 1 + self.now_ms);
@@ -120,4 +120,14 @@ impl Cluster {
         });
         done.expect("the work ends in time")
     }
+}
+
+/// The simulation's accounts, of which the importer also submits manifests.
+fn founding(world: &World) -> client::v1::FoundRequest {
+    let mut request = people::founding(world);
+    let role = request.roles.iter_mut().find(|role| role.id == people::IMPORTER).expect("a role");
+    role.functions.push("manifest-submit".into());
+    let importer = request.founders.iter_mut().find(|founder| founder.user == people::IMPORTER).expect("an account");
+    importer.datasets.push("apis".into());
+    request
 }

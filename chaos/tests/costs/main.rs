@@ -10,6 +10,7 @@ mod network;
 use std::time::Duration;
 
 use chaos::people;
+use chaos::workload::PURPOSE;
 use client::{Client, convert, v1};
 use futures_util::future::join_all;
 use generator::Traveller;
@@ -18,7 +19,7 @@ use cluster::Cluster;
 use meter::{Counts, NAMES};
 
 /// For each request, in the order of [`NAMES`].
-const BUDGETS: [(&str, Counts); 10] = [
+const BUDGETS: [(&str, Counts); 12] = [
     ("idle second", [2_500, 7_000_000, 750, 63, 52, 6, 4]),
     ("imported row", [650, 360_000, 7, 2, 15, 27, 1]),
     ("screen", [1_200, 1_500_000, 68, 8, 8, 22, 3]),
@@ -29,6 +30,8 @@ const BUDGETS: [(&str, Counts); 10] = [
     ("inspection, 30 at once", [770, 850_000, 6, 2, 10, 6, 1]),
     ("new lookout", [2_200, 3_100_000, 170, 21, 54, 87, 6]),
     ("read by id", [1_100, 2_000_000, 110, 14, 19, 25, 3]),
+    ("entity with records", [1_400, 1_700_000, 69, 8, 10, 24, 3]),
+    ("traveller of a manifest", [1_600, 1_200_000, 36, 5, 58, 33, 2]),
 ];
 
 const LOOKOUTS: usize = 200;
@@ -38,6 +41,8 @@ const REQUESTS: usize = 30;
 const INTERVAL: Duration = Duration::from_millis(20);
 /// Long enough for outboxes, commit indexes and the search index to follow a request.
 const SETTLE_MS: u64 = 500;
+/// Long enough for the second screening of new manifest entries.
+const RESCREENED_AFTER: Duration = Duration::from_secs(1);
 const IDLE_MS: u64 = 2_000;
 
 struct Table {
@@ -126,6 +131,32 @@ fn disposition((of, answer): (&Traveller, &v1::InspectResponse)) -> v1::DisposeR
     v1::DisposeRequest { encounter: answer.encounter.clone(), lane: "4".into(), travellers, ..Default::default() }
 }
 
+/// What the portal sends for a query of `/match`.
+fn entity(of: &Traveller) -> v1::ScreenWithRecordsRequest {
+    let entity = v1::ScreenEntityRequest {
+        names: vec![of.name.clone()],
+        birth_dates: Vec::from_iter(of.dob.clone()),
+        nationalities: Vec::from_iter(of.nationality.clone()),
+        documents: Vec::from_iter(of.document.clone()),
+        ..Default::default()
+    };
+    v1::ScreenWithRecordsRequest { entity: Some(entity), records: 5, ..Default::default() }
+}
+
+fn manifest(all: &[Traveller]) -> v1::SubmitManifestRequest {
+    let entry = |(place, of): (usize, &Traveller)| {
+        let v1::Traveller { name: surname, birth_date, nationality, .. } = traveller(of);
+        let passport = |number| v1::ManifestDocument { kind: "passport".into(), number, ..Default::default() };
+        let (documents, reference) = (Vec::from_iter(of.document.clone().map(passport)), place.to_string());
+        v1::ManifestTraveller { surname, birth_date, nationality, documents, reference, ..Default::default() }
+    };
+    let [carrier, number, origin, departure] = ["ZZ", "ZZ1", "YYZ", "2027-01-02"].map(String::from);
+    let journey = Some(v1::Journey { carrier, number, origin, departure, ..Default::default() });
+    let travellers = all.iter().enumerate().map(entry).collect();
+    let manifest = v1::Manifest { journey, action: "list".into(), travellers, ..Default::default() };
+    v1::SubmitManifestRequest { manifest: Some(manifest), ..Default::default() }
+}
+
 async fn import(client: Client, lookouts: Vec<v1::Lookout>) {
     let entry = |(row, lookout)| v1::ImportEntry { row, source_ref: format!("ref-{row}"), lookout: Some(lookout) };
     let mut session = client.begin_import("LIST", &"01".repeat(16)).await.expect("begins");
@@ -135,8 +166,8 @@ async fn import(client: Client, lookouts: Vec<v1::Lookout>) {
 }
 
 /// A signed-in client of each node.
-fn signed_in(cluster: &mut Cluster, user: &str, first: &Traveller) -> Vec<Client> {
-    let (client, message) = (cluster.client(user), screen(first));
+fn signed_in(cluster: &mut Cluster, (user, purpose): (&str, &str), first: &Traveller) -> Vec<Client> {
+    let (client, message) = (cluster.client(user, purpose), screen(first));
     cluster.run(async move {
         let clients = client.per_endpoint(client.config().deadline);
         for client in &clients {
@@ -154,11 +185,11 @@ fn measure() -> Table {
     let inspections = || Vec::from_iter(travellers.iter().map(inspection));
 
     let mut cluster = Cluster::start();
-    let officers = signed_in(&mut cluster, "officer-0", &travellers[0]);
-    let agents = signed_in(&mut cluster, "agency-0", &travellers[0]);
-    let importer = cluster.client(people::IMPORTER);
+    let officers = signed_in(&mut cluster, ("officer-0", PURPOSE), &travellers[0]);
+    let agents = signed_in(&mut cluster, ("agency-0", PURPOSE), &travellers[0]);
+    let importer = cluster.client(people::IMPORTER, PURPOSE);
     let mut table = Table::new(cluster);
-    table.measure(("imported row", LOOKOUTS), import(importer, lookouts));
+    table.measure(("imported row", LOOKOUTS), import(importer.clone(), lookouts));
 
     let screen = |client: Client, message| async move { client.screen(message).await };
     let answers = table.each(("screen", INTERVAL), (&officers, screens()), screen);
@@ -182,6 +213,20 @@ fn measure() -> Table {
         table.each(("new lookout", INTERVAL), created, |client, it| async move { client.create_lookout(it).await });
     let reads = created.into_iter().map(|change| v1::GetLookoutRequest { id: change.id, version: 0 }).collect();
     table.each(("read by id", INTERVAL), (&agents, reads), |client, it| async move { client.get_lookout(it).await });
+
+    let desks = signed_in(&mut table.cluster, (people::CHIEF, "vetting"), &travellers[0]);
+    let entities = (&desks[..], travellers.iter().map(entity).collect());
+    let answers = table.each(("entity with records", INTERVAL), entities, |client, it| async move {
+        client.screen_with_records(it).await
+    });
+    assert!(answers.iter().any(|answer| !answer.records.is_empty()));
+    let manifest = manifest(&travellers);
+    let answer = table.measure(("traveller of a manifest", REQUESTS), async move {
+        let answer = importer.submit_manifest(manifest).await.expect("is submitted");
+        tokio::time::sleep(RESCREENED_AFTER).await;
+        answer
+    });
+    assert_eq!(answer.receipts.iter().flat_map(|receipt| &receipt.results).count(), REQUESTS);
     table
 }
 

@@ -105,6 +105,10 @@ fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_
             let answer = call!(lane.at(0), screening_client::ScreeningClient.screen(question)).unwrap();
             assert!(!answer.hits.is_empty() && answer.hits.iter().all(|hit| hit.action == "refer"), "{answer:?}");
             let (shown, bare): (Vec<_>, Vec<_>) = answer.hits.into_iter().partition(|hit| !hit.reason.is_empty());
+            if number == 0 {
+                // Two records fit before the directory has counted any, and the hit must be one of them.
+                assert!(bare.is_empty() && answer.possible.iter().any(|it| it.reason.is_empty()), "{bare:?}");
+            }
             whole.extend(shown.into_iter().map(|hit| hit.id));
             minimal += bare.len();
         }

@@ -313,23 +313,26 @@ impl Spending {
         Err(self.spent(&QuotaUsage { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..stands }, now))
     }
 
-    /// The records over a lane officer's quota, which must be shown in minimal form.
+    /// The records over a lane officer's quota, which must be shown in minimal form. What is left of it goes to the
+    /// first marks.
     pub fn beyond_at_the_lane(
         &self,
         charged: &Charged<'_>,
-        marks: &BTreeSet<Mark>,
+        marks: &[Mark],
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
         now: UnixMillis,
     ) -> Result<BTreeSet<Mark>, ApiError> {
         let stands = match self.stands(charged, now) {
             // A port that could not load the quota must not stop the lane.
             Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
-                return Ok(marks.clone());
+                return Ok(marks.iter().copied().collect());
             }
             stands => stands?,
         };
         // Include those that would not be counted, or they would always be shown in full.
-        let mut new: Vec<Mark> = marks.iter().copied().filter(|mark| !stands.shown.has(*mark, now)).collect();
+        let mut seen = BTreeSet::new();
+        let mut new = marks.to_vec();
+        new.retain(|mark| !stands.shown.has(*mark, now) && seen.insert(*mark));
         if new.is_empty() {
             return Ok(BTreeSet::new());
         }

@@ -69,17 +69,20 @@ impl Requests {
         self.spending.charge(&charged, &marks, || self.spent_event(admitted, charged.way), admitted).await
     }
 
-    /// The hits as a lane officer may see them. Records over the quota are reduced to what every lane sees.
+    /// The hits as a lane officer may see them. Records over the quota are reduced to what every lane sees, possible
+    /// matches before hits.
     pub(crate) fn charge_hits(&self, admitted: &Admitted, hits: Vec<Hit>) -> Result<Vec<Hit>, ApiError> {
         let charged = Charged::of(admitted).filter(|charged| charged.way == Way::Lane);
-        let whole = self.marks(hits.iter().filter(|hit| !hit.minimal && charged.is_some()).map(|hit| hit.id));
+        let mut whole = Vec::from_iter(hits.iter().filter(|hit| !hit.minimal && charged.is_some()));
         let Some(charged) = charged.filter(|_| !whole.is_empty()) else { return Ok(hits) };
+        whole.sort_by_key(|hit| hit.is_possible());
+        let ring = self.records.keys().ring();
+        let whole = Vec::from_iter(whole.into_iter().map(|hit| ring.shown(hit.id)));
         let event = || self.spent_event(admitted, charged.way);
         let beyond = self.spending.beyond_at_the_lane(&charged, &whole, event, admitted.at)?;
         if beyond.is_empty() {
             return Ok(hits);
         }
-        let ring = self.records.keys().ring();
         let is_beyond = |hit: &Hit| !hit.minimal && beyond.contains(&ring.shown(hit.id));
         let seen = |hit: Hit| match is_beyond(&hit) {
             true => {

@@ -67,6 +67,13 @@ pub(super) fn wanted_as_person(presented: &Presented) -> Option<Wanted> {
     Some(Wanted { person: Some(query.name.clone().zip(query.birth_date)?), ..Wanted::default() })
 }
 
+/// Whether the newest crossings of a person may include one that their document's list lacks. Pointers to void or
+/// corrected crossings leave the start of a list short.
+fn may_have_others(list: &List, listed: &Listed, found: &[VisibleCrossing]) -> bool {
+    (listed.continues_after.is_some() && listed.records.len() < list.limit)
+        || listed.records.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
+}
+
 /// Adds the crossings that a traveller made with other documents, if they raise a further flag.
 fn add_if_flagged(found: &mut Vec<VisibleCrossing>, mut others: Vec<VisibleCrossing>, now: UnixMillis) {
     others.retain(|other| found.iter().all(|it| it.header.id != other.header.id));
@@ -192,13 +199,15 @@ impl Inspector {
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
         let mut crossings = Vec::new();
         for ((wanted, person), (list, listed)) in all.iter().zip(&people).zip(lists.iter().zip(listed)) {
-            let (mut found, mut read) = (Vec::new(), Ok(()));
+            // A slot that is between two groups was not read, even if the search has found it since.
+            let (mut found, mut read) = (Vec::new(), reach.routing.whole().map_err(ApiError::from));
             if listed != Listed::default() {
-                read = Box::pin(self.visible_history(reader, &round, (wanted, list, listed), &mut found)).await;
+                read =
+                    read.and(Box::pin(self.visible_history(reader, &round, (wanted, list, listed), &mut found)).await);
             }
             if let Some(person) = person
                 && let Some((list, listed)) = of_people.next()
-                && listed.records.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
+                && may_have_others(list, &listed, &found)
             {
                 let mut others = Vec::new();
                 read =

@@ -217,6 +217,14 @@ impl Group {
         }
     }
 
+    /// [`Status::applied`] alone.
+    pub(crate) fn status_applied(&self) -> u64 {
+        match self.mirrored() {
+            Some(position) => position.index(),
+            None => self.with_metrics(|metrics| metrics.last_applied.map_or(0, |id| id.index)),
+        }
+    }
+
     /// Proposals and linearizable reads that wait here now.
     pub fn waiting(&self) -> (usize, usize) {
         let barrier = &self.running().barrier;

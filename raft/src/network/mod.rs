@@ -552,6 +552,11 @@ impl Router {
         self.report(name, answer)
     }
 
+    /// Counts a query that shared a call with another.
+    pub(crate) fn count_query(&self, is_answered: bool) {
+        self.0.metrics.called("query", is_answered);
+    }
+
     /// Counts a call, and notes a refusal that says that this node was removed.
     fn report<T>(&self, name: &'static str, answer: Result<T, tonic::Status>) -> Result<T, tonic::Status> {
         self.0.metrics.called(name, answer.is_ok());

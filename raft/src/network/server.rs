@@ -347,6 +347,7 @@ impl PeerService {
             crate::groups::OFFER if !is_member(&group, from) => Err(group.unavailable(MEMBERS_ONLY)),
             crate::groups::OFFER => self.groups.answer_offer(&group, &request.body),
             crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
+            crate::remote::QUERIES => Box::pin(self.groups.answer_queries(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
         };
         let (fault, clock_ms) = (answer.as_ref().err().map(fault_of), self.groups.router().clock().now().0);

@@ -8,6 +8,8 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use model::base::ids::NodeId;
 use proto::peer::{self, call, reply};
+use proto::transport::BoxFuture;
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 
@@ -37,6 +39,21 @@ pub(crate) struct Call {
     pub deadline: Duration,
 }
 
+/// The attempts of one call. They run in the caller's task, so the calls that a request makes together share a write.
+#[derive(Default)]
+struct Attempts(FuturesUnordered<BoxFuture<'static, Result<Bytes, GroupError>>>);
+
+impl Drop for Attempts {
+    /// An attempt that has lost, or whose caller has gone, still finds out whether its connection is dead.
+    fn drop(&mut self) {
+        if !self.0.is_empty()
+            && let Ok(runtime) = Handle::try_current()
+        {
+            runtime.spawn(std::mem::take(&mut self.0).count());
+        }
+    }
+}
+
 impl Group {
     pub(crate) async fn hedged<T>(
         &self,
@@ -45,15 +62,14 @@ impl Group {
         accept: &Accept<'_, T>,
     ) -> Result<T, GroupError> {
         let mut cause: Option<GroupError> = None;
-        let (mut peers, mut attempts) = (peers.into_iter(), FuturesUnordered::new());
+        let (mut peers, mut attempts) = (peers.into_iter(), Attempts::default());
         loop {
             let ended = match peers.next() {
-                None => attempts.next().await,
+                None => attempts.0.next().await,
                 Some(peer) => {
                     let (node, patience) = (peer.0, call.hedge_after + self.router().round_trip(&peer) * 2);
-                    // In a task, so that an attempt that loses still finds out whether its connection is dead.
-                    attempts.push(tokio::spawn(self.clone().attempt(peer, call.clone())));
-                    let Ok(ended) = timeout(patience, attempts.next()).await else {
+                    attempts.0.push(Box::pin(self.clone().attempt(peer, call.clone())));
+                    let Ok(ended) = timeout(patience, attempts.0.next()).await else {
                         self.suspect(node, true);
                         continue;
                     };
@@ -62,7 +78,7 @@ impl Group {
             };
             let ended = ended
                 .ok_or_else(|| cause.take().unwrap_or_else(|| self.unavailable("none of its replicas answered")))?;
-            match ended.unwrap_or_else(|error| Err(self.unavailable(error.to_string()))).and_then(|it| accept(&it)) {
+            match ended.and_then(|it| accept(&it)) {
                 Ok(answer) => return Ok(answer),
                 Err(error) if super::archive::is_archive_fault(&error) => cause = Some(error),
                 Err(error) => tracing::debug!(call = call.name, %error, "a peer did not serve a call"),
@@ -85,7 +101,7 @@ impl Group {
         self.fault(reply.fault).map(|()| reply.body)
     }
 
-    fn suspect(&self, node: NodeId, is_suspect: bool) {
+    pub(super) fn suspect(&self, node: NodeId, is_suspect: bool) {
         let mut suspects = self.shared().suspects.lock().unwrap_or_else(PoisonError::into_inner);
         match is_suspect {
             true => suspects.insert(node, Instant::now()),

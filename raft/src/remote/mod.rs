@@ -8,6 +8,7 @@ mod coverage;
 mod inventory;
 mod probe;
 mod shard;
+mod together;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::AtomicU64;
@@ -37,6 +38,9 @@ pub use inventory::Inventory;
 pub(crate) use probe::PROBE;
 pub use probe::Probe;
 pub use shard::{Catalogue, LocalReplica, RemoteGroup, Shard};
+pub(crate) use together::QUERIES;
+#[doc(hidden)]
+pub use together::query_each;
 
 use crate::error::GroupError;
 use crate::machine::State;

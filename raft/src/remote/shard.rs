@@ -15,7 +15,7 @@ use proto::transport::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::archive::run_locally;
-use super::{Call, Handler, Query, decode, encode};
+use super::{Call, Handler, Peer, Query, decode, encode};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
@@ -107,38 +107,65 @@ impl RemoteGroup {
         slots: Option<SlotSet>,
     ) -> BoxFuture<'_, Result<Vec<u8>, GroupError>> {
         Box::pin(async move {
-            let (group, status) = (&self.0, self.0.status());
-            let at_least = status.applied.max(group.upstream().written.load(Ordering::Relaxed)).max(group.log_start());
-            let body = encode(group.id(), &Request { at_least, slots, query })?.into();
-            let mut peers = Vec::from_iter(status.addresses);
-            // Every core node has the directory. A port that reaches only one without a vote still hears of every change,
-            // so it is no island, and needs that node for sessions and quotas.
-            let asks_learners = group.id() == GroupId::Directory;
-            peers.retain(|(node, _)| *node != group.router().me() && (asks_learners || status.voters.contains(node)));
-            peers.sort_by_cached_key(|peer| {
-                let (is_suspect, steps) = group.distance(peer);
-                (is_suspect, !status.voters.contains(&peer.0), steps, group.spread(peer.0))
-            });
-            let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
-            // When every replica is slow, asking a second one would only add load.
-            let (average, begun) = (&group.shared().query_micros, tokio::time::Instant::now());
-            let usual = || Duration::from_micros(average.load(Ordering::Relaxed));
-            let call = Call { name, body, is_bulk, hedge_after: hedge_after + usual() * 2, deadline };
-            let mut reply = group.hedged(peers, call, &|reply| Ok(reply.to_vec())).await?;
+            let (group, begun) = (&self.0, tokio::time::Instant::now());
+            let (body, (hedge_after, deadline)) = (group.request(query, slots)?.into(), group.query_limits(is_bulk));
+            let call = Call { name, body, is_bulk, hedge_after, deadline };
+            let reply = group.hedged(group.replicas(), call, &|reply| Ok(reply.to_vec())).await?;
             if !is_bulk {
-                let next = (usual() * 15 + begun.elapsed().min(USUAL_MAX)) / 16;
-                average.store(next.as_micros() as u64, Ordering::Relaxed);
+                group.note_query_time(begun.elapsed());
             }
-            let index = *reply.last_chunk::<8>().ok_or_else(|| group.unavailable("the answer is too short"))?;
-            // The next query may go to another replica, and must not see an older state.
-            group.upstream().written.fetch_max(u64::from_be_bytes(index), Ordering::Relaxed);
-            reply.truncate(reply.len() - index.len());
-            Ok(reply)
+            group.output_of(reply)
         })
     }
 }
 
 impl Group {
+    /// What a replica is sent for an encoded query.
+    pub(super) fn request(&self, query: Vec<u8>, slots: Option<SlotSet>) -> Result<Vec<u8>, GroupError> {
+        let at_least = self.status_applied().max(self.upstream().written.load(Ordering::Relaxed)).max(self.log_start());
+        encode(self.id(), &Request { at_least, slots, query })
+    }
+
+    /// The encoded output in a replica's answer.
+    pub(super) fn output_of(&self, mut reply: Vec<u8>) -> Result<Vec<u8>, GroupError> {
+        let index = *reply.last_chunk::<8>().ok_or_else(|| self.unavailable("the answer is too short"))?;
+        // The next query may go to another replica, and must not see an older state.
+        self.upstream().written.fetch_max(u64::from_be_bytes(index), Ordering::Relaxed);
+        reply.truncate(reply.len() - index.len());
+        Ok(reply)
+    }
+
+    /// The other nodes that may answer a query, the best first.
+    pub(super) fn replicas(&self) -> Vec<Peer> {
+        let status = self.status();
+        let mut peers = Vec::from_iter(status.addresses);
+        // Every core node has the directory. A port that reaches only one without a vote still hears of every change,
+        // so it is no island, and needs that node for sessions and quotas.
+        let asks_learners = self.id() == GroupId::Directory;
+        peers.retain(|(node, _)| *node != self.router().me() && (asks_learners || status.voters.contains(node)));
+        peers.sort_by_cached_key(|peer| {
+            let (is_suspect, steps) = self.distance(peer);
+            (is_suspect, !status.voters.contains(&peer.0), steps, self.spread(peer.0))
+        });
+        peers
+    }
+
+    /// When a second replica is asked, and when one is given up.
+    pub(super) fn query_limits(&self, is_bulk: bool) -> (Duration, Duration) {
+        let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
+        // When every replica is slow, asking a second one would only add load.
+        (hedge_after + self.usual_query_time() * 2, deadline)
+    }
+
+    fn usual_query_time(&self) -> Duration {
+        Duration::from_micros(self.shared().query_micros.load(Ordering::Relaxed))
+    }
+
+    pub(super) fn note_query_time(&self, took: Duration) {
+        let next = (self.usual_query_time() * 15 + took.min(USUAL_MAX)) / 16;
+        self.shared().query_micros.store(next.as_micros() as u64, Ordering::Relaxed);
+    }
+
     /// How this node reaches the group's rows now.
     pub fn shard(&self) -> Shard {
         match self.is_mirror() {
@@ -195,14 +222,18 @@ impl Group {
         let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {
             let known = replica.0.machine().moved();
-            let mut output = replica.read(|state| match &slots {
-                None => (handler.run)(id, state, &SlotSet::all(), &query),
-                Some(slots) if replica.0.has_lost(state, &known, slots)? => {
-                    Ok(Err(replica.0.unavailable("slots have moved")))
-                }
-                Some(slots) => (handler.run)(id, State(&Among(state.0, slots)), slots, &query),
-            })??;
-            output.extend(replica.read(|state| state.position())?.index().to_be_bytes());
+            let (output, index) = replica.read(|state| {
+                let output = match &slots {
+                    None => (handler.run)(id, state, &SlotSet::all(), &query)?,
+                    Some(slots) if replica.0.has_lost(state, &known, slots)? => {
+                        Err(replica.0.unavailable("slots have moved"))
+                    }
+                    Some(slots) => (handler.run)(id, State(&Among(state.0, slots)), slots, &query)?,
+                };
+                Ok((output, state.position()?.index()))
+            })?;
+            let mut output = output?;
+            output.extend(index.to_be_bytes());
             Ok(output)
         };
         let output = match (self.work(handler.is_heavy, run).await, again) {

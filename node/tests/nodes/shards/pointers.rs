@@ -6,14 +6,17 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::principal::{ClassId, Principal};
+use model::base::ids::RecordId;
 use model::command::envelope::Caller;
 use model::records::record::Dataset;
+use node_core::records::lane_lists::LaneRecords;
 use portcullis_node::cut::{Cut, Cuts};
+use raft::remote::query_each;
 use serde_json::{Value, json};
 
 use crate::cases::retention::{counts, eventually, order, tables_naming, travel_to};
-use crate::cluster::Cluster;
 use crate::cluster::people::Person;
+use crate::cluster::{Cluster, DEADLINE};
 use crate::interfaces::each;
 
 /// The port node of [`Cluster::behind_a_port`].
@@ -111,6 +114,42 @@ fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
 }
 
 #[test]
+fn a_pointer_to_a_corrected_crossing_hides_no_refusal_under_another_passport() {
+    let cluster = Cluster::with_groups(4, Cuts::default(), 0).behind_a_port();
+    let ivo = traveller("Ivo Brandt", "G1000001");
+    let refused = cross(&cluster, "CBP", (&traveller("Ivo Brandt", "G7000007"), ""), "refused");
+    let ids = [(); 5].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    await_coverage(&cluster);
+    eventually(|| (history(&cluster, "CBP", &ivo)[0] == ids[4]).then_some(()));
+    let correction = json!({ "id": ids[0], "expected_version": 1, "reason": "Wrong person", "name": "Leo Quist",
+        "document": "G3000003" });
+    call(&cluster, "Primary/CorrectCrossing", correction);
+    eventually(|| (history(&cluster, "CBP", &ivo) == json!([ids[4], ids[3], ids[2], ids[1], refused])).then_some(()));
+}
+
+/// The port's nearest node is lost in at least one of the two clusters.
+#[test]
+fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_to() {
+    for (lost, left) in [([1, 2], 3), ([2, 3], 1)] {
+        let cluster = Cluster::with_groups(3, Cuts::default(), usize::MAX).behind_a_port();
+        let ivo = traveller("Ivo Brandt", "G1000001");
+        let ids = [(); 6].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+        let ids = ids.map(|id| id.as_str().unwrap().parse::<RecordId>().unwrap());
+        cluster.run(1, async |_| {
+            let routing = cluster.node(PORT).groups().linearize(DEADLINE).await.unwrap();
+            cluster.node(left).groups().linearize(DEADLINE).await.unwrap();
+            let queries =
+                ids.map(|id| (routing.holder(id.slot()).unwrap(), LaneRecords { wanted: vec![(Dataset::Bci, id)] }));
+            for cut in [&[][..], &lost] {
+                cluster.partition(cut);
+                let found = query_each(&queries).await.unwrap();
+                assert_eq!(Vec::from_iter(found.iter().flatten().map(|it| it.header.id)), ids, "without {cut:?}");
+            }
+        });
+    }
+}
+
+#[test]
 #[ignore = "long: scripts/test --full"]
 fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     let cluster = Cluster::with_groups(MANY, Cuts::by(by_agency), 0).behind_a_port();
@@ -203,7 +242,7 @@ fn pointers_follow_a_correction_and_a_move_and_are_gone_before_the_certificate()
     let newest = || call(&cluster, "Retention/ListCertificates", json!({}))["certificates"][0].take();
     let certificate = eventually(|| Some(newest()).filter(|it| it["state"] == "complete"));
     assert_eq!(counts(&certificate), ["4 crossing-other purged"]);
-    cluster.run(1, async |_| cluster.node(1).groups().linearize(crate::cluster::DEADLINE).await.map(drop)).unwrap();
+    cluster.run(1, async |_| cluster.node(1).groups().linearize(DEADLINE).await.map(drop)).unwrap();
     for id in &ids {
         assert_eq!(tables_naming(&cluster, id), ["TOMBSTONES"]);
     }

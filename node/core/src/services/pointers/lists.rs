@@ -8,6 +8,7 @@ use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, SLOTS};
 use model::base::time::UnixMillis;
 use model::records::record::{Dataset, StoredRecord};
 use model::storage::pointers::{Pointed, Sight, slot_of};
+use raft::remote::query_each;
 use raft::routing::{Routing, Share};
 
 use super::{Covered, Pointers};
@@ -142,11 +143,11 @@ async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading
             }
         }
     }
-    let mut calls = Vec::new();
+    let mut queries = Vec::new();
     for (share, wanted) in wanted.into_values() {
-        calls.push(async move { share.query(&LaneRecords { wanted: wanted.into_iter().collect() }).await });
+        queries.push((share, LaneRecords { wanted: wanted.into_iter().collect() }));
     }
-    let found = try_join_all(calls).await?;
+    let found = query_each(&queries).await?;
     let records: BTreeMap<RecordId, StoredRecord> = found.into_iter().flatten().map(|it| (it.header.id, it)).collect();
     for ((list, pointed), listed) in reading.lists.iter().zip(pointers).zip(&mut all) {
         for Pointed { place, .. } in pointed {
@@ -170,13 +171,12 @@ async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>
             own.push(List { tokens: vec![*token], ..*list });
         }
     }
-    let (mut order, mut calls) = (Vec::new(), Vec::new());
+    let (mut order, mut queries) = (Vec::new(), Vec::new());
     for (share, indexes, own) in by_group.into_values() {
         order.extend(indexes);
-        let query = LanePointers { generation, lists: own, sight: reading.sight.cloned() };
-        calls.push(async move { share.query(&query).await });
+        queries.push((share, LanePointers { generation, lists: own, sight: reading.sight.cloned() }));
     }
-    let (answers, mut all) = (try_join_all(calls).await?, vec![Vec::new(); lists.len()]);
+    let (answers, mut all) = (query_each(&queries).await?, vec![Vec::new(); lists.len()]);
     for (index, pointed) in order.into_iter().zip(answers.into_iter().flatten()) {
         all[index].extend(pointed);
     }

@@ -11,6 +11,7 @@ use openraft::ServerState;
 use proto::peer;
 use tokio::time::Instant;
 
+use super::lease::LeaseEnd;
 use super::{Group, Inner, Status};
 use crate::types::{LogId, Metrics};
 
@@ -204,6 +205,15 @@ impl Group {
         self.fresh_at().map(|(at, round_trip)| (self.age(at), round_trip))
     }
 
+    /// The same for several groups of one node, which share one look at the directory.
+    #[doc(hidden)]
+    pub fn staleness_of_each<'a>(
+        groups: impl Iterator<Item = &'a Self>,
+    ) -> impl Iterator<Item = (&'a Self, Option<(Duration, Duration)>)> {
+        let lease = LeaseEnd::default();
+        groups.map(move |it| (it, it.fresh_under(&lease).map(|(at, round_trip)| (it.age(at), round_trip))))
+    }
+
     fn age(&self, fresh_at: Instant) -> Duration {
         fresh_at.elapsed() + self.missed_since(fresh_at)
     }
@@ -222,8 +232,12 @@ impl Group {
 
     /// When the copy last had all that was committed, and the round trip to its source.
     pub(crate) fn fresh_at(&self) -> Option<(Instant, Duration)> {
+        self.fresh_under(&LeaseEnd::default())
+    }
+
+    fn fresh_under(&self, lease: &LeaseEnd) -> Option<(Instant, Duration)> {
         self.compare_clocks();
-        let leased = self.leased_until(Instant::now())?;
+        let leased = self.leased_until(Instant::now(), lease)?;
         if self.is_superseded() {
             return None;
         }
@@ -256,10 +270,20 @@ impl Group {
         self.watch_fresh_at().map(silence).min()
     }
 
+    /// An upper bound on [`Self::watch_silence`], from the directory's watch marks alone. It is much cheaper.
+    #[doc(hidden)]
+    pub fn vouched_silence(&self) -> Option<Duration> {
+        self.vouched_at().map(silence)
+    }
+
     fn watch_fresh_at(&self) -> impl Iterator<Item = (Instant, Duration)> {
-        let (own, applied) = (self.fresh_at(), self.applied_for_mark());
+        self.fresh_at().into_iter().chain(self.vouched_at())
+    }
+
+    fn vouched_at(&self) -> Option<(Instant, Duration)> {
+        let applied = self.applied_for_mark();
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
-        own.into_iter().chain(vouched.take(applied).map(|at| (at, vouched.round_trip)))
+        vouched.take(applied).map(|at| (at, vouched.round_trip))
     }
 
     /// A pull that was sent at a moment has confirmed that nothing was committed beyond an index.

@@ -2,6 +2,7 @@
 //! the recovery. So a node relies on a records group only for a while after it last had the whole directory, and a
 //! recovery waits that long. The node that answers the caller needs the lease; the group's leader does not.
 
+use std::cell::OnceCell;
 use std::time::Duration;
 
 use model::base::known_bugs::injected;
@@ -16,6 +17,11 @@ const LEASE: Duration = Duration::from_secs(30);
 const LOOK: Duration = Duration::from_millis(25);
 const EXPIRED: &str = "this node has not heard from the directory, and cannot tell whether the group was recovered";
 
+/// When the node's lease ends, which is the same for all its records groups. It is read when the first of them needs it,
+/// and must not be kept beyond one look at them.
+#[derive(Default)]
+pub(crate) struct LeaseEnd(OnceCell<Option<Instant>>);
+
 impl Group {
     fn lease(&self) -> Duration {
         self.shared().recoveries.lease.get().copied().unwrap_or(LEASE)
@@ -29,19 +35,22 @@ impl Group {
 
     /// The latest moment, up to `at`, before which no new log can have started without this node's knowledge. Ask it
     /// before [`Self::log_start`]. None if the directory was not heard since the start.
-    pub(super) fn leased_until(&self, at: Instant) -> Option<Instant> {
+    pub(super) fn leased_until(&self, at: Instant, end: &LeaseEnd) -> Option<Instant> {
         let Some(directory) = self.recovering_directory() else { return Some(at) };
         // A copy of the directory that is being rebuilt has no level.
         if directory.machine().level().max(self.machine().level()) < Level::REPAIR || injected("old-log-never-fenced") {
             return Some(at);
         }
-        let (heard, _) = directory.fresh_at()?;
-        Some(at.min(heard + self.lease().saturating_sub(directory.missed_since(heard))))
+        let end = end.0.get_or_init(|| {
+            let (heard, _) = directory.fresh_at()?;
+            Some(heard + self.lease().saturating_sub(directory.missed_since(heard)))
+        });
+        Some(at.min((*end)?))
     }
 
     fn has_lease(&self) -> bool {
         let now = Instant::now();
-        self.leased_until(now) == Some(now)
+        self.leased_until(now, &LeaseEnd::default()) == Some(now)
     }
 
     /// Waits for the lease, and returns what is left of the deadline.

@@ -125,6 +125,12 @@ impl Compartments {
         self.open.covered().max(self.named.covered())
     }
 
+    /// How many records it holds, without those of level 4.
+    #[doc(hidden)]
+    pub fn open_records(&self) -> u64 {
+        self.open.records()
+    }
+
     /// The current snapshot. Take it before reading the queue of changes that it does not cover.
     pub fn views(&self) -> Views {
         Views { open: self.open.view(), named: self.named.view() }

@@ -125,6 +125,11 @@ impl Index {
         self.view.read().unwrap_or_else(PoisonError::into_inner).covered
     }
 
+    /// [`View::records`] of the current snapshot.
+    pub(crate) fn records(&self) -> u64 {
+        self.view.read().unwrap_or_else(PoisonError::into_inner).records()
+    }
+
     /// The current snapshot. Take it before reading the queue of changes that it does not cover.
     pub fn view(&self) -> View {
         self.view.read().unwrap_or_else(PoisonError::into_inner).clone()

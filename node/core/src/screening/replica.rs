@@ -125,8 +125,7 @@ impl Replica {
 
     /// How many lookouts its index has, without those of level 4.
     pub fn lookouts(&self) -> u64 {
-        let [(_, open), _] = self.0.index.views().counts();
-        open
+        self.0.index.open_records()
     }
 
     /// Sets the index gauges. The indexer cannot do it: if it hung or failed, they would show no lag forever.

@@ -139,6 +139,21 @@ fn a_timeline_is_ruled_out_only_if_it_is_empty_and_a_long_one_takes_one_step() {
     store.view(&mut check).expect("reads");
 }
 
+#[test]
+fn the_pointers_of_a_token_are_ruled_out_only_if_it_has_none() {
+    let place = |at| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId::default() };
+    let key = |number, at| POINTERS.key(&Pointer { generation: 0, token: token(number), place: place(at) });
+    let store = cached();
+    store.write([5, u64::MAX / 2].map(|at| Op::Put(key(1, at), 0_u64.to_be_bytes().to_vec())).into()).expect("writes");
+    let mut check = |rows: &dyn Reader| {
+        assert_eq!([1, 2].map(|number| rows.rules_out(&key(number, 7))), [false, true]);
+        let found = |number| rows.pointed((0, Dataset::Bci, token(number)), (None, 5), None).map(|it| it.len());
+        assert_eq!([found(1)?, found(2)?], [2, 0]);
+        Ok(())
+    };
+    store.view(&mut check).expect("reads");
+}
+
 /// A mirror has no timelines, so its filter rules out all of them. Believing that would hide an earlier refusal.
 #[test]
 fn a_mirror_does_not_report_that_there_are_no_crossings() {

@@ -8,9 +8,12 @@ mod rows;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::base::ids::{GroupId, RecordId, Token};
+use model::base::time::UnixMillis;
 use model::records::record::Dataset;
 use model::storage::Slotted;
-use model::storage::tables::{APPLIED, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, RECORDS, TIMED, TOKENS};
+use model::storage::pointers::Pointer;
+use model::storage::tables::{APPLIED, FEED, FEED_TRIMMED, FENCE, LEVEL, OVERRIDES, POINTERS, RECORDS, TIMED, TOKENS};
+use model::storage::view::Timed;
 use proto::transport::BoxFuture;
 
 use self::memory::{Memory, Presence};
@@ -40,7 +43,8 @@ impl Scope {
                 let of_token = TOKENS.prefix(&(Token::default(),));
                 let of_record = OVERRIDES.prefix(&(Dataset::Tecs, Slotted(RecordId::default())));
                 let of_timeline = TIMED.prefix(&(Token::default(),));
-                let filters = [of_token, of_record, of_timeline].map(|prefix| (prefix[0], prefix.len())).into();
+                let filters = [of_token, of_record, of_timeline, of_pointed_token()];
+                let filters = filters.map(|prefix| (prefix[0], prefix.len())).into();
                 Self { rows, empty_ranges: vec![FEED.tag.to_vec()], filters }
             }
         }
@@ -62,6 +66,15 @@ impl Scope {
         let prefix = from.get(..self.filters[filter].1)?;
         (to.starts_with(prefix) || to <= after_prefix(prefix).as_slice()).then_some((filter, prefix))
     }
+}
+
+/// The key of a pointer without its place, which takes as many bytes as in a timeline.
+fn of_pointed_token() -> Vec<u8> {
+    let (token, place) =
+        (Token::default(), Timed { at: UnixMillis(0), dataset: Dataset::Tecs, id: RecordId::default() });
+    let mut key = POINTERS.key(&Pointer { generation: 0, token, place });
+    key.truncate(key.len() - (TIMED.key(&(token, place)).len() - TIMED.prefix(&(token,)).len()));
+    key
 }
 
 /// A group's state or mirror, with the memory that its views read first.

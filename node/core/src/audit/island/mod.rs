@@ -161,9 +161,10 @@ impl Island {
 
     /// The longest silence of the directory, a watch set, or all audit groups.
     pub fn alone_for(&self) -> Duration {
-        let of = |group: &Group| {
-            let silent = self.silent_for(group);
-            if group.id().is_records() { silent.saturating_sub(RECORDS_GRACE) } else { silent }
+        let of = |group: &Group| match group.id().is_records() {
+            true if group.vouched_silence().is_some_and(|silent| silent <= RECORDS_GRACE) => Duration::ZERO,
+            true => self.silent_for(group).saturating_sub(RECORDS_GRACE),
+            false => self.silent_for(group),
         };
         self.0.ground.groups.in_use().map(of).max().unwrap_or_default()
     }

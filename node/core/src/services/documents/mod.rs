@@ -265,8 +265,9 @@ impl DocumentLookup {
         let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
         let remote = fetched.by_number.get(&token);
         for share in routing.shares() {
-            let (group, had_all, slots) = (share.group(), share.group().has_all_documents(), share.slots());
+            let (group, slots) = (share.group(), share.slots());
             let remote = remote.filter(|_| fetched.groups.iter().any(|(id, of)| *id == share.id() && *of == slots));
+            let had_all = remote.is_none() && group.has_all_documents();
             let is_fresh = earlier.fresh.is_some_and(|fresh| fresh.age_of(routing, share).is_some());
             let age = fresh_for.filter(|_| !is_fresh).map(|admitted| self.shards.copy_age(admitted, group)).transpose();
             let local = || match read.filter(|_| share.is_unchanged()) {

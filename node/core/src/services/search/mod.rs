@@ -252,7 +252,7 @@ impl Searcher {
 
     /// An opaque token for an answer's log positions. The positions themselves are in its event.
     fn position_token(&self, positions: &[Position]) -> String {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(positions.iter().map(|it| it.group.len() + 1 + size_of::<u64>()).sum());
         for position in positions {
             bytes.extend_from_slice(position.group.as_bytes());
             bytes.push(0);

@@ -68,8 +68,8 @@ impl Shards {
             Reach { routing: self.routing()?, missing: BTreeSet::new(), may_defer: false, fresh: None, until: None };
         let Some(layout) = self.groups.layout()? else { return Ok(reach) };
         let (mut distance, mut oldest) = (Duration::ZERO, Duration::ZERO);
-        for group in reach.routing.shares().map(Share::group) {
-            let heard = group.staleness_and_round_trip().filter(|(age, _)| *age <= LOCAL_AGE_MAX);
+        for (group, heard) in Group::staleness_of_each(reach.routing.shares().map(Share::group)) {
+            let heard = heard.filter(|(age, _)| *age <= LOCAL_AGE_MAX);
             let Some((age, round_trip)) = heard.filter(|_| !(admitted.on_island && group.is_mirror())) else {
                 reach.missing.insert(group.id());
                 continue;

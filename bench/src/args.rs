@@ -123,7 +123,7 @@ pub struct Args {
     /// Persons at the border of the phases targets, users, scale and national; a tenth as many are looked for.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub border: u32,
-    /// Accounts of the phases people, users and national.
+    /// Accounts of the phases people, users, targets and national.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub accounts: u32,
     /// Of ten questions of the phase overload, those at primary; desk and batches share the others. Each is measured in turn.
@@ -173,7 +173,7 @@ pub struct Args {
     #[arg(long, value_name = "DIR", conflicts_with = "data_dir")]
     pub keep: Option<PathBuf>,
     /// Of targets and scale: the time after which a row fails and the next one starts. A row of targets has it for each
-    /// build, and a further millisecond for each entry of its list.
+    /// build, and a further millisecond for each entry of its list, or 25 for each account.
     #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub row_timeout: u64,
     /// A row of targets, or national, fails when less than this is free on the clusters' disk.

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::error::BenchError;
-use crate::sys::ticks_per_second;
+use crate::sys::cpu_time;
 
 const KIB: u64 = 1024;
 
@@ -18,9 +18,9 @@ pub struct Memory {
 
 /// Processor seconds that a process has used, in user and system mode, of all its threads.
 pub fn cpu_seconds(pid: u32) -> Result<f64, BenchError> {
-    let stat = read(pid, "stat")?;
-    let ticks = ticks(&stat).ok_or_else(|| BenchError::read(format!("/proc/{pid}/stat"), "has another form"))?;
-    Ok(ticks as f64 / ticks_per_second())
+    let time =
+        cpu_time(pid).map_err(|source| BenchError::Io { place: format!("the clock of process {pid}"), source })?;
+    Ok(time.as_secs_f64())
 }
 
 /// Memory of a process.
@@ -52,21 +52,14 @@ fn after_name(stat: &str) -> Option<&str> {
     stat.rsplit_once(") ").map(|(_, rest)| rest)
 }
 
-fn ticks(stat: &str) -> Option<u64> {
-    // Fields 14 and 15 of proc(5): utime and stime; the state is field 3.
-    let mut fields = after_name(stat)?.split_ascii_whitespace().skip(11);
-    Some(fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn ticks_are_found_behind_any_name() {
-        let stat = "7 (a) b ) S 1 7 7 0 -1 4194560 1 2 3 4 250 50 0 0 20 0 9 0 100 1 1";
-        assert_eq!(ticks(stat), Some(300));
-        assert_eq!(ticks("7 (a"), None);
+    fn the_state_is_found_behind_any_name() {
+        assert_eq!(after_name("7 (a) b ) S 1 7"), Some("S 1 7"));
+        assert_eq!(after_name("7 (a"), None);
     }
 
     #[test]

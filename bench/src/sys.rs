@@ -1,4 +1,4 @@
-//! What std has no safe form of: signals, the death signal, the clock tick of /proc.
+//! What std has no safe form of: signals, the death signal, the CPU clock of another process.
 
 use std::io;
 use std::os::unix::process::CommandExt;
@@ -48,12 +48,20 @@ pub fn bind_to_us(command: &mut Command) {
     unsafe { command.pre_exec(die) };
 }
 
-/// Ticks of a second in which /proc counts processor time.
-#[allow(unsafe_code, reason = "sysconf(3) has no safe form in std")]
-pub fn ticks_per_second() -> f64 {
-    // SAFETY: sysconf takes a plain number and touches no memory of ours.
-    match unsafe { libc::sysconf(libc::_SC_CLK_TCK) } {
-        ticks if ticks > 0 => ticks as f64,
-        _ => 100.0,
+/// The processor time of all threads of a process, past and present. /proc rounds it to 10 ms, which is what an idle
+/// port costs in many seconds.
+#[allow(unsafe_code, reason = "the clock of another process has no safe form in std")]
+pub fn cpu_time(pid: u32) -> std::io::Result<std::time::Duration> {
+    let pid = libc::pid_t::try_from(pid).map_err(std::io::Error::other)?;
+    let (mut clock, mut time) = (0, libc::timespec { tv_sec: 0, tv_nsec: 0 });
+    // SAFETY: it writes only to `clock`.
+    let code = unsafe { libc::clock_getcpuclockid(pid, &mut clock) };
+    if code != 0 {
+        return Err(std::io::Error::from_raw_os_error(code));
     }
+    // SAFETY: it writes only to `time`.
+    if unsafe { libc::clock_gettime(clock, &mut time) } != 0 {
+        return Err(std::io::Error::last_os_error());
+    }
+    Ok(std::time::Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
 }

@@ -77,7 +77,7 @@ pub struct TargetFlags {
     #[arg(long)]
     pub(super) spread: bool,
     /// Port nodes that the row ports adds to the first. More of them give a more precise figure.
-    #[arg(long, default_value_t = 12, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
+    #[arg(long, default_value_t = 32, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
     pub(super) idle_ports: u32,
 }
 

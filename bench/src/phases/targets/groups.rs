@@ -1,15 +1,18 @@
 //! CPU per inspection with few records groups and with many, on three core nodes and a port.
 //!
 //! A core node has a replica of every group, and the port has none. Closed loops keep the nodes busy, so nothing is
-//! subtracted: the upkeep of the groups is part of each figure.
+//! subtracted: the upkeep of the groups is part of each figure. The two clusters take short turns, so that both meet the
+//! same drift of the machine.
 
 use std::time::Duration;
+
+use client::Client;
 
 use super::Build;
 use super::figures::Quantity::{Failed, NodeCpuMs, PerSecond};
 use super::inspections::{Loops, border_of, closed_loops, load_border};
 use crate::clients::client_at;
-use crate::cluster::{Cluster, NODES, cpu_of};
+use crate::cluster::{Cluster, NODES, Node, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{retry, shard_with_a_port};
 use crate::kept::Recipe;
@@ -20,43 +23,79 @@ use crate::settle::{rest, until_pointed};
 const GROUPS: [u16; 2] = [3, 24];
 /// Enough to keep two cores busy, and too few to make queries time out.
 const LOOPS: u16 = 16;
+const TURN: Duration = Duration::from_millis(500);
+
+/// Where a cluster is asked, and what that has cost so far.
+struct Place<'a> {
+    work: String,
+    lanes: Vec<Client>,
+    counted: &'a [Node],
+    cpu_seconds: f64,
+    turns: Vec<Loops>,
+}
 
 pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
+    let mut clusters = Vec::new();
     for groups in GROUPS {
-        let recipe = Recipe { groups, ..Recipe::new(format!("groups-{groups}"), border_of(build.args)) };
-        let cluster = match build.store.resume::<()>(&recipe).await? {
-            Some((cluster, ())) => cluster,
-            None => {
-                let mut cluster = build.store.start(&recipe).await?;
-                shard_with_a_port(&mut cluster).await?;
-                load_border(&cluster, build.args).await?;
-                build.store.keep(&recipe, &cluster, &()).await?;
-                cluster
-            }
-        };
-        inspect(build, &cluster, &recipe.name).await?;
+        clusters.push((groups, prepared(build, groups).await?));
+    }
+    for name in ["core", "port"] {
+        let mut places = Vec::new();
+        for (groups, cluster) in &clusters {
+            let (core, port) = cluster.nodes().split_at(NODES);
+            let (asked, counted) = if name == "core" { (core, core) } else { (port, cluster.nodes()) };
+            // A lane knows one node only, so that failover cannot shift the work.
+            let lanes = asked.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], ("officer", "primary")));
+            let (work, lanes) = (format!("groups-{groups}-{name}"), lanes.collect::<Result<_, _>>()?);
+            places.push(Place { work, lanes, counted, cpu_seconds: 0.0, turns: Vec::new() });
+            rest(cluster).await?;
+        }
+        take_turns(build, name, &mut places).await?;
+        for Place { work, cpu_seconds, turns, .. } in places {
+            let sum = |of: fn(&Loops) -> f64| turns.iter().map(of).sum::<f64>();
+            let (each, per_second) =
+                (cpu_seconds * 1e3 / sum(|it| it.answered), sum(|it| it.per_second) / turns.len() as f64);
+            build.record(&work, [(NodeCpuMs, each), (PerSecond, per_second), (Failed, sum(|it| it.failed))])?;
+        }
     }
     Ok(())
 }
 
-async fn inspect(build: &mut Build<'_>, cluster: &Cluster, name: &str) -> Result<(), BenchError> {
+async fn prepared(build: &mut Build<'_>, groups: u16) -> Result<Cluster, BenchError> {
+    let recipe = Recipe { groups, ..Recipe::new(format!("groups-{groups}"), border_of(build.args)) };
+    let cluster = match build.store.resume::<()>(&recipe).await? {
+        Some((cluster, ())) => cluster,
+        None => {
+            let mut cluster = build.store.start(&recipe).await?;
+            shard_with_a_port(&mut cluster).await?;
+            load_border(&cluster, build.args).await?;
+            build.store.keep(&recipe, &cluster, &()).await?;
+            cluster
+        }
+    };
+    until_pointed(&cluster).await?;
+    Ok(cluster)
+}
+
+/// Gives each place `--seconds` of work, with the same travellers.
+async fn take_turns(build: &Build<'_>, name: &str, places: &mut [Place<'_>]) -> Result<(), BenchError> {
     let (calls, (warm_up, time)) = (shuffled_calls(build.args.small_border(), 1), build.args.times());
-    until_pointed(cluster).await?;
-    let (core, port) = cluster.nodes().split_at(NODES);
-    for (place, asked, counted) in [("core", core, core), ("port", port, cluster.nodes())] {
-        // A lane knows one node only, so that failover cannot shift the work.
-        let lanes = asked.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], ("officer", "primary")));
-        let lanes = lanes.collect::<Result<Vec<_>, _>>()?;
-        for (lane, call) in lanes.iter().zip(&calls) {
+    let mut streams = Vec::new();
+    for place in places.iter() {
+        for (lane, call) in place.lanes.iter().zip(&calls) {
             retry(|| lane.inspect(call.clone())).await?;
         }
-        let (work, mut calls) = (format!("{name}-{place}"), calls.iter().cycle().cloned());
-        rest(cluster).await?;
-        closed_loops(&lanes, &mut calls, LOOPS, warm_up.max(Duration::from_secs(1))).await;
-        let (_window, before) = (measuring(&build.named(&work)), cpu_of(counted)?);
-        let Loops { answered, per_second, failed } = closed_loops(&lanes, &mut calls, LOOPS, time).await;
-        let each = (cpu_of(counted)? - before) * 1e3 / answered;
-        build.record(&work, [(NodeCpuMs, each), (PerSecond, per_second), (Failed, failed)])?;
+        let mut stream = calls.iter().cycle().cloned();
+        closed_loops(&place.lanes, &mut stream, LOOPS, warm_up.max(Duration::from_secs(1))).await;
+        streams.push(stream);
+    }
+    let _window = measuring(&build.named(&format!("groups-{name}")));
+    for _ in 0..time.as_millis().div_ceil(TURN.as_millis()) {
+        for (place, stream) in places.iter_mut().zip(&mut streams) {
+            let before = cpu_of(place.counted)?;
+            place.turns.push(closed_loops(&place.lanes, stream, LOOPS, TURN).await);
+            place.cpu_seconds += cpu_of(place.counted)? - before;
+        }
     }
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! `targets`: the ten performance goals, each with this build's result and a baseline build's.
 //!
-//! Only one cluster runs at a time, because an idle one would take CPU from the other. A machine's speed drifts, so each
+//! Only one build runs at a time, because an idle one would take CPU from the other. A machine's speed drifts, so each
 //! workload runs on one build right after the other.
 
 mod beside_etcd;
@@ -42,6 +42,8 @@ use verdicts::Verdict;
 const CLIENTS: u16 = 64;
 /// Windows of light or no load are so many times `--seconds`. They cost little, and a short one gives a poor figure.
 const LONG: u64 = 3;
+/// The time allowed to approve an account and sign it in. A build without proposals takes about half of it.
+const MS_PER_ACCOUNT: u64 = 25;
 
 /// What was measured.
 #[derive(Debug, Serialize)]
@@ -142,8 +144,12 @@ impl Build<'_> {
         supply: &Arc<Supply>,
     ) -> Result<(), BenchError> {
         let (args, disk) = (self.args, self.disk);
-        let entries = if let Workload::List(size) = workload { size } else { 0 };
-        let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(u64::from(entries));
+        let further_ms = match workload {
+            Workload::List(size) => u64::from(size),
+            Workload::Users => u64::from(args.accounts) * MS_PER_ACCOUNT,
+            _ => 0,
+        };
+        let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(further_ms);
         let work = match workload {
             Workload::List(size) => lists::measure(self, lists, size).boxed_local(),
             Workload::Match => matching::measure(self, lists).boxed_local(),

@@ -22,9 +22,10 @@ pub(super) struct Saved {
 
 /// The flags that change the work of some row.
 fn settings(args: &Args) -> String {
-    let Args { seed, names, people, border, crossings, users, targets, .. } = args;
+    let Args { seed, names, people, border, crossings, accounts, users, targets, .. } = args;
     format!(
-        "seed {seed}, {names:?} names, people {people}, border {border}, crossings {crossings}, active {}, period {}, spread {}",
+        "seed {seed}, {names:?} names, people {people}, border {border}, crossings {crossings}, active {} of {accounts}, \
+         period {}, spread {}",
         users.active, users.period, targets.spread
     )
 }

@@ -1,4 +1,4 @@
-//! The work of the phase `users`, at the usual rate limits, with accounts for the active users only.
+//! The work of the phase `users`, at the usual rate limits, with all `--accounts` signed in.
 
 use std::time::{Duration, Instant};
 
@@ -18,9 +18,10 @@ use crate::settle::{rest, settle};
 use crate::work::Supply;
 
 pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply: &Supply) -> Result<(), BenchError> {
-    let (args, active) = (build.args, build.args.users.active);
-    let roster = Roster { accounts: active, active, ports: 1 };
-    let recipe = Recipe::new("users", format!("{active} users, list {}, {}", args.people, border_of(args)));
+    let (args, active) = (build.args, build.args.users.active.min(build.args.accounts));
+    let roster = Roster { accounts: args.accounts, active, ports: 1 };
+    let contents = format!("{active} of {} users, list {}, {}", args.accounts, args.people, border_of(args));
+    let recipe = Recipe::new("users", contents);
     let (cluster, readable) = match build.store.resume::<Vec<String>>(&recipe).await? {
         Some(kept) => kept,
         None => {
@@ -38,7 +39,9 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     };
     settle(&cluster).await?;
     let (work, day) = (format!("users-{active}"), Shift::new(args.small_border(), readable, supply));
-    let users = Cards::new(&cluster, roster)?.sign_in_active(shift::purpose).await?;
+    let cards = Cards::new(&cluster, roster)?;
+    cards.sign_in_idle().await?;
+    let users = cards.sign_in_active(shift::purpose).await?;
     rest(&cluster).await?;
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
 

@@ -103,6 +103,21 @@ fn a_lane_asks_again_if_the_issuer_record_is_required() {
 }
 
 #[test]
+fn a_referral_says_that_the_history_could_not_be_read() {
+    let mut cluster = Cluster::start().sharded();
+    let is_incomplete = |cluster: &Cluster, name: &str| {
+        let id = std::iter::repeat_with(new_id).find(|id| !is_lost(cluster, RecordId::of_request(*id))).unwrap();
+        let decision = json!({ "request_id": id.to_string(), "encounter": new_id().to_string(), "lane": "1",
+            "travellers": [{ "traveller": { "name": name, "birth_date": "1991-08-23" }, "disposition": "referred" }] });
+        let case = json!({ "id": call(cluster, "Primary/Dispose", decision)["cases"][0]["id"] });
+        eventually(cluster, "Cases/Get", case, |_| true)["details"]["secondary"]["screening_incomplete"].take()
+    };
+    assert_eq!(is_incomplete(&cluster, "Ann Lee"), false);
+    lose(&mut cluster);
+    assert_eq!(is_incomplete(&cluster, "Boris Quist"), true);
+}
+
+#[test]
 fn a_final_decision_is_stored_while_its_referral_waits_and_concludes_it_later() {
     let mut cluster = Cluster::start().sharded();
     let (stopped, encounter) = (lose(&mut cluster), new_id().to_string());

@@ -78,7 +78,7 @@ impl Inspector {
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
             let standing = self.document_status(&lane, &round, &input.presented, &[]).ok().flatten();
             referring.push(Vec::from_iter(hits.iter().filter(|hit| refers(hit)).cloned()));
-            looked_up.push(LookedUp { manifest: None, hits, standing, crossings: Some(crossings.unwrap_or_default()) });
+            looked_up.push(LookedUp { manifest: None, hits, standing, crossings });
         }
         let mut flags = self.party_flags(&lane, &round.reach, (&party, &looked_up)).await;
         // The party's own referral is no earlier one.
@@ -101,7 +101,8 @@ impl Inspector {
         }
         let known = (&flags, &Instructions::default());
         let answer = answer_of(lane.request, (&party, looked_up), known, partial, &EventPayload::default());
-        let incomplete = answer.body.unchecked.len() > flags.partner_gaps.len() || shortened.is_some();
+        let has_gaps = answer.body.unchecked.len() > flags.partner_gaps.len() || !histories.missing.is_empty();
+        let incomplete = has_gaps || shortened.is_some();
         let of_vehicle = answer.vehicle.map(|findings| flags.verdict(&findings, |whom| whom == VEHICLE));
         let (_, verdicts) = flags.verdicts(&answer.local);
         let members = verdicts.into_iter().chain(of_vehicle).zip(referring);

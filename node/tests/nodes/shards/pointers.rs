@@ -127,6 +127,34 @@ fn a_pointer_to_a_corrected_crossing_hides_no_refusal_under_another_passport() {
     eventually(|| (history(&cluster, "CBP", &ivo) == json!([ids[4], ids[3], ids[2], ids[1], refused])).then_some(()));
 }
 
+#[test]
+fn a_manifest_entry_is_found_behind_many_newer_ones() {
+    for without_pointers in [0, usize::MAX] {
+        let cluster = Cluster::with_groups(1, Cuts::default(), without_pointers);
+        let announced = json!({ "surname": "Brandt", "given_names": "Ivo", "birth_date": "1981-06-14", "reference": "1",
+            "nationality": "MEX", "documents": [{ "kind": "passport", "number": "G1000001", "country": "MEX" }] });
+        for number in 100..140 {
+            let journey =
+                json!({ "carrier": "ZZ", "number": format!("ZZ{number}"), "origin": "MEX", "departure": "2020-03-01" });
+            call(
+                &cluster,
+                "Manifests/Submit",
+                json!({ "manifest": { "journey": journey, "travellers": [announced] } }),
+            );
+        }
+        let state_on = |flight: &str| {
+            let request =
+                json!({ "lane": "1", "conveyance": flight, "travellers": [traveller("Ivo Brandt", "G1000001")] });
+            call(&cluster, "Primary/Inspect", request)["travellers"][0]["manifest"]["state"].take()
+        };
+        if without_pointers == 0 {
+            await_coverage(&cluster);
+        }
+        eventually(|| (state_on("ZZ139") == "listed").then_some(()));
+        assert_eq!(state_on("ZZ100"), "listed");
+    }
+}
+
 /// The port's nearest node is lost in at least one of the two clusters.
 #[test]
 fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_to() {

@@ -16,8 +16,8 @@ use crate::records::lane_lists::List;
 use crate::runtime::error::Result;
 use crate::services::manifests::{APIS, ManifestReader, Opened, sees_results};
 
-/// The newest entries of a person that are looked at.
-const LOOKED_AT_MAX: usize = 32;
+/// The newest entries of a person that are read at first.
+const FIRST_READ: usize = 32;
 
 fn person_of(presented: &Presented) -> Person {
     let query = &presented.main.query;
@@ -45,7 +45,7 @@ impl ManifestReader {
         let tokens = Self::manifest_keys(person).iter().map(|key| self.records.case_token(key)).collect();
         // A manifest may arrive after its travellers.
         let after = Timed { at: Day::of(at).plus(2).start(), dataset: APIS, id: RecordId([u8::MAX; 16]) };
-        List { dataset: APIS, tokens, after: Some(after), limit: LOOKED_AT_MAX, is_by_document: false }
+        List { dataset: APIS, tokens, after: Some(after), limit: FIRST_READ, is_by_document: false }
     }
 
     fn has_lane_manifests(&self, admitted: &Admitted) -> bool {
@@ -59,7 +59,7 @@ impl ManifestReader {
         is_read.then(|| self.list_of(&person_of(presented), admitted.at)).filter(|list| !list.tokens.is_empty())
     }
 
-    /// Among the newest entries of a list, the person's that best fits a time, a mode and a conveyance.
+    /// Among the entries of a list, the person's that best fits a time, a mode and a conveyance.
     fn entry_among(
         &self,
         admitted: &Admitted,
@@ -67,7 +67,7 @@ impl ManifestReader {
         (at, mode, conveyance): (UnixMillis, Mode, &str),
     ) -> Result<Option<Opened<Passenger>>> {
         let mut found = Vec::new();
-        for record in entries.iter().take(LOOKED_AT_MAX) {
+        for record in entries {
             found.extend(self.see_apis_record::<Passenger>(admitted, Some(record.clone()))?.filter(|entry| {
                 entry.body.journey.is_current(entry.header.created.at, at)
                     && entry.body.traveller().people().iter().any(|it| person.is(it))

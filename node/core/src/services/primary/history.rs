@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
+use model::records::case::Day;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
 use model::records::record::StoredRecord;
@@ -27,15 +28,19 @@ use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
 use crate::services::shards::reach::{Reach, out_of_reach};
 
-/// The most crossings that a further round reads of a list.
+/// The most records that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
+/// The most further rounds for a person's manifest entries: enough for four journeys a day.
+const ENTRY_ROUNDS_MAX: usize = 10;
+/// No manifest entry is current for longer after its arrival; see `Journey::over_on`.
+const CURRENT_DAYS_MAX: u32 = 365;
 
 /// What the groups returned about a party.
 pub struct Round {
     /// Its missing groups include those that failed.
     pub reach: Reach,
     pub documents: IssuerRecords,
-    /// Of each traveller, the newest entries that may be theirs. None: they were not or could not be read.
+    /// Of each traveller, the entries that may be theirs and current. None: they were not or could not be read.
     pub manifests: Vec<Option<Vec<StoredRecord>>>,
 }
 
@@ -186,16 +191,25 @@ impl Inspector {
             .read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers_of(party.presented()))
             .await;
 
-        let (mut entries, is_whole) = (
-            listed.split_off(histories).into_iter(),
-            round.reach.missing.is_empty() && round.reach.routing.whole().is_ok(),
-        );
+        let reader = Reader { admitted, with_enhanced, sight: sight.as_ref() };
+        let mut entries = lists[histories..].iter().zip(listed.split_off(histories));
+        let (is_whole, mut lacks_entries) =
+            (round.reach.missing.is_empty() && round.reach.routing.whole().is_ok(), false);
         for has_list in has_manifest_list {
-            let listed = if has_list { entries.next() } else { None };
-            round.manifests.push(listed.filter(|it| is_whole && !it.is_unknown).map(|it| it.records));
+            let mut found = None;
+            if has_list
+                && let Some((list, mut listed)) = entries.next()
+                && is_whole
+                && !listed.is_unknown
+            {
+                if listed.continues_after.is_some() {
+                    lacks_entries |= !Box::pin(self.read_older_entries(reader, &round.reach, list, &mut listed)).await;
+                }
+                found = Some(listed.records);
+            }
+            round.manifests.push(found);
         }
-        let mut of_people = lists[all.len()..].iter().zip(listed.split_off(all.len()));
-        let (reach, reader) = (&round.reach, Reader { admitted, with_enhanced, sight: sight.as_ref() });
+        let (reach, mut of_people) = (&round.reach, lists[all.len()..].iter().zip(listed.split_off(all.len())));
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
         let mut crossings = Vec::new();
         for ((wanted, person), (list, listed)) in all.iter().zip(&people).zip(lists.iter().zip(listed)) {
@@ -220,6 +234,7 @@ impl Inspector {
             }
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
+        missing.extend(lacks_entries.then(|| "some manifest entries".to_string()));
         if may_have_hidden && has_crossings {
             let _parked = admitted.park();
             sleep_until(tick_after(begun, Instant::now(), TICK)).await;
@@ -265,6 +280,26 @@ impl Inspector {
             let further = List { after: listed.continues_after, limit, ..list.clone() };
             listed = self.read_on(reader, &round.reach, further).await?;
         }
+    }
+
+    /// Adds the rest of a person's manifest entries, as far as they may still be current: a frequent traveller's booking
+    /// can lie behind many newer ones. Returns whether it has all.
+    async fn read_older_entries(&self, reader: Reader<'_>, reach: &Reach, list: &List, listed: &mut Listed) -> bool {
+        let today = Day::of(reader.admitted.at);
+        for _ in 0..ENTRY_ROUNDS_MAX {
+            let after = listed.continues_after.filter(|place| today < Day::of(place.at).plus(CURRENT_DAYS_MAX));
+            if after.is_none() {
+                return true;
+            }
+            match self.read_on(reader, reach, List { after, limit: FURTHER_MAX, ..list.clone() }).await {
+                Ok(further) if !further.is_unknown => {
+                    listed.records.extend(further.records);
+                    listed.continues_after = further.continues_after;
+                }
+                _ => return false,
+            }
+        }
+        listed.continues_after.is_none()
     }
 
     /// The next part of a list. It needs every group that may have some of it.

@@ -70,9 +70,11 @@ async fn of_one_peer<Q: Query>(
         Ok(answers) => answers.unwrap_or_default(),
         Err(_) => {
             group.suspect(node, true);
+            // A gap in a late reply must not cancel the query that is on its way to another node.
+            let whole = async { together.await.ok().filter(|answers| answers.iter().all(Option::is_some)) };
             tokio::select! {
                 biased;
-                Ok(answers) = together => answers,
+                Some(answers) = whole => answers,
                 all = Box::pin(complete(&part, Vec::new())) => return all,
             }
         }

@@ -23,7 +23,9 @@ use crate::settle::{rest, until_pointed};
 const GROUPS: [u16; 2] = [3, 24];
 /// Enough to keep two cores busy, and too few to make queries time out.
 const LOOPS: u16 = 16;
-const TURN: Duration = Duration::from_millis(500);
+const TURN: Duration = Duration::from_millis(1_000);
+/// Followers of an audit log get and apply a turn's last events in this time.
+const AFTERMATH: Duration = Duration::from_millis(120);
 
 /// Where a cluster is asked, and what that has cost so far.
 struct Place<'a> {
@@ -94,6 +96,7 @@ async fn take_turns(build: &Build<'_>, name: &str, places: &mut [Place<'_>]) -> 
         for (place, stream) in places.iter_mut().zip(&mut streams) {
             let before = cpu_of(place.counted)?;
             place.turns.push(closed_loops(&place.lanes, stream, LOOPS, TURN).await);
+            tokio::time::sleep(AFTERMATH).await;
             place.cpu_seconds += cpu_of(place.counted)? - before;
         }
     }

@@ -40,7 +40,7 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     settle(&cluster).await?;
     let (work, day) = (format!("users-{active}"), Shift::new(args.small_border(), readable, supply));
     let cards = Cards::new(&cluster, roster)?;
-    cards.sign_in_idle().await?;
+    let oldest = cards.sign_in_idle().await?;
     let users = cards.sign_in_active(shift::purpose).await?;
     rest(&cluster).await?;
     tokio::time::sleep(Duration::from_secs(args.warm_up)).await;
@@ -49,6 +49,11 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     let calls = day.work(&users, shift::schedule(args.seed, active, args.users.period, args.seconds)).await?;
     let cores = (cluster.cpu_seconds()? - before) / begun.elapsed().as_secs_f64();
     drop(window);
+    if let Some(oldest) = oldest
+        && !oldest.who_am_i().await.is_ok_and(|it| it.lacks.is_empty())
+    {
+        return Err(BenchError::Cluster("the first sessions ended before the measurement did".into()));
+    }
     for kind in calls.iter().filter(|kind| kind.errors() > 0) {
         note(format!("{} failed: {}", kind.name, by_code(&kind.failed)));
     }

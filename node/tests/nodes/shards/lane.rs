@@ -109,8 +109,10 @@ fn a_referral_says_that_the_history_could_not_be_read() {
         let id = std::iter::repeat_with(new_id).find(|id| !is_lost(cluster, RecordId::of_request(*id))).unwrap();
         let decision = json!({ "request_id": id.to_string(), "encounter": new_id().to_string(), "lane": "1",
             "travellers": [{ "traveller": { "name": name, "birth_date": "1991-08-23" }, "disposition": "referred" }] });
-        let case = json!({ "id": call(cluster, "Primary/Dispose", decision)["cases"][0]["id"] });
-        eventually(cluster, "Cases/Get", case, |_| true)["details"]["secondary"]["screening_incomplete"].take()
+        let case = call(cluster, "Primary/Dispose", decision)["cases"][0]["id"].take();
+        let mut open = call(cluster, "Primary/Referrals", json!({}));
+        let mut all = open["referrals"].as_array_mut().unwrap().iter_mut();
+        all.find(|it| it["id"] == case).unwrap()["screening_incomplete"].take()
     };
     assert_eq!(is_incomplete(&cluster, "Ann Lee"), false);
     lose(&mut cluster);

@@ -150,8 +150,7 @@ fn a_manifest_entry_is_found_behind_many_newer_ones() {
         if without_pointers == 0 {
             await_coverage(&cluster);
         }
-        eventually(|| (state_on("ZZ139") == "listed").then_some(()));
-        assert_eq!(state_on("ZZ100"), "listed");
+        eventually(|| (["ZZ139", "ZZ100"].map(state_on) == ["listed"; 2]).then_some(()));
     }
 }
 
@@ -182,17 +181,17 @@ fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_
 fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     let cluster = Cluster::with_groups(MANY, Cuts::by(by_agency), 0).behind_a_port();
     let ivo = traveller("Ivo Brandt", "G1000001");
-    let own = cross(&cluster, "USCG", (&ivo, ""), "departed");
-    eventually(|| (history(&cluster, "USCG", &ivo) == json!([own])).then_some(()));
     await_coverage(&cluster);
-    // Five for the tokens, and one for the crossing.
-    eventually(|| (queries(&cluster, "USCG", &ivo) <= 6).then_some(()));
-    let before = queries(&cluster, "USCG", &ivo);
+    // Coverage allows a new pointer to lag, so the count is of use only once it has grown by the crossing's query.
+    eventually(|| (queries(&cluster, "USCG", &ivo) <= 5).then_some(()));
+    let of_tokens = (0..3).map(|_| queries(&cluster, "USCG", &ivo)).min().unwrap();
+    let own = cross(&cluster, "USCG", (&ivo, ""), "departed");
+    eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
     let hidden = [(); 12].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
     eventually(|| (history(&cluster, "CBP", &ivo)[0] == hidden[11]).then_some(()));
     await_coverage(&cluster);
     assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
-    eventually(|| (queries(&cluster, "USCG", &ivo) <= before).then_some(()));
+    eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
 }
 
 #[test]

@@ -182,3 +182,26 @@ fn an_entity_is_answered_with_the_records_of_its_hits_in_one_event() {
     assert_eq!(sources(json!({"records": 1, "subjects": ["vessel"], "sources": ["", "one"]})), ["", "one"]);
     assert!(ask(json!({"records": 1, "sources": ["three"]})).unwrap_err().contains("sources: "));
 }
+
+#[test]
+fn a_port_asks_no_other_node_for_a_list_that_it_knows_and_notices_its_end() {
+    let cluster = Cluster::cut_by_agency();
+    import(&cluster, "one", &[("NK-7", NAME)]);
+    let cluster = cluster.behind_a_port();
+    let ann = User::of(&cluster, "ann", "CBP");
+    let ask = |sources: &[&str]| {
+        ann.try_call("Entities/ScreenWithRecords", json!({"entity": {"names": [NAME]}, "sources": sources}))
+    };
+    let queries = |sources: &[&str]| cluster.queries_for(|| drop(ask(sources).unwrap()));
+    assert_eq!(queries(&["one"]), queries(&[]));
+
+    import(&cluster, "one", &[("NK-8", NAME)]);
+    ann.screen(json!({"names": [NAME]}));
+    assert!(ask(&["one"]).is_ok(), "the list has another entry");
+    let hit = ann.screen(json!({"names": [NAME]}))["hits"][0].take();
+    for user in [&ann, &User::of(&cluster, "bob", "CBP")] {
+        user.call("Lookouts/Remove", json!({"id": hit["id"], "reason": "Delisted"}));
+    }
+    ann.screen(json!({"names": [NAME]}));
+    assert!(ask(&["one"]).unwrap_err().contains("sources: "));
+}

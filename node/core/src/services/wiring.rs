@@ -311,6 +311,7 @@ impl Core {
             consultations: consultations.clone(),
             searcher: searcher.clone(),
             inspector: inspector.clone(),
+            known_sources: Arc::default(),
         });
         let calibrator = Arc::new(Calibrator {
             gate: parts.gate.clone(),

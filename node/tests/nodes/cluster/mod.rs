@@ -359,6 +359,21 @@ impl Cluster {
         cluster
     }
 
+    /// The queries that the port sends for a call. A late one is sent twice, so this takes the least of several.
+    pub fn queries_for(&self, call: impl Fn()) -> u64 {
+        let sent = || -> u64 {
+            let metrics = self.node(self.serving(1)).metrics().unwrap();
+            let lines = metrics.lines().filter(|it| it.starts_with("portcullis_peer_calls_total{call=\"query\""));
+            lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()
+        };
+        let once = |_| {
+            let before = sent();
+            call();
+            sent() - before
+        };
+        (0..8).map(once).min().unwrap()
+    }
+
     /// The node that clients connect to: `front` if it is set, otherwise `node`.
     pub fn serving(&self, node: usize) -> usize {
         self.front.unwrap_or(node)

@@ -8,7 +8,7 @@ use model::base::error::Invalid;
 use model::base::ids::{RecordId, SourceList};
 use model::base::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use model::base::text::bounded;
-use model::records::record::StoredRecord;
+use model::records::record::{RecordState, StoredRecord};
 use prost::Message;
 use proto::entities::{may_be, rank, shares_number};
 use proto::v1 as message;
@@ -112,14 +112,25 @@ impl ScreeningService {
 
     /// As in the catalog, the first entry in any group decides. A hidden list takes the same queries as a missing one.
     async fn sees_source(&self, admitted: &Admitted, source: &SourceList) -> Result<bool, ApiError> {
+        if let Some(entry) = self.known_sources.entry_of(source)
+            && let Ok(record) = self.store.watched(entry, None)
+            && require_visible(&admitted.visibility, record.filter(|it| is_entry_of(it, source))).is_ok()
+        {
+            return Ok(true);
+        }
         let (routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
         for share in routing.shares() {
             if let Some(first) = marks::ask(share, &query).await?.pop().flatten()
                 && require_visible(&admitted.visibility, self.store.watched(first, None)?).is_ok()
             {
+                self.known_sources.remember(source, first);
                 return Ok(true);
             }
         }
         Ok(false)
     }
+}
+
+fn is_entry_of(StoredRecord { header, .. }: &StoredRecord, source: &SourceList) -> bool {
+    header.state == RecordState::Active && header.source.as_ref().is_some_and(|it| it.list == *source)
 }

@@ -5,6 +5,7 @@ pub mod calibration;
 pub mod entities;
 pub mod explain;
 mod hit_records;
+mod known_sources;
 pub mod matching;
 
 use std::sync::Arc;
@@ -97,6 +98,7 @@ pub struct ScreeningService {
     pub(crate) consultations: Arc<Consultations>,
     pub(crate) searcher: Arc<Searcher>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) known_sources: Arc<known_sources::KnownSources>,
 }
 
 rpcs! { screening_server::Screening for ScreeningService, |service, admitted, call, it| {

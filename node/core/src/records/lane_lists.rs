@@ -3,7 +3,9 @@
 
 use model::base::ids::{RecordId, Token};
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
+use model::base::time::UnixMillis;
 use model::cluster::slots::SlotSet;
+use model::records::case::Day;
 use model::records::labels::Labels;
 use model::records::record::{Dataset, StoredRecord};
 use model::storage::pointers::{Pointed, Sight};
@@ -18,6 +20,10 @@ use crate::runtime::queries::queries;
 
 /// The documents with one number that are read by pointers. If there are more, every group is asked.
 const DOCUMENTS_MAX: usize = 64;
+/// The pointers to a person's manifest entries that a group reads at a time.
+const JOURNEYS_MAX: usize = 2_000;
+/// No manifest entry is current for longer after its arrival; see `Journey::over_on`.
+const CURRENT_DAYS_MAX: u32 = 365;
 /// The least crossings of a list that a group returns when it filters by labels. Some may be another traveller's.
 const FILTERED_MIN: usize = 16;
 /// The places that it reads at a time.
@@ -86,8 +92,9 @@ impl Listed {
 }
 
 queries! {
-    /// The group's own part of each list. With `labels`, it has only the crossings that have one of them, and says
-    /// that more may follow only if those fill the answer. Manifest entries are left out once the answer has `bytes`.
+    /// The group's own part of each list. With `labels`, it has only the crossings and manifest entries that have one
+    /// of them, and says that more may follow only if those fill the answer. Manifest entries are left out once the
+    /// answer has `bytes`.
     light LaneLists { lists: Vec<List>, with_documents: bool, labels: Option<Vec<String>>, bytes: usize } -> Vec<Listed>
         = |state, slots| {
         let (mut all, mut size) = (Vec::with_capacity(lists.len()), 0);
@@ -104,12 +111,13 @@ queries! {
     };
 
     /// For each list, the first pointers of each token that are within the sight: one more than its limit.
-    light LanePointers { generation: u32, lists: Vec<List>, sight: Option<Sight> } -> Vec<Vec<Pointed>> = |state, _| {
+    light LanePointers { generation: u32, lists: Vec<List>, sight: Option<Sight>, at: UnixMillis } -> Vec<Vec<Pointed>>
+        = |state, _| {
         let mut all = Vec::with_capacity(lists.len());
-        for List { dataset, tokens, after, limit, .. } in lists {
-            let (mut found, page) = (Vec::new(), (*after, limit.saturating_add(1)));
-            for token in tokens {
-                found.extend(state.pointed((*generation, *dataset, *token), page, sight.as_ref())?);
+        for list in lists {
+            let mut found = Vec::new();
+            for token in &list.tokens {
+                found.extend(first_pointers(state, (*generation, *token), list, (sight.as_ref(), *at))?);
             }
             all.push(found);
         }
@@ -121,6 +129,29 @@ queries! {
         wanted.iter().filter_map(|(dataset, id)| state.record(*dataset, *id).transpose()).collect();
 }
 
+/// Whether a manifest entry that arrived at a time can be current at another.
+pub fn may_be_current(received: UnixMillis, at: UnixMillis) -> bool {
+    Day::of(at) < Day::of(received).plus(CURRENT_DAYS_MAX)
+}
+
+/// It leaves out the journeys that are over, or an air crew's would take a further round for every few weeks.
+fn first_pointers(
+    state: State<'_>,
+    (generation, token): (u32, Token),
+    list: &List,
+    (sight, at): (Option<&Sight>, UnixMillis),
+) -> Result<Vec<Pointed>> {
+    let wanted = list.limit.saturating_add(1);
+    let read = if list.dataset == Dataset::Apis { wanted.max(JOURNEYS_MAX) } else { wanted };
+    let mut found = state.pointed((generation, list.dataset, token), (list.after, read), sight)?;
+    // Otherwise the answer must stay full, to show that more may follow.
+    if found.len() < read || found.last().is_some_and(|last| !may_be_current(last.place.at, at)) {
+        found.retain(|it| !it.is_over(at));
+    }
+    found.truncate(wanted);
+    Ok(found)
+}
+
 fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[String]>) -> Result<Listed> {
     let mut listed = Listed::default();
     match (list.dataset, labels) {
@@ -129,7 +160,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
                 listed.records.extend(documents_in(state, *token)?);
             }
         }
-        (CROSSINGS, Some(labels)) => listed = with_labels(state, list, labels)?,
+        (_, Some(labels)) => listed = with_labels(state, list, labels)?,
         _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
         _ => {
             let mut places = timeline(state, list, list.limit.saturating_add(1))?;
@@ -142,7 +173,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
     Ok(listed)
 }
 
-/// The first crossings of a list that have one of the labels.
+/// The first records of a list that have one of the labels.
 fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Listed> {
     let (mut found, mut rest) = (Vec::new(), list.clone());
     for _ in 0..LIST_LOOKED_AT_MAX.div_ceil(FILTER_STEP) {

@@ -53,19 +53,19 @@ fn history(cluster: &Cluster, agency: &str, traveller: &Value) -> Value {
     each(&inspect(cluster, agency, traveller)["crossings"], "id")
 }
 
-/// The queries that the port sends for an inspection. A late one is sent twice, so this takes the least of several.
 fn queries(cluster: &Cluster, agency: &str, traveller: &Value) -> u64 {
-    let sent = || -> u64 {
-        let metrics = cluster.node(PORT).metrics().unwrap();
-        let lines = metrics.lines().filter(|it| it.starts_with("portcullis_peer_calls_total{call=\"query\""));
-        lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()
-    };
-    let once = |_| {
-        let before = sent();
-        inspect(cluster, agency, traveller);
-        sent() - before
-    };
-    (0..8).map(once).min().unwrap()
+    cluster.queries_for(|| drop(inspect(cluster, agency, traveller)))
+}
+
+/// Announces Ivo Brandt on each of some flights.
+fn announce(cluster: &Cluster, flights: std::ops::Range<u32>) {
+    let announced = json!({ "surname": "Brandt", "given_names": "Ivo", "birth_date": "1981-06-14", "reference": "1",
+        "nationality": "MEX", "documents": [{ "kind": "passport", "number": "G1000001", "country": "MEX" }] });
+    for number in flights {
+        let journey =
+            json!({ "carrier": "ZZ", "number": format!("ZZ{number}"), "origin": "MEX", "departure": "2020-03-01" });
+        call(cluster, "Manifests/Submit", json!({ "manifest": { "journey": journey, "travellers": [announced] } }));
+    }
 }
 
 fn await_coverage(cluster: &Cluster) {
@@ -102,6 +102,23 @@ fn hidden_crossings_cost_no_further_query_and_displace_no_visible_one() {
 }
 
 #[test]
+fn hidden_manifest_entries_cost_no_further_query_and_are_no_gap() {
+    let cluster = Cluster::with_groups(1, Cuts::by(by_agency), usize::MAX);
+    let (ivo, stranger) = (traveller("Ivo Brandt", "G1000001"), traveller("Mia Solano", "G2000002"));
+    // More than a lane reads at first.
+    announce(&cluster, 100..140);
+    let cluster = cluster.behind_a_port();
+    assert_eq!([&ivo, &stranger].map(|it| queries(&cluster, "USCG", it)), [1, 1]);
+    assert_eq!(queries(&cluster, "CBP", &ivo), 2);
+    let told = |traveller: &Value| {
+        let request = json!({ "lane": "1", "conveyance": "ZZ100", "travellers": [traveller] });
+        let answer = try_call(&cluster, "USCG", "Primary/Inspect", request).unwrap();
+        [answer["unchecked"].clone(), answer["travellers"][0]["manifest"].clone()]
+    };
+    assert_eq!(told(&ivo), told(&stranger));
+}
+
+#[test]
 fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
     let cluster = Cluster::with_groups(1, Cuts::by(by_agency), usize::MAX);
     let (ivo, eva) = (traveller("Ivo Brandt", "G1000001"), traveller("Eva Lind", "G2000002"));
@@ -131,17 +148,7 @@ fn a_pointer_to_a_corrected_crossing_hides_no_refusal_under_another_passport() {
 fn a_manifest_entry_is_found_behind_many_newer_ones() {
     for without_pointers in [0, usize::MAX] {
         let cluster = Cluster::with_groups(1, Cuts::default(), without_pointers);
-        let announced = json!({ "surname": "Brandt", "given_names": "Ivo", "birth_date": "1981-06-14", "reference": "1",
-            "nationality": "MEX", "documents": [{ "kind": "passport", "number": "G1000001", "country": "MEX" }] });
-        for number in 100..140 {
-            let journey =
-                json!({ "carrier": "ZZ", "number": format!("ZZ{number}"), "origin": "MEX", "departure": "2020-03-01" });
-            call(
-                &cluster,
-                "Manifests/Submit",
-                json!({ "manifest": { "journey": journey, "travellers": [announced] } }),
-            );
-        }
+        announce(&cluster, 100..140);
         let state_on = |flight: &str| {
             let request =
                 json!({ "lane": "1", "conveyance": flight, "travellers": [traveller("Ivo Brandt", "G1000001")] });

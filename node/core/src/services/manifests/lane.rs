@@ -12,12 +12,30 @@ use proto::v1;
 use search::presented::Presented;
 
 use crate::gate::Admitted;
-use crate::records::lane_lists::List;
-use crate::runtime::error::Result;
+use crate::records::lane_lists::{List, may_be_current};
+use crate::runtime::error::{ApiError, Result};
 use crate::services::manifests::{APIS, ManifestReader, Opened, sees_results};
 
 /// The newest entries of a person that are read at first.
 const FIRST_READ: usize = 32;
+/// Further rounds for a person's entries, and the entries of each: enough for four journeys a day.
+pub(crate) const FURTHER_ROUNDS_MAX: usize = 10;
+pub(crate) const FURTHER_READ: usize = 160;
+
+/// The entries that may be a traveller's.
+pub struct Entries {
+    pub records: Vec<StoredRecord>,
+    /// False if older ones that may be current could not be read.
+    pub is_complete: bool,
+}
+
+/// Adds the gap to what an answer names as missing.
+pub(crate) fn name_gap(missing: &mut Vec<String>) {
+    const GAP: &str = "some manifest entries";
+    if missing.iter().all(|it| it != GAP) {
+        missing.push(GAP.into());
+    }
+}
 
 fn person_of(presented: &Presented) -> Person {
     let query = &presented.main.query;
@@ -59,46 +77,54 @@ impl ManifestReader {
         is_read.then(|| self.list_of(&person_of(presented), admitted.at)).filter(|list| !list.tokens.is_empty())
     }
 
-    /// Among the entries of a list, the person's that best fits a time, a mode and a conveyance.
+    /// Among the entries of a list, the person's that best fits a time, a mode and a conveyance, and the error of
+    /// any that could not be opened.
     fn entry_among(
         &self,
         admitted: &Admitted,
         (person, entries): (&Person, &[StoredRecord]),
         (at, mode, conveyance): (UnixMillis, Mode, &str),
-    ) -> Result<Option<Opened<Passenger>>> {
-        let mut found = Vec::new();
-        for record in entries {
-            found.extend(self.see_apis_record::<Passenger>(admitted, Some(record.clone()))?.filter(|entry| {
-                entry.body.journey.is_current(entry.header.created.at, at)
-                    && entry.body.traveller().people().iter().any(|it| person.is(it))
-            }));
+    ) -> (Option<Opened<Passenger>>, Option<ApiError>) {
+        let (mut found, mut failure) = (Vec::new(), None);
+        for record in entries.iter().filter(|it| may_be_current(it.header.created.at, at)) {
+            match self.see_apis_record::<Passenger>(admitted, Some(record.clone())) {
+                Ok(seen) => found.extend(seen.filter(|entry| {
+                    entry.body.journey.is_current(entry.header.created.at, at)
+                        && entry.body.traveller().people().iter().any(|it| person.is(it))
+                })),
+                Err(error) => failure = Some(error),
+            }
         }
-        Ok(found.into_iter().min_by_key(|Opened { header, body }| {
+        let best = found.into_iter().min_by_key(|Opened { header, body }| {
             let fit = (!body.journey.fits(mode, conveyance), !body.status.is_listed(), body.status == Status::Booked);
             (fit, body.journey.last_day().0.abs_diff(Day::of(at).0), header.created.at > at)
-        }))
+        });
+        (best, failure)
     }
 
     /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read, and the record
-    /// of the entry. It never fails.
+    /// of the entry. It never fails: an entry that cannot be opened is named in `missing`.
     pub(crate) fn match_manifest(
         &self,
         admitted: &Admitted,
-        (presented, entries): (&Presented, Option<&[StoredRecord]>),
+        (presented, entries): (&Presented, Option<&Entries>),
         (mode, conveyance): (Mode, &str),
+        missing: &mut Vec<String>,
     ) -> (Option<v1::ManifestMatch>, Option<StoredRecord>) {
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
         let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
-        let entries = match entries {
-            None => return (bare("unknown").filter(|_| self.has_lane_manifests(admitted)), None),
-            Some([]) => return (bare("not-listed"), None),
-            Some(entries) => entries,
+        let Some(Entries { records: entries, is_complete }) = entries else {
+            return (bare("unknown").filter(|_| self.has_lane_manifests(admitted)), None);
         };
-        let best = self.entry_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance));
-        let Opened { header, body: entry } = match best {
-            Ok(Some(entry)) => entry,
-            Ok(None) => return (bare("not-listed"), None),
-            Err(_) => return (bare("unknown"), None),
+        let (best, failure) = match entries.is_empty() {
+            true => (None, None),
+            false => self.entry_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance)),
+        };
+        if failure.is_some() {
+            name_gap(missing);
+        }
+        let Some(Opened { header, body: entry }) = best else {
+            return (bare(if *is_complete && failure.is_none() { "not-listed" } else { "unknown" }), None);
         };
         let stored = entries.iter().find(|it| it.header.id == header.id).cloned();
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
@@ -134,15 +160,22 @@ impl ManifestReader {
         let conveyance = crossing.conveyance.as_deref().unwrap_or_default();
         let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) else { return Ok(None) };
         let person = Person::of(crossing);
-        let List { tokens, after, limit, .. } = self.list_of(&person, at);
-        let places = self.store.timeline(&tokens, after, limit).await?;
-        let wanted = Vec::from_iter(places.iter().map(|place| (APIS, place.id, None)));
-        let entries = Vec::from_iter(self.store.get_many(&wanted).await?.into_iter().flatten());
-        match self.entry_among(&reader, (&person, &entries), (at, crossing.mode, conveyance))? {
-            Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
+        let (List { tokens, mut after, .. }, mut entries) = (self.list_of(&person, at), Vec::new());
+        for _ in 0..=FURTHER_ROUNDS_MAX {
+            let mut places = self.store.timeline(&tokens, after, FURTHER_READ).await?;
+            places.retain(|place| may_be_current(place.at, at));
+            let wanted = Vec::from_iter(places.iter().map(|place| (APIS, place.id, None)));
+            entries.extend(self.store.get_many(&wanted).await?.into_iter().flatten());
+            if places.len() < FURTHER_READ {
+                break;
+            }
+            after = places.last().copied();
+        }
+        match self.entry_among(&reader, (&person, &entries), (at, crossing.mode, conveyance)) {
+            (Some(entry), _) if entry.body.journey.fits(crossing.mode, conveyance) => {
                 Ok(Some(self.carrier_data(&entry).await?))
             }
-            _ => Ok(None),
+            (_, failure) => failure.map_or(Ok(None), Err),
         }
     }
 }

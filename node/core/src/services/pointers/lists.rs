@@ -55,6 +55,12 @@ impl Reading<'_> {
 }
 
 impl Pointers {
+    /// Whether [`Self::read`] would find the records of every group by pointers.
+    pub fn cover_all(&self, reach: &Reach) -> bool {
+        let has_all = |covered: &Covered| reach.routing.shares().all(|share| covered.groups.contains(&share.id()));
+        reach.missing.is_empty() && self.covered(&reach.routing).is_some_and(|covered| has_all(&covered))
+    }
+
     /// The start of each list. The groups whose part is lacking are added to the missing ones.
     pub async fn read(&self, reach: &mut Reach, reading: &Reading<'_>) -> Vec<Listed> {
         let (routing, mut all) = (reach.routing.clone(), vec![Listed::default(); reading.lists.len()]);
@@ -174,7 +180,7 @@ async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>
     let (mut order, mut queries) = (Vec::new(), Vec::new());
     for (share, indexes, own) in by_group.into_values() {
         order.extend(indexes);
-        queries.push((share, LanePointers { generation, lists: own, sight: reading.sight.cloned() }));
+        queries.push((share, LanePointers { generation, lists: own, sight: reading.sight.cloned(), at: reading.at }));
     }
     let (answers, mut all) = (query_each(&queries).await?, vec![Vec::new(); lists.len()]);
     for (index, pointed) in order.into_iter().zip(answers.into_iter().flatten()) {

@@ -2,15 +2,16 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
+use futures_util::future::join_all;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
-use model::records::case::Day;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
-use model::records::record::StoredRecord;
 use model::screening::verdict::history_flags;
 use model::storage::pointers::Sight;
+use model::storage::view::Timed;
 use raft::routing::Share;
 use search::presented::Presented;
 use tokio::time::{Instant, sleep_until};
@@ -18,9 +19,10 @@ use tokio::time::{Instant, sleep_until};
 use crate::gate::Admitted;
 use crate::gate::cut::Visibility;
 use crate::records::CROSSINGS;
-use crate::records::lane_lists::{List, Listed};
+use crate::records::lane_lists::{List, Listed, may_be_current};
 use crate::runtime::error::ApiError;
 use crate::services::documents::IssuerRecords;
+use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, name_gap};
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::crossings::VisibleCrossing;
 use crate::services::primary::inspect::Inspector;
@@ -30,10 +32,8 @@ use crate::services::shards::reach::{Reach, out_of_reach};
 
 /// The most records that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
-/// The most further rounds for a person's manifest entries: enough for four journeys a day.
-const ENTRY_ROUNDS_MAX: usize = 10;
-/// No manifest entry is current for longer after its arrival; see `Journey::over_on`.
-const CURRENT_DAYS_MAX: u32 = 365;
+/// The tick when groups must read each record to tell whether it is hidden: a commuter has thousands.
+const FILTER_TICK: Duration = Duration::from_millis(200);
 
 /// What the groups returned about a party.
 pub struct Round {
@@ -41,7 +41,7 @@ pub struct Round {
     pub reach: Reach,
     pub documents: IssuerRecords,
     /// Of each traveller, the entries that may be theirs and current. None: they were not or could not be read.
-    pub manifests: Vec<Option<Vec<StoredRecord>>>,
+    pub manifests: Vec<Option<Entries>>,
 }
 
 /// A party's history.
@@ -166,6 +166,8 @@ impl Inspector {
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
         let sight = sight_of(admitted, with_enhanced);
         let (may_have_hidden, sight) = (sight.is_some(), sight.filter(|_| self.pointers.has_level()));
+        let hides_owners = sight.as_ref().is_some_and(|it| !it.labels.contains(&Label::LevelOne.to_string()));
+        let tick = if hides_owners && !self.pointers.cover_all(&reach) { FILTER_TICK } else { TICK };
         let (has_crossings, limit) = (has_crossings(admitted), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
@@ -192,23 +194,7 @@ impl Inspector {
             .await;
 
         let reader = Reader { admitted, with_enhanced, sight: sight.as_ref() };
-        let mut entries = lists[histories..].iter().zip(listed.split_off(histories));
-        let (is_whole, mut lacks_entries) =
-            (round.reach.missing.is_empty() && round.reach.routing.whole().is_ok(), false);
-        for has_list in has_manifest_list {
-            let mut found = None;
-            if has_list
-                && let Some((list, mut listed)) = entries.next()
-                && is_whole
-                && !listed.is_unknown
-            {
-                if listed.continues_after.is_some() {
-                    lacks_entries |= !Box::pin(self.read_older_entries(reader, &round.reach, list, &mut listed)).await;
-                }
-                found = Some(listed.records);
-            }
-            round.manifests.push(found);
-        }
+        let entries = listed.split_off(histories);
         let (reach, mut of_people) = (&round.reach, lists[all.len()..].iter().zip(listed.split_off(all.len())));
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
         let mut crossings = Vec::new();
@@ -234,10 +220,16 @@ impl Inspector {
             }
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
-        missing.extend(lacks_entries.then(|| "some manifest entries".to_string()));
-        if may_have_hidden && has_crossings {
+        // After the crossings, which must not lose their time to a long list of journeys.
+        let entries = self.manifest_entries(reader, reach, &lists[histories..], entries).await;
+        if entries.iter().any(|it| !it.is_complete) {
+            name_gap(&mut missing);
+        }
+        let mut entries = entries.into_iter();
+        round.manifests.extend(has_manifest_list.into_iter().map(|has_list| has_list.then(|| entries.next())?));
+        if may_have_hidden && (has_crossings || lists.len() > histories) {
             let _parked = admitted.park();
-            sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+            sleep_until(tick_after(begun, Instant::now(), tick)).await;
         }
         (round, Histories { crossings, missing })
     }
@@ -282,24 +274,45 @@ impl Inspector {
         }
     }
 
-    /// Adds the rest of a person's manifest entries, as far as they may still be current: a frequent traveller's booking
-    /// can lie behind many newer ones. Returns whether it has all.
-    async fn read_older_entries(&self, reader: Reader<'_>, reach: &Reach, list: &List, listed: &mut Listed) -> bool {
-        let today = Day::of(reader.admitted.at);
-        for _ in 0..ENTRY_ROUNDS_MAX {
-            let after = listed.continues_after.filter(|place| today < Day::of(place.at).plus(CURRENT_DAYS_MAX));
-            if after.is_none() {
-                return true;
-            }
-            match self.read_on(reader, reach, List { after, limit: FURTHER_MAX, ..list.clone() }).await {
+    /// The entries of each list, or nothing while a group or a slot is missing.
+    async fn manifest_entries(
+        &self,
+        reader: Reader<'_>,
+        reach: &Reach,
+        lists: &[List],
+        starts: Vec<Listed>,
+    ) -> Vec<Entries> {
+        if !reach.missing.is_empty() || reach.routing.whole().is_err() {
+            return Vec::new();
+        }
+        if starts.iter().all(|it| !it.is_unknown && it.continues_after.is_none()) {
+            return Vec::from_iter(starts.into_iter().map(|it| Entries { records: it.records, is_complete: true }));
+        }
+        let mut calls = Vec::new();
+        for (list, start) in lists.iter().zip(starts) {
+            calls.push(Box::pin(self.with_older_entries(reader, reach, list, start)));
+        }
+        join_all(calls).await
+    }
+
+    /// Reads a person's manifest entries as far as they may still be current: a frequent traveller's booking can lie
+    /// behind many newer ones.
+    async fn with_older_entries(&self, reader: Reader<'_>, reach: &Reach, list: &List, start: Listed) -> Entries {
+        // A list that did not fit beside the party's others is read again from its start.
+        let (mut records, mut next) =
+            if start.is_unknown { (Vec::new(), list.after) } else { (start.records, start.continues_after) };
+        let rest = |next: Option<Timed>| next.filter(|place| may_be_current(place.at, reader.admitted.at));
+        for _ in 0..FURTHER_ROUNDS_MAX {
+            let after @ Some(_) = rest(next) else { break };
+            match self.read_on(reader, reach, List { after, limit: FURTHER_READ, ..list.clone() }).await {
                 Ok(further) if !further.is_unknown => {
-                    listed.records.extend(further.records);
-                    listed.continues_after = further.continues_after;
+                    records.extend(further.records);
+                    next = further.continues_after;
                 }
-                _ => return false,
+                _ => break,
             }
         }
-        listed.continues_after.is_none()
+        Entries { records, is_complete: rest(next).is_none() }
     }
 
     /// The next part of a list. It needs every group that may have some of it.

@@ -146,11 +146,12 @@ impl Inspector {
             answered
         };
         let history = Box::pin(self.party_history(admitted, reach, (party, true)));
-        let (answered, (round, histories)) = join(Box::pin(search), history).await;
+        let (answered, (round, mut histories)) = join(Box::pin(search), history).await;
         drop(parked);
         let mut manifests = Vec::new();
         for (member, entries) in party.travellers.iter().zip(&round.manifests) {
-            manifests.push(self.manifests.match_manifest(admitted, (&member.presented, entries.as_deref()), journey));
+            let traveller = (&member.presented, entries.as_ref());
+            manifests.push(self.manifests.match_manifest(admitted, traveller, journey, &mut histories.missing));
         }
         let mut answered = answered?;
         answered.hits = self.charged_together(admitted, answered.hits)?;

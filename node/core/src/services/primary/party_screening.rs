@@ -73,7 +73,7 @@ impl Inspector {
         let GroupResults { hits, shortened, partial, .. } =
             Box::pin(self.searcher.search(&lane, &questions, Freshness::Local)).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !conveyance.trim().is_empty());
-        let (round, histories) = Box::pin(self.party_history(&lane, reach, (&party, has_conveyance))).await;
+        let (round, mut histories) = Box::pin(self.party_history(&lane, reach, (&party, has_conveyance))).await;
         let (mut referring, mut looked_up) = (Vec::new(), Vec::new());
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
             let standing = self.document_status(&lane, &round, &input.presented, &[]).ok().flatten();
@@ -86,8 +86,9 @@ impl Inspector {
         flags.raised.retain(|(place, _)| !looked_up.get(usize::from(*place) - 1).is_some_and(is_own));
         for ((place, input), entries) in (1..).zip(&party.travellers).zip(&round.manifests).filter(|_| has_conveyance) {
             for mode in [Mode::Air, Mode::Sea, Mode::Land] {
-                let traveller = (&input.presented, entries.as_deref());
-                let Some(entry) = self.manifests.match_manifest(&lane, traveller, (mode, conveyance)).0 else { break };
+                let (traveller, missing) = ((&input.presented, entries.as_ref()), &mut histories.missing);
+                let (found, _) = self.manifests.match_manifest(&lane, traveller, (mode, conveyance), missing);
+                let Some(entry) = found else { break };
                 flags.raised.extend(manifest_flags(&entry).into_iter().map(|flag| (place, flag)));
                 if entry.state != "other-journey" {
                     break;

@@ -9,7 +9,7 @@ use model::keys::data_key::DataKey;
 use model::records::record::StoredRecord;
 use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
-use raft::remote::{Handler, Host};
+use raft::remote::{Handler, Host, IndexStep};
 
 use node_core::audit::archive::Objects;
 use node_core::cluster::scale::Replicas;
@@ -78,6 +78,10 @@ impl Host for PeerHost {
 
     fn indexed(&self, group: GroupId) -> u64 {
         self.replicas.get(group).map_or(0, |replica| replica.covered())
+    }
+
+    fn index_steps(&self, group: GroupId, after: u64) -> BoxFuture<'_, Option<Vec<IndexStep>>> {
+        Box::pin(async move { self.replicas.get(group).ok()?.steps_after(after).await })
     }
 
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()> {

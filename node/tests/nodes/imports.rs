@@ -243,3 +243,26 @@ fn a_resumed_import_goes_on_unless_another_has_begun() {
         assert_eq!(later.step(Step::Finish(v1::ImportFinish {})).await.unwrap(), [0; 4]);
     });
 }
+
+#[test]
+fn followers_index_an_import_from_the_rows_that_the_leader_prepared() {
+    let cluster = Cluster::start();
+    let sum = |node: usize, metric: &str| -> u64 {
+        let lines = cluster.node(node).metrics_of(|name| name == metric).unwrap();
+        let values = lines.lines().filter(|it| !it.starts_with('#')).filter_map(|it| it.rsplit(' ').next());
+        values.map(|value| value.parse::<u64>().unwrap()).sum()
+    };
+    cluster.run(1, async |channel| {
+        // A follower whose leader is slow prepares its own rows, so it may take several editions.
+        for edition in 1..10 {
+            let rows = Vec::from_iter(100 * edition..101 * edition + 60);
+            import(&channel, &edition.to_string(), &rows, 256).await;
+            let holds_them = |node| sum(node, "portcullis_index_records") == rows.len() as u64;
+            until("every index has this edition alone", async || (1..=3).all(holds_them)).await;
+            if edition > 1 && (1..=3).any(|node| sum(node, "portcullis_index_shared_records_total") > 0) {
+                return;
+            }
+        }
+        panic!("no follower has used its leader's rows");
+    });
+}

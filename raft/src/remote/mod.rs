@@ -5,6 +5,7 @@ mod archive;
 mod backup_ages;
 mod call;
 mod coverage;
+mod index_rows;
 mod inventory;
 mod probe;
 mod shard;
@@ -32,6 +33,9 @@ pub(crate) use backup_ages::BACKUP_AGES;
 pub use backup_ages::BackupAges;
 pub(crate) use call::{Call, Peer};
 pub(crate) use coverage::{Claim, POINTER_CLAIM};
+pub(crate) use index_rows::INDEX_ROWS;
+#[doc(hidden)]
+pub use index_rows::IndexStep;
 pub(crate) use inventory::INVENTORY;
 #[doc(hidden)]
 pub use inventory::Inventory;
@@ -110,6 +114,11 @@ pub trait Host: Send + Sync {
     fn check_segment(&self, group: GroupId, segment: &Segment) -> storage::Result<()>;
     /// The log index that a group's search index covers; 0 if there is none.
     fn indexed(&self, group: GroupId) -> u64;
+    /// The recent steps of a group's indexer that end after a log index. None if the index does not get beyond it soon.
+    #[doc(hidden)]
+    fn index_steps(&self, _group: GroupId, _after: u64) -> BoxFuture<'_, Option<Vec<IndexStep>>> {
+        Box::pin(async { None })
+    }
     /// Runs work off the threads that carry Raft.
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()>;
 }

@@ -52,9 +52,9 @@ pub struct Vocabularies {
 
 /// An [`IndexChange`] in the form that an index keeps.
 pub struct RowChange {
-    id: RecordId,
-    row: Option<Row>,
-    is_named: bool,
+    pub(crate) id: RecordId,
+    pub(crate) row: Option<Row>,
+    pub(crate) is_named: bool,
 }
 
 impl RowChange {

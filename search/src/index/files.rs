@@ -251,7 +251,7 @@ impl Payload {
     }
 }
 
-fn version_tag() -> String {
+pub(crate) fn version_tag() -> String {
     format!("names/{LAYOUT_VERSION}/{}", Tables::VERSION)
 }
 

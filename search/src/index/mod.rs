@@ -15,6 +15,7 @@ pub(crate) mod replica;
 pub(crate) mod row;
 pub(crate) mod segment;
 pub(crate) mod sum_filter;
+pub(crate) mod transfer;
 pub(crate) mod vocabulary;
 
 pub use replica::{Index, IndexChange, IndexError, Place, View};

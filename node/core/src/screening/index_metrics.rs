@@ -17,6 +17,7 @@ pub struct SearchMetrics {
     lag: IntGaugeVec,
     pending: IntGaugeVec,
     records: IntCounterVec,
+    shared: IntCounterVec,
     held: IntGaugeVec,
     candidates: Histogram,
     fetched: Histogram,
@@ -26,6 +27,7 @@ impl SearchMetrics {
     pub(crate) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
         let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
+        let shared = Opts::new("portcullis_index_shared_records_total", "Indexed records that the leader prepared.");
         let held = Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
         let buckets = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1_024.0, 4_096.0, 16_384.0];
         let histogram =
@@ -37,12 +39,14 @@ impl SearchMetrics {
             lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,
             pending: gauge("portcullis_index_pending_records", "Unindexed changes scanned by the last query.")?,
             records: IntCounterVec::new(indexed, &["group"])?,
+            shared: IntCounterVec::new(shared, &["group"])?,
             held: IntGaugeVec::new(held, &["group", "index"])?,
         };
         for vec in [&metrics.covered, &metrics.lag, &metrics.pending] {
             registry.register(Box::new(vec.clone()))?;
         }
         registry.register(Box::new(metrics.records.clone()))?;
+        registry.register(Box::new(metrics.shared.clone()))?;
         registry.register(Box::new(metrics.held.clone()))?;
         registry.register(Box::new(metrics.candidates.clone()))?;
         registry.register(Box::new(metrics.fetched.clone()))?;
@@ -65,6 +69,11 @@ impl SearchMetrics {
     /// Counts records written to the index.
     pub fn indexed(&self, group: GroupId, records: usize) {
         self.records.with_label_values(&[&group.to_string()]).inc_by(records as u64);
+    }
+
+    /// Counts those of them whose rows came from the leader.
+    pub fn shared(&self, group: GroupId, records: usize) {
+        self.shared.with_label_values(&[&group.to_string()]).inc_by(records as u64);
     }
 
     /// Sets the last log entry that the index covers, and its lag.

@@ -15,6 +15,7 @@ mod late;
 mod marks;
 mod merging;
 mod selection;
+mod sharing;
 mod switching;
 
 use std::sync::atomic::AtomicU64;
@@ -78,6 +79,7 @@ struct Inner {
     /// While the index moves on to another copy: the number of the copy that serves, and the view that fits it.
     pinned: RwLock<Option<(u64, Views)>>,
     last_search: joint::LastSearch,
+    sharing: sharing::Sharing,
 }
 
 impl Replica {
@@ -91,7 +93,7 @@ impl Replica {
         (work, linger): (Work, Duration),
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
-        let (hurry, stepped, changed, purged, pinned, last_search) = Default::default();
+        let (hurry, stepped, changed, purged, pinned, last_search, sharing) = Default::default();
         Self(Arc::new(Inner {
             group,
             index,
@@ -105,6 +107,7 @@ impl Replica {
             purged,
             pinned,
             last_search,
+            sharing,
         }))
     }
 

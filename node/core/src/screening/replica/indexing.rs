@@ -13,6 +13,7 @@ use model::records::feed::Change;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::storage::tables::FENCE;
 use raft::machine::{Fed, NextCopy, State};
+use raft::remote::IndexStep;
 use raft::storage;
 use search::{IndexError, RowChange};
 use tokio::sync::watch;
@@ -63,7 +64,13 @@ impl Replica {
             let (this, stop) = (self.clone(), stopping.clone());
             let is_due = due.is_some_and(|due| due <= Instant::now());
             let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
-            let done = self.0.work.run(move || this.index_some(room, &stop)).await;
+            let Some(shared) = stopping.run_until_cancelled(Box::pin(self.steps_of_leader())).await else { return };
+            let has_shared = !shared.is_empty();
+            let done = self.0.work.run(move || this.index_some(room, &shared, &stop)).await;
+            // The leader's steps may end before entries that have woken this task already.
+            if has_shared && self.behind() > 0 {
+                progress.mark_changed();
+            }
             self.0.stepped.send_replace(());
             if !matches!(done, Some(Ok(Done::Nothing | Done::Switching { more: false }))) {
                 self.0.changed.notify_one();
@@ -117,7 +124,7 @@ impl Replica {
     /// Runs one step, and commits unless fewer than `room` records changed. Afterwards the index holds every record
     /// exactly as of the log index that it covers, so a state that replays the log after a crash either finds an index
     /// from its own past or waits.
-    fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
+    fn index_some(&self, room: usize, shared: &[IndexStep], stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         if group.machine().has_stale_index() {
             self.unpin();
@@ -130,7 +137,7 @@ impl Replica {
         self.unpin_unless_needed();
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
-        let due = group.read_watch(|state| Due::of(state, covered))?;
+        let (due, mut changes) = group.read_watch(|state| self.due_with(state, covered, shared))?;
         if due.trimmed > covered && planted(KnownBug::IndexerSkipsAfterRestart) {
             self.0.index.write(&[], due.applied).map_err(failed)?;
             return Ok(Done::Nothing);
@@ -141,17 +148,23 @@ impl Replica {
         }
         let purged = self.0.purged.load(Ordering::Acquire);
         let purge = if due.more || due.applied < covered { purged } else { due.purge };
-        let commits = due.records.len() >= room || purge != purged;
-        if due.records.is_empty() && !commits {
+        self.0.sharing.expire(due.purge != purged);
+        let (records, more) = (due.records.len() + changes.len(), due.more);
+        let commits = records >= room || purge != purged;
+        if records == 0 && !commits {
             // This trims nothing: the feed is trimmed only up to what the index has made durable.
             self.0.index.unchanged_to(due.applied);
             self.0.metrics.indexed(group.id(), 0);
             return Ok(Done::Nothing);
         }
-        let (records, more, mut changes) = (due.records.len(), due.more, Vec::with_capacity(due.records.len()));
+        self.0.metrics.shared(group.id(), changes.len());
+        changes.reserve(due.records.len());
         // Each record is freed at once, so that the next row reuses its memory.
         for (id, record) in due.records {
             changes.push(self.change(id, &record)?);
+        }
+        if group.leads() && !group.is_mirror() && due.purge == purged {
+            self.0.sharing.keep((covered, due.upto), &changes);
         }
         self.0.index.take_rows(changes, due.upto).map_err(failed)?;
         let done = if commits {
@@ -166,6 +179,23 @@ impl Replica {
         self.0.metrics.indexed(group.id(), records);
         self.0.metrics.held(group.id(), self.0.index.views().counts());
         Ok(done)
+    }
+
+    /// The next changes: as rows if the leader's steps continue the index, and otherwise as records.
+    fn due_with(&self, state: State<'_>, covered: u64, shared: &[IndexStep]) -> storage::Result<(Due, Vec<RowChange>)> {
+        if !shared.is_empty() {
+            let due = Due::none(state)?;
+            // A purge waits until the index has reached the state.
+            if due.trimmed <= covered
+                && due.purge == self.0.purged.load(Ordering::Acquire)
+                && let Some((rows, upto)) = self.0.sharing.rows_of(shared, covered, due.applied)
+                && !rows.is_empty()
+            {
+                let more = state.feed(upto, STEP_CHANGES_MAX)?.len() >= STEP_CHANGES_MAX;
+                return Ok((Due { upto, more, ..due }, rows));
+            }
+        }
+        Ok((Due::of(state, covered)?, Vec::new()))
     }
 
     /// The index update for a record.
@@ -249,10 +279,15 @@ pub(super) struct Due {
 }
 
 impl Due {
-    pub fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
+    /// The positions of a state, without changes.
+    fn none(state: State<'_>) -> storage::Result<Self> {
         let applied = state.position()?.applied.map_or(0, |id| id.index);
-        let trimmed = state.feed_trimmed()?;
         let purge = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);
+        Ok(Self { trimmed: state.feed_trimmed()?, applied, purge, upto: applied, more: false, records: Vec::new() })
+    }
+
+    pub fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
+        let Self { trimmed, applied, purge, .. } = Self::none(state)?;
         let mut fed = if trimmed > covered { Vec::new() } else { state.feed(covered, STEP_CHANGES_MAX)? };
         let more = fed.len() >= STEP_CHANGES_MAX;
         let mut upto = applied;

@@ -1,0 +1,150 @@
+//! During an import the leader prepares each index row, and the other voters take it from there (decision 119). A voter
+//! that gets no answer prepares its own, so no index depends on another node.
+
+use std::collections::VecDeque;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use model::base::limits::MESSAGE_BYTES_MAX;
+use model::cluster::level::Level;
+use raft::remote::IndexStep;
+use search::RowChange;
+use tokio::time::{Instant, timeout};
+
+use super::Replica;
+
+/// Fewer changes cost less to prepare than to fetch.
+const CHANGES_MIN: usize = 4;
+/// The leader keeps its steps for this long, and no more than fit one answer.
+const KEPT_FOR: Duration = Duration::from_secs(3);
+const KEPT_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 2;
+/// The longest that a voter waits for the leader's index, and then for its own state.
+const LEADER_WAIT: Duration = Duration::from_millis(500);
+const APPLY_WAIT: Duration = Duration::from_millis(100);
+/// After a failure, a voter prepares its own rows for this long.
+const ALONE_FOR: Duration = Duration::from_secs(5);
+
+/// What a replica shares, and whether it asks.
+#[derive(Default)]
+pub(super) struct Sharing {
+    kept: Mutex<VecDeque<(Instant, IndexStep)>>,
+    failed: Mutex<Option<Instant>>,
+}
+
+impl Sharing {
+    fn kept(&self) -> MutexGuard<'_, VecDeque<(Instant, IndexStep)>> {
+        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn failed(&self) -> MutexGuard<'_, Option<Instant>> {
+        self.failed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Drops the old steps, or after a purge all: they have names in plain text.
+    pub fn expire(&self, is_purged: bool) {
+        self.kept().retain(|(at, _)| !is_purged && at.elapsed() < KEPT_FOR);
+    }
+
+    /// Keeps a step of the leader's indexer, unless it is too small to be asked for.
+    pub fn keep(&self, (after, upto): (u64, u64), changes: &[RowChange]) {
+        if changes.len() < CHANGES_MIN {
+            return;
+        }
+        let (step, mut kept) = (IndexStep { after, upto, rows: RowChange::encode_all(changes) }, self.kept());
+        kept.push_back((Instant::now(), step));
+        while kept.iter().map(|(_, step)| step.rows.len()).sum::<usize>() > KEPT_BYTES_MAX {
+            kept.pop_front();
+        }
+    }
+
+    /// The rows that bring an index forward from `covered` without a gap, and how far. That is never beyond `applied`.
+    pub fn rows_of(&self, steps: &[IndexStep], covered: u64, applied: u64) -> Option<(Vec<RowChange>, u64)> {
+        let (mut changes, mut upto) = (Vec::new(), covered);
+        for step in steps {
+            if step.after <= upto && upto < step.upto && step.upto <= applied {
+                let Some(rows) = RowChange::decode_all(&step.rows) else {
+                    // The leader runs another release.
+                    *self.failed() = Some(Instant::now());
+                    break;
+                };
+                changes.extend(rows);
+                upto = step.upto;
+            }
+        }
+        (upto > covered).then_some((changes, upto))
+    }
+}
+
+impl Replica {
+    /// The kept steps that end after a log index. None if this index does not get beyond it soon.
+    pub async fn steps_after(&self, after: u64) -> Option<Vec<IndexStep>> {
+        let mut stepped = self.0.stepped.subscribe();
+        let beyond = async {
+            while self.covered() <= after {
+                self.0.hurry.notify_one();
+                stepped.changed().await.ok()?;
+            }
+            Some(())
+        };
+        timeout(LEADER_WAIT, beyond).await.ok()??;
+        let kept = self.0.sharing.kept();
+        Some(kept.iter().map(|(_, step)| step).filter(|step| step.upto > after).cloned().collect())
+    }
+
+    /// The leader's steps, if this replica has enough to index for them to be worth a call.
+    pub(super) async fn steps_of_leader(&self) -> Vec<IndexStep> {
+        let (group, covered) = (&self.0.group, self.covered());
+        let may_ask = self.behind() > 0
+            && !group.is_mirror()
+            && !group.leads()
+            && group.machine().level() >= Level::NATIONAL
+            && self.0.sharing.failed().is_none_or(|at| at.elapsed() >= ALONE_FOR);
+        let has_enough = || group.read_watch(|state| Ok(state.feed(covered, CHANGES_MIN)?.len() == CHANGES_MIN));
+        if !(may_ask && has_enough().unwrap_or(false)) {
+            return Vec::new();
+        }
+        let steps = group.index_steps_of_leader(covered).await.unwrap_or_else(|error| {
+            tracing::debug!(group = %group.id(), %error, "this replica prepares its own index rows");
+            *self.0.sharing.failed() = Some(Instant::now());
+            Vec::new()
+        });
+        if let Some(first) = steps.first() {
+            let mut progress = group.machine().progress();
+            // If it is still behind afterwards, the steps are not used.
+            let _ = timeout(APPLY_WAIT, async { progress.wait_for(|it| it.applied >= first.upto).await.is_ok() }).await;
+        }
+        steps
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::base::ids::RecordId;
+
+    use super::*;
+
+    fn changes() -> Vec<RowChange> {
+        (0..CHANGES_MIN as u8).map(|id| RowChange::delete(RecordId([id; 16]))).collect()
+    }
+
+    #[test]
+    fn steps_are_used_without_a_gap_and_no_further_than_the_state() {
+        let step = |(after, upto)| IndexStep { after, upto, rows: RowChange::encode_all(&changes()) };
+        let (sharing, steps) = (Sharing::default(), [(2, 5), (5, 8), (9, 12)].map(step));
+        let used = |covered, applied| {
+            sharing.rows_of(&steps, covered, applied).map(|(rows, upto)| (rows.len() / CHANGES_MIN, upto))
+        };
+        assert_eq!([used(2, 20), used(4, 7), used(5, 8), used(10, 12)], [(2, 8), (1, 5), (1, 8), (1, 12)].map(Some));
+        assert_eq!([used(1, 20), used(8, 20), used(2, 4), used(12, 20)], [None; 4]);
+    }
+
+    #[test]
+    fn a_purge_drops_the_kept_steps() {
+        let sharing = Sharing::default();
+        sharing.keep((1, 2), &changes());
+        sharing.expire(false);
+        assert_eq!(sharing.kept().len(), 1);
+        sharing.expire(true);
+        assert!(sharing.kept().is_empty());
+    }
+}

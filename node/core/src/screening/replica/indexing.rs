@@ -46,6 +46,9 @@ impl Replica {
         let (mut stepped, until) = (self.0.stepped.subscribe(), Instant::now() + within);
         while self.covered() < goal && !self.is_pinned() {
             self.0.hurry.notify_one();
+            if slack == 0 {
+                self.0.sharing.awaited.notify_one();
+            }
             if tokio::time::timeout_at(until.min(Instant::now() + STEP_WAIT_MAX), stepped.changed()).await.is_err() {
                 return;
             }
@@ -165,6 +168,7 @@ impl Replica {
         }
         if group.leads() && !group.is_mirror() && due.purge == purged {
             self.0.sharing.keep((covered, due.upto), &changes);
+            self.0.stepped.send_replace(());
         }
         self.0.index.take_rows(changes, due.upto).map_err(failed)?;
         let done = if commits {
@@ -185,11 +189,11 @@ impl Replica {
     fn due_with(&self, state: State<'_>, covered: u64, shared: &[IndexStep]) -> storage::Result<(Due, Vec<RowChange>)> {
         if !shared.is_empty() {
             let due = Due::none(state)?;
+            let next_change = |after| state.feed(after, 1).map(|fed| fed.first().map(|it| it.index));
             // A purge waits until the index has reached the state.
             if due.trimmed <= covered
                 && due.purge == self.0.purged.load(Ordering::Acquire)
-                && let Some((rows, upto)) = self.0.sharing.rows_of(shared, covered, due.applied)
-                && !rows.is_empty()
+                && let Some((rows, upto)) = self.0.sharing.rows_of(shared, (covered, due.applied), next_change)?
             {
                 let more = state.feed(upto, STEP_CHANGES_MAX)?.len() >= STEP_CHANGES_MAX;
                 return Ok((Due { upto, more, ..due }, rows));

@@ -8,8 +8,10 @@ use std::time::Duration;
 use model::base::limits::MESSAGE_BYTES_MAX;
 use model::cluster::level::Level;
 use raft::remote::IndexStep;
+use raft::storage;
 use search::RowChange;
-use tokio::time::{Instant, timeout};
+use tokio::sync::Notify;
+use tokio::time::{Instant, sleep, timeout};
 
 use super::Replica;
 
@@ -18,17 +20,22 @@ const CHANGES_MIN: usize = 4;
 /// The leader keeps its steps for this long, and no more than fit one answer.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 const KEPT_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 2;
-/// The longest that a voter waits for the leader's index, and then for its own state.
+/// The longest that a voter waits for the leader's index, the same once a query waits too, and then for its own state.
 const LEADER_WAIT: Duration = Duration::from_millis(500);
+const QUERY_WAIT: Duration = Duration::from_millis(100);
 const APPLY_WAIT: Duration = Duration::from_millis(100);
-/// After a failure, a voter prepares its own rows for this long.
-const ALONE_FOR: Duration = Duration::from_secs(5);
+/// After so many calls in a row that gave it nothing, a voter prepares its own rows for a time.
+const MISSES_MAX: u32 = 2;
+const ALONE_FOR: Duration = Duration::from_secs(1);
 
 /// What a replica shares, and whether it asks.
 #[derive(Default)]
 pub(super) struct Sharing {
     kept: Mutex<VecDeque<(Instant, IndexStep)>>,
-    failed: Mutex<Option<Instant>>,
+    /// The calls since rows were last used, and the end of the latest.
+    misses: Mutex<Option<(u32, Instant)>>,
+    /// Signalled when a query waits for the index.
+    pub awaited: Notify,
 }
 
 impl Sharing {
@@ -36,8 +43,18 @@ impl Sharing {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn failed(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.failed.lock().unwrap_or_else(PoisonError::into_inner)
+    fn misses(&self) -> MutexGuard<'_, Option<(u32, Instant)>> {
+        self.misses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// It counts as a miss until its rows are used.
+    fn note_call(&self) {
+        let mut misses = self.misses();
+        *misses = Some((misses.map_or(1, |(count, _)| count.saturating_add(1)), Instant::now()));
+    }
+
+    fn has_step_after(&self, after: u64) -> bool {
+        self.kept().back().is_some_and(|(_, step)| step.upto > after)
     }
 
     /// Drops the old steps, or after a purge all: they have names in plain text.
@@ -45,9 +62,9 @@ impl Sharing {
         self.kept().retain(|(at, _)| !is_purged && at.elapsed() < KEPT_FOR);
     }
 
-    /// Keeps a step of the leader's indexer, unless it is too small to be asked for.
+    /// Keeps a step of the leader's indexer, unless it is too small to be asked for and continues no other.
     pub fn keep(&self, (after, upto): (u64, u64), changes: &[RowChange]) {
-        if changes.len() < CHANGES_MIN {
+        if changes.len() < CHANGES_MIN && self.kept().is_empty() {
             return;
         }
         let (step, mut kept) = (IndexStep { after, upto, rows: RowChange::encode_all(changes) }, self.kept());
@@ -58,20 +75,26 @@ impl Sharing {
     }
 
     /// The rows that bring an index forward from `covered` without a gap, and how far. That is never beyond `applied`.
-    pub fn rows_of(&self, steps: &[IndexStep], covered: u64, applied: u64) -> Option<(Vec<RowChange>, u64)> {
+    /// `next_change` gives the log index of this replica's first change after another.
+    pub fn rows_of(
+        &self,
+        steps: &[IndexStep],
+        (covered, applied): (u64, u64),
+        next_change: impl Fn(u64) -> storage::Result<Option<u64>>,
+    ) -> storage::Result<Option<(Vec<RowChange>, u64)>> {
         let (mut changes, mut upto) = (Vec::new(), covered);
-        for step in steps {
-            if step.after <= upto && upto < step.upto && step.upto <= applied {
-                let Some(rows) = RowChange::decode_all(&step.rows) else {
-                    // The leader runs another release.
-                    *self.failed() = Some(Instant::now());
-                    break;
-                };
-                changes.extend(rows);
-                upto = step.upto;
-            }
+        for step in steps.iter().filter(|step| covered < step.upto && step.upto <= applied) {
+            let continues = upto < step.upto && next_change(upto)?.is_none_or(|index| index > step.after);
+            // The rows of another release may not decode.
+            let Some(rows) = continues.then(|| RowChange::decode_all(&step.rows)).flatten() else { break };
+            changes.extend(rows);
+            upto = step.upto;
         }
-        (upto > covered).then_some((changes, upto))
+        if changes.is_empty() {
+            return Ok(None);
+        }
+        *self.misses() = None;
+        Ok(Some((changes, upto)))
     }
 }
 
@@ -80,13 +103,17 @@ impl Replica {
     pub async fn steps_after(&self, after: u64) -> Option<Vec<IndexStep>> {
         let mut stepped = self.0.stepped.subscribe();
         let beyond = async {
-            while self.covered() <= after {
+            let is_behind = || self.covered() <= after && !self.0.sharing.has_step_after(after);
+            if is_behind() {
                 self.0.hurry.notify_one();
+            }
+            while is_behind() {
                 stepped.changed().await.ok()?;
             }
             Some(())
         };
         timeout(LEADER_WAIT, beyond).await.ok()??;
+        self.0.sharing.expire(false);
         let kept = self.0.sharing.kept();
         Some(kept.iter().map(|(_, step)| step).filter(|step| step.upto > after).cloned().collect())
     }
@@ -98,16 +125,24 @@ impl Replica {
             && !group.is_mirror()
             && !group.leads()
             && group.machine().level() >= Level::NATIONAL
-            && self.0.sharing.failed().is_none_or(|at| at.elapsed() >= ALONE_FOR);
+            && self.0.sharing.misses().is_none_or(|(count, at)| count < MISSES_MAX || at.elapsed() >= ALONE_FOR);
         let has_enough = || group.read_watch(|state| Ok(state.feed(covered, CHANGES_MIN)?.len() == CHANGES_MIN));
         if !(may_ask && has_enough().unwrap_or(false)) {
             return Vec::new();
         }
-        let steps = group.index_steps_of_leader(covered).await.unwrap_or_else(|error| {
-            tracing::debug!(group = %group.id(), %error, "this replica prepares its own index rows");
-            *self.0.sharing.failed() = Some(Instant::now());
-            Vec::new()
-        });
+        let impatient = async {
+            self.0.sharing.awaited.notified().await;
+            sleep(QUERY_WAIT).await;
+        };
+        let steps = tokio::select! {
+            biased;
+            answer = group.index_steps_of_leader(covered) => answer.unwrap_or_else(|error| {
+                tracing::debug!(group = %group.id(), %error, "this replica prepares its own index rows");
+                Vec::new()
+            }),
+            () = impatient => Vec::new(),
+        };
+        self.0.sharing.note_call();
         if let Some(first) = steps.first() {
             let mut progress = group.machine().progress();
             // If it is still behind afterwards, the steps are not used.
@@ -130,9 +165,12 @@ mod tests {
     #[test]
     fn steps_are_used_without_a_gap_and_no_further_than_the_state() {
         let step = |(after, upto)| IndexStep { after, upto, rows: RowChange::encode_all(&changes()) };
-        let (sharing, steps) = (Sharing::default(), [(2, 5), (5, 8), (9, 12)].map(step));
+        let (sharing, steps) = (Sharing::default(), [(2, 5), (6, 8), (9, 12)].map(step));
+        // Entry 6 changes nothing, and no step has entries 2 and 9.
+        let next_change = |after: u64| Ok((after + 1..=12).find(|index| *index != 6));
         let used = |covered, applied| {
-            sharing.rows_of(&steps, covered, applied).map(|(rows, upto)| (rows.len() / CHANGES_MIN, upto))
+            let found = sharing.rows_of(&steps, (covered, applied), next_change).expect("reads");
+            found.map(|(rows, upto)| (rows.len() / CHANGES_MIN, upto))
         };
         assert_eq!([used(2, 20), used(4, 7), used(5, 8), used(10, 12)], [(2, 8), (1, 5), (1, 8), (1, 12)].map(Some));
         assert_eq!([used(1, 20), used(8, 20), used(2, 4), used(12, 20)], [None; 4]);

@@ -76,10 +76,17 @@ impl InquiryService {
         admitted: &Admitted,
         request: message::FindRequest,
     ) -> Result<Released<message::FindResponse>, ApiError> {
+        let page = self.page_of(request.page_size, &request.page_token)?;
+        let findings = self.search(admitted, request).await?;
+        self.release_page((FIND, admitted), findings, page).await
+    }
+
+    /// Everything that the caller may see and that matches, in no order. It is not yet audited.
+    pub(crate) async fn search(&self, admitted: &Admitted, request: message::FindRequest) -> Result<Findings, ApiError> {
         let asked = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
         let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
         let freshness = input.freshness;
-        let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
+        let kinds = kinds_of(&request.kinds)?;
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
         let logs =
             if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.shards.logs() };
@@ -118,7 +125,7 @@ impl InquiryService {
         let findings = self.aside(admitted, others).await?;
         // Round the duration up, because the event records it and part of it was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
-        self.release_page((FIND, admitted), findings, page).await
+        Ok(findings)
     }
 
     /// The search for lookouts has usually prepared the same query. [`Self::find`] neither grades nor widens it.

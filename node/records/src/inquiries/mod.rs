@@ -89,10 +89,10 @@ fn lacks_crossing_key(whom: &Lookout) -> bool {
 }
 
 /// How closely a person matches a query.
-struct Alike {
-    name: String,
-    score: Score,
-    sentence: String,
+pub(crate) struct Alike {
+    pub name: String,
+    pub score: Score,
+    pub sentence: String,
 }
 
 impl Alike {
@@ -109,13 +109,13 @@ impl Alike {
 }
 
 /// Something that was found.
-struct Row {
-    kind: Kind,
-    id: RecordId,
-    version: u64,
-    alike: Alike,
+pub(crate) struct Row {
+    pub kind: Kind,
+    pub id: RecordId,
+    pub version: u64,
+    pub alike: Alike,
     /// When and where the traveller was at a lane.
-    stood: Option<(UnixMillis, PortId)>,
+    pub stood: Option<(UnixMillis, PortId)>,
 }
 
 impl Row {
@@ -128,7 +128,7 @@ impl Row {
     }
 
     /// The sort key, highest first: by score, then records by kind, then the newest passages.
-    fn place(&self) -> Vec<u8> {
+    pub fn place(&self) -> Vec<u8> {
         let at = match (&self.stood, self.kind) {
             (Some((at, _)), _) => at.0,
             (None, Kind::Record(kind)) => u64::MAX - u64::from(kind.number()),
@@ -137,7 +137,7 @@ impl Row {
         [&self.alike.score.parts().to_be_bytes()[..], &at.to_be_bytes(), &self.id.0].concat()
     }
 
-    fn message(self) -> message::Found {
+    pub fn message(self) -> message::Found {
         let Self { kind, id, version, alike: Alike { name, score, sentence }, stood } = self;
         let (at, port) = stood.map(|(at, port)| (at.rfc3339_seconds(), port.to_string())).unwrap_or_default();
         // Not every reader may know how much happened in an inspection.
@@ -152,19 +152,27 @@ const PLACE_BYTES: usize = 4 + 8 + 16;
 
 /// All that an inquiry found.
 #[derive(Default)]
-struct Findings {
-    rows: Vec<Row>,
+pub(crate) struct Findings {
+    pub rows: Vec<Row>,
     unchecked: Vec<&'static str>,
     /// Fields of the query that could not be used, with the reason.
     unchecked_input: Vec<String>,
     /// What was not searched, and the records group that it needed.
     missing: Vec<(&'static str, GroupId)>,
-    denied: Option<Denied>,
+    pub denied: Option<Denied>,
     /// The lookout that the sentences of the rows quote.
     quoted: Option<RecordId>,
 }
 
 impl Findings {
+    /// What was not searched, as the response lists it.
+    pub fn not_searched(&self) -> Vec<String> {
+        let mut fixed = self.unchecked.clone();
+        fixed.dedup();
+        let missing = self.missing.iter().map(|(what, group)| format!("{what}: {group} is not available"));
+        fixed.into_iter().map(str::to_string).chain(self.unchecked_input.iter().cloned()).chain(missing).collect()
+    }
+
     /// The result of one part of a search. None, with a note for the user, if it lacked a records group.
     fn unless_missing<T>(&mut self, what: &'static str, result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
         match result {
@@ -231,13 +239,13 @@ impl InquiryService {
     }
 
     /// Waits until this node has all acknowledged records and events, except those of lagging logs.
-    async fn catch_up(&self, admitted: &Admitted) -> Result<Logs, ApiError> {
+    pub(crate) async fn catch_up(&self, admitted: &Admitted) -> Result<Logs, ApiError> {
         self.shards.current(admitted).await?;
         self.shards.current_logs(admitted).await
     }
 
     /// Reads and scores off the threads that serve Raft and the lanes.
-    async fn aside<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
+    pub(crate) async fn aside<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
         &self,
         admitted: &Admitted,
         work: impl FnOnce(Self, Admitted) -> F,
@@ -256,9 +264,11 @@ impl InquiryService {
     async fn release_page(
         &self,
         (call, admitted): (Call, &Admitted),
-        Findings { mut rows, mut unchecked, mut unchecked_input, missing, denied, quoted }: Findings,
+        findings: Findings,
         page: Page,
     ) -> Result<Released<message::FindResponse>, ApiError> {
+        let unchecked = findings.not_searched();
+        let Findings { mut rows, denied, quoted, .. } = findings;
         rows.retain(|row| page.after.as_ref().is_none_or(|after| row.place() < *after));
         rows.sort_by_cached_key(|row| Reverse(row.place()));
         let has_more = rows.len() > page.size;
@@ -270,12 +280,10 @@ impl InquiryService {
         let beside = Beside::of(quoted, queries.iter().map(|row| RequestId(row.id.0)).collect());
         let payload =
             EventPayload { results: records.into_iter().map(result).collect(), denied, beside, ..admitted.payload() };
-        unchecked.dedup();
-        unchecked_input.extend(missing.iter().map(|(what, group)| format!("{what}: {group} is not available")));
         let body = message::FindResponse {
             found: rows.into_iter().map(Row::message).collect(),
             next_page_token: next.transpose()?.unwrap_or_default(),
-            unchecked: unchecked.into_iter().map(str::to_string).chain(unchecked_input).collect(),
+            unchecked,
             partners: self.consultations.partner_coverage(admitted).filter(|_| call.kind == EventKind::SubjectQuery),
             audit: None,
         };

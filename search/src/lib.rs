@@ -25,6 +25,8 @@ mod lookup;
 pub mod normalise;
 mod paths;
 mod query;
+#[doc(hidden)]
+pub mod records;
 mod score;
 pub mod tables;
 #[cfg(test)]

@@ -18,7 +18,10 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
     ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
-    ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
+    (
+        "Analysts",
+        &["find", "find-text", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"],
+    ),
     ("Supervisors", &["query", "report", "island"]),
     ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
     (

@@ -14,3 +14,11 @@ calls! { inquiries:
     }
     writes {}
 }
+
+calls! { narratives:
+    reads {
+        /// One page of the subject records and cases whose text contains a phrase.
+        find_phrase = FIND(FindPhraseRequest) -> FindResponse;
+    }
+    writes {}
+}

@@ -11,9 +11,11 @@ mod inquiries;
 mod links;
 mod lookouts;
 mod notices;
+mod record_index;
 mod sources;
 mod subjects;
 mod subscriptions;
 mod wiring;
 
+pub use record_index::{IndexKeeper, RecordIndexes};
 pub use wiring::Services;

@@ -5,16 +5,19 @@ use std::time::Duration;
 
 use model::audit::archive::{Segment, SegmentRows};
 use model::base::ids::GroupId;
+use model::cluster::slots::SlotSet;
 use model::keys::data_key::DataKey;
 use model::records::record::StoredRecord;
 use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
+use raft::machine::State;
 use raft::remote::{Handler, Host, IndexStep};
 
 use node_core::audit::archive::Objects;
 use node_core::cluster::scale::Replicas;
 use node_core::records::Records;
 use node_core::runtime::env::{BoxFuture, Work};
+use node_records::RecordIndexes;
 
 /// Every query that a peer may send.
 const QUERIES: &[&[Handler]] = &[
@@ -45,6 +48,7 @@ pub(super) struct PeerHost {
     pub records: Records,
     pub archive: Option<Arc<Objects>>,
     pub replicas: Replicas,
+    pub indexes: RecordIndexes,
     pub work: Work,
 }
 
@@ -82,6 +86,15 @@ impl Host for PeerHost {
 
     fn index_steps(&self, group: GroupId, after: u64) -> BoxFuture<'_, Option<Vec<IndexStep>>> {
         Box::pin(async move { self.replicas.get(group).ok()?.steps_after(after).await })
+    }
+
+    fn search_records(
+        &self,
+        group: GroupId,
+        among: (State<'_>, &SlotSet),
+        search: &[u8],
+    ) -> Result<Result<Vec<u8>, String>, StorageError> {
+        Ok(self.indexes.search(group, among, search)?.map_err(|error| error.to_string()))
     }
 
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()> {

@@ -51,6 +51,7 @@ use node_core::services::monitoring::Metrics;
 use node_core::services::pointers::Pointers;
 use node_core::services::pointers::keeper::PointerKeeper;
 use node_core::services::shards::health::Health;
+use node_records::{IndexKeeper, RecordIndexes};
 
 /// How long calls under way may take when the node stops.
 const DRAIN: Duration = Duration::from_secs(3);
@@ -164,9 +165,11 @@ impl Node {
             Arc::new(objects.with_cache(archiving.cached_segments))
         });
         let replicas = Replicas::default();
+        let indexes = RecordIndexes::new(groups.clone(), records.clone(), env.tables.clone());
         let host: Arc<dyn Host> = Arc::new(PeerHost {
             archive: archive.clone(),
             replicas: replicas.clone(),
+            indexes: indexes.clone(),
             records: records.clone(),
             work: env.work,
         });
@@ -338,6 +341,15 @@ impl Node {
         };
         groups.iter().try_for_each(|group| starter.start(group))?;
         tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)).boxed());
+        let index_keeper = IndexKeeper {
+            indexes,
+            place: env.indexes.clone(),
+            work: env.work,
+            metrics: metrics.record_index.clone(),
+            delay: options.record_index_delay,
+            gate: options.indexing_gate.clone(),
+        };
+        tasks.spawn(index_keeper.keep(stopping.clone()).boxed());
         tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
         let stores = (env.vault.clone(), options.recovery_stores.clone());
         let recoverer = Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), stores, env.work);

@@ -48,6 +48,9 @@ pub struct Options {
     /// For tests: the most records groups with which a cluster starts no pointers.
     #[doc(hidden)]
     pub groups_without_pointers: usize,
+    /// For tests: how long a few changes may stay out of the record index.
+    #[doc(hidden)]
+    pub record_index_delay: Duration,
 }
 
 impl Options {
@@ -72,6 +75,7 @@ impl Default for Options {
             split_above: 64 << 30,
             journal_bytes: 256 << 20,
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
+            record_index_delay: Duration::from_secs(15),
         }
     }
 }

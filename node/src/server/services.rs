@@ -60,6 +60,7 @@ impl Services {
             manifests: partners.manifest_service.manifests_server(),
             matching: core.screening.matching_server(),
             memoranda: accounts.agreements.memoranda_server(),
+            narratives: records.inquiries.narratives_server(),
             notices: records.notice_service.notices_server(),
             overview: admin.overview.overview_server(),
             overrides: core.overrides.overrides_server(),

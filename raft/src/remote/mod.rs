@@ -8,6 +8,7 @@ mod coverage;
 mod index_rows;
 mod inventory;
 mod probe;
+mod record_search;
 mod shard;
 mod together;
 
@@ -118,6 +119,16 @@ pub trait Host: Send + Sync {
     #[doc(hidden)]
     fn index_steps(&self, _group: GroupId, _after: u64) -> BoxFuture<'_, Option<Vec<IndexStep>>> {
         Box::pin(async { None })
+    }
+    /// Answers an encoded search of a replica's record index, or says why not. It may block.
+    #[doc(hidden)]
+    fn search_records(
+        &self,
+        _group: GroupId,
+        _among: (State<'_>, &SlotSet),
+        _search: &[u8],
+    ) -> storage::Result<Result<Vec<u8>, String>> {
+        Ok(Err("this host has no record index".into()))
     }
     /// Runs work off the threads that carry Raft.
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()>;

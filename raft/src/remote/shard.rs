@@ -15,6 +15,7 @@ use proto::transport::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::archive::run_locally;
+use super::record_search::RECORD_SEARCH;
 use super::{Call, Handler, Peer, Query, decode, encode};
 use crate::error::GroupError;
 use crate::group::Group;
@@ -94,13 +95,17 @@ impl LocalReplica {
 }
 
 impl RemoteGroup {
+    pub(super) fn of(group: &Group) -> Self {
+        Self(group.clone())
+    }
+
     /// Runs a query on the nearest replica that answers. With `slots`, that replica must still have all of them.
     pub async fn query<Q: Query>(&self, query: &Q, slots: Option<SlotSet>) -> Result<Q::Output, GroupError> {
         decode(self.0.id(), &self.send((Q::NAME, Q::IS_HEAVY), encode(self.0.id(), query)?, slots).await?)
     }
 
     // Boxed and not generic, so that it is compiled once.
-    fn send(
+    pub(super) fn send(
         &self,
         (name, is_bulk): (&'static str, bool),
         query: Vec<u8>,
@@ -208,8 +213,11 @@ impl Group {
     /// Answers a peer's encoded query. The answer ends with a log index that is no older than the state that was read.
     pub(crate) async fn answer_query(&self, name: &str, request: &[u8]) -> Result<Vec<u8>, GroupError> {
         let (id, Request { at_least, slots, query }) = (self.id(), decode(self.id(), request)?);
-        let handler =
-            self.host()?.handler(name).ok_or_else(|| self.unavailable("this node does not know the query"))?;
+        let host = self.host()?;
+        let handler = match host.handler(name) {
+            None if name != RECORD_SEARCH => return Err(self.unavailable("this node does not know the query")),
+            handler => handler,
+        };
         let Shard::Local(replica) = self.shard() else { return Err(GroupError::NoReplica { group: id }) };
         if self.lacks_rows() {
             return Err(self.unavailable("its copy here is being rebuilt"));
@@ -222,13 +230,19 @@ impl Group {
         let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {
             let known = replica.0.machine().moved();
+            let answer = |state: State<'_>, slots: &SlotSet| match handler {
+                Some(handler) => (handler.run)(id, state, slots, &query),
+                None => Ok(host
+                    .search_records(id, (state, slots), &query)?
+                    .map_err(|reason| GroupError::Unavailable { group: id, reason })),
+            };
             let (output, index) = replica.read(|state| {
                 let output = match &slots {
-                    None => (handler.run)(id, state, &SlotSet::all(), &query)?,
+                    None => answer(state, &SlotSet::all())?,
                     Some(slots) if replica.0.has_lost(state, &known, slots)? => {
                         Err(replica.0.unavailable("slots have moved"))
                     }
-                    Some(slots) => (handler.run)(id, State(&Among(state.0, slots)), slots, &query)?,
+                    Some(slots) => answer(State(&Among(state.0, slots)), slots)?,
                 };
                 Ok((output, state.position()?.index()))
             })?;
@@ -236,8 +250,8 @@ impl Group {
             output.extend(index.to_be_bytes());
             Ok(output)
         };
-        let output = match (self.work(handler.is_heavy, run).await, again) {
-            (Err(GroupError::Storage(storage::StorageError::Archive(_))), Some(query)) => {
+        let output = match (self.work(handler.is_none_or(|it| it.is_heavy), run).await, handler.zip(again)) {
+            (Err(GroupError::Storage(storage::StorageError::Archive(_))), Some((handler, query))) => {
                 let mut output = self.query_archive(handler, query).await?;
                 output.extend(self.read(|state| state.position())?.index().to_be_bytes());
                 output

@@ -54,9 +54,9 @@ const HELP: &str = r#"Examples:
   portcullis find --name "Iwan Petrow" --dob 1970-01-02
   portcullis find --plate "TX ABC1234" --kind crossing,subject --from 2026-11-01 --save the-van
   portcullis find --saved the-van --from 2026-12-01
-Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Subject
-records and documents must share a number with the query, or two of: the date of birth and the sound of each name
-word. Crossings must share a number or the date of birth; past queries may also match on the full name.
+Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Other
+records are found by a similar name, a number or the date of birth; past queries need the exact name, a number or the
+date of birth. `find-text` searches narratives.
 Open a case with the command of its kind, such as `seizure show ID`; for `check` that is `record-check`.
 JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"unchecked":[],"next_page_token","audit"}."#;
 

@@ -3,6 +3,7 @@
 pub mod batch;
 pub mod explain;
 pub mod find;
+pub(crate) mod find_text;
 pub mod lane;
 pub mod manifest;
 pub mod matcher;

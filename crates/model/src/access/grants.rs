@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::labels::ClassId;
@@ -11,7 +13,7 @@ use crate::records::labels::{Label, Labels, Visibility};
 use crate::records::record::Dataset;
 
 /// What a caller may see. There is no grant of everything (R30): each is a set.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grants {
     user: UserId,
     agency: AgencyId,

@@ -41,7 +41,8 @@ queries! {
     };
 }
 
-pub(super) fn read(state: State<'_>, (dataset, id, version): Wanted) -> storage::Result<Option<StoredRecord>> {
+/// One record, for work that runs on a replica.
+pub fn read(state: State<'_>, (dataset, id, version): Wanted) -> storage::Result<Option<StoredRecord>> {
     match version {
         None => state.record(dataset, id),
         Some(version) => state.version(dataset, id, version),

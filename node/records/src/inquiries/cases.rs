@@ -36,28 +36,30 @@ impl InquiryService {
         let mut found = BTreeSet::new();
         for key in keys(&question.query) {
             let (mut walk, mut candidates) = (self.case_reader.walk_cases(admitted, &[key], (Some(from), None)), 0);
-            while let Some(SeenCase { header, case, .. }) = walk.next().await? {
+            while let Some(seen) = walk.next().await? {
                 candidates += 1;
                 if candidates > PASSAGES_MAX {
                     findings.unchecked.push(OLDER_CASES);
                     break;
                 }
-                let kind =
-                    Some(Kind::Record(header.kind)).filter(|it| kinds.contains(it) && case.state != CaseState::Void);
-                let Some(kind) = kind.filter(|_| found.insert(header.id)) else { continue };
-                let best =
-                    self.case_reader.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
-                let stood = Some((header.created.at, case.port));
-                findings.rows.extend(best.map(|alike| Row {
-                    kind,
-                    id: header.id,
-                    version: header.version,
-                    alike,
-                    stood,
-                }));
+                let is_wanted = kinds.contains(&Kind::Record(seen.header.kind)) && seen.case.state != CaseState::Void;
+                if is_wanted && found.insert(seen.header.id) {
+                    findings.rows.extend(self.case_row(seen, alike).await?);
+                }
             }
         }
         Ok(())
+    }
+
+    /// The row of a case, scored by its best-matching person.
+    pub(super) async fn case_row(
+        &self,
+        SeenCase { header, case, .. }: SeenCase,
+        alike: impl Fn(Person) -> Option<Alike>,
+    ) -> Result<Option<Row>, ApiError> {
+        let best = self.case_reader.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
+        let (kind, stood) = (Kind::Record(header.kind), Some((header.created.at, case.port)));
+        Ok(best.map(|alike| Row { kind, id: header.id, version: header.version, alike, stood }))
     }
 }
 

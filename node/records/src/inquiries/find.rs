@@ -12,7 +12,7 @@ use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::limits::{HITS_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
-use model::records::record::{RecordKind, StoredRecord};
+use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::subject::SubjectRecord;
 use model::records::travel_document::TravelDocument;
 use model::screening::screen::{Hit, Query};
@@ -32,19 +32,19 @@ use search::PreparedQuery;
 use tokio::time::Instant;
 
 use crate::inquiries::{
-    Alike, FIND, Findings, InquiryService, Kind, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Row,
-    lacks_crossing_key,
+    Alike, FIND, Findings, InquiryService, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row, lacks_crossing_key,
 };
 
 /// Blocking keys that a record must share with the query, if the query has that many.
 const CLUES_SHARED: usize = 2;
 /// Hidden records that are scored for the audit log. More would show in the response time.
-const HIDDEN_SCORED_MAX: usize = 64;
+pub(super) const HIDDEN_SCORED_MAX: usize = 64;
 /// Candidates that are read at a time.
 const CHUNK: usize = 256;
 const SOME_RECORDS: &str = "some subject records and travel documents";
 const PARTIAL: &str = "part of the records did not answer in time: ask again";
 const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
+const NO_KEY: &str = "crossings: they are found by a name, a full date of birth, a document or a plate";
 const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
 
 fn kinds_of(asked: &[String]) -> Result<Vec<Kind>, Invalid> {
@@ -82,7 +82,11 @@ impl InquiryService {
     }
 
     /// Everything that the caller may see and that matches, in no order. It is not yet audited.
-    pub(crate) async fn search(&self, admitted: &Admitted, request: message::FindRequest) -> Result<Findings, ApiError> {
+    pub(crate) async fn search(
+        &self,
+        admitted: &Admitted,
+        request: message::FindRequest,
+    ) -> Result<Findings, ApiError> {
         let asked = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
         let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
         let freshness = input.freshness;
@@ -108,16 +112,21 @@ impl InquiryService {
         }
         let others = move |service: Self, admitted: Admitted| async move {
             for question in asked.iter() {
+                let (query, _) = question.beside(None);
+                let similar = service.similar_names(&admitted, &query, (&kinds, from), &mut findings).await?;
                 if kinds.contains(&Kind::Record(RecordKind::Subject))
                     || kinds.contains(&Kind::Record(RecordKind::TravelDocument))
                 {
-                    service.find_records(&admitted, question, &kinds, &mut findings).await?;
+                    service.find_records(&admitted, question, (&kinds, &similar.records), &mut findings).await?;
                 }
                 service.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
                 let searched = service.find_manifests(&admitted, question, (&kinds, from), &mut findings).await;
                 findings.unless_missing("manifests", searched)?;
                 let searched = service.find_cases(&admitted, question, (&kinds, from), &mut findings).await;
                 findings.unless_missing("cases", searched)?;
+                let prepared = service.prepared(question, &query);
+                let searched = service.find_similar(&admitted, (&query, &prepared), similar, &mut findings).await;
+                findings.unless_missing("crossings, manifests and cases with a similar name", searched)?;
             }
             findings.unchecked.extend((!partial && !findings.missing.is_empty()).then_some(PARTIAL));
             Ok(findings)
@@ -141,7 +150,7 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         question: &ScreeningQuery,
-        kinds: &[Kind],
+        (kinds, similar): (&[Kind], &[RecordId]),
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         let (query, _) = question.beside(None);
@@ -154,14 +163,22 @@ impl InquiryService {
             Ok::<_, ApiError>(Alike::of((&query, prepared.as_ref()), &whom, &self.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
-        let (ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
+        let (mut ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
+        let (routing, missing) = (self.groups.routing()?, &findings.missing);
+        let is_reachable = |id: &RecordId| {
+            routing.holder(id.slot()).is_ok_and(|share| missing.iter().all(|(_, group)| *group != share.id()))
+        };
+        ids.extend(similar.iter().copied().filter(is_reachable));
+        ids.sort_unstable();
+        ids.dedup();
         for (at, &id) in ids.iter().enumerate() {
             admitted.left()?;
             if read.is_empty() {
                 let wanted = Vec::from_iter(ids[at..].iter().take(CHUNK).map(|id| (DATASET, *id, None)));
                 read = VecDeque::from(self.store.get_many(&wanted).await?);
             }
-            let Some(record) = read.pop_front().flatten() else { continue };
+            let record = read.pop_front().flatten().filter(|record| record.header.state == RecordState::Active);
+            let Some(record) = record else { continue };
             let (kind, version) = match record.header.kind {
                 RecordKind::Subject => (Kind::Record(RecordKind::Subject), record.header.version),
                 RecordKind::TravelDocument => (Kind::Record(RecordKind::TravelDocument), record.header.version),
@@ -207,7 +224,6 @@ impl InquiryService {
         for ids in found.groups.into_iter().map(|(_, ids)| ids).chain(found.missing.map(Err)) {
             all.extend(findings.unless_missing(SOME_RECORDS, ids)?.unwrap_or_default());
         }
-        all.sort_unstable();
         Ok(all)
     }
 
@@ -229,7 +245,7 @@ impl InquiryService {
                 break;
             };
             let passages = if kind == Kind::Record(RecordKind::Crossing) {
-                findings.unchecked.extend(lacks_crossing_key(&whom).then_some(NO_CROSSING_KEY));
+                findings.unchecked.extend((whom.names.is_empty() && lacks_crossing_key(&whom)).then_some(NO_KEY));
                 let searched = match findings.has_all_groups() {
                     Ok(()) => self.history.crossings_like(reader, &whom, from).await,
                     Err(error) => Err(error),

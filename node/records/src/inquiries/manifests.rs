@@ -6,12 +6,14 @@ use model::access::function::Function;
 use model::base::ids::PortId;
 use model::base::limits::PASSAGES_MAX;
 use model::base::time::UnixMillis;
+use model::records::case::Person;
 use model::records::record::RecordKind;
 use model::screening::manifest::{Listing, Passenger};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
 use node_core::screening::question::ScreeningQuery;
+use node_core::services::manifests::Opened;
 use search::PreparedQuery;
 
 use crate::inquiries::cases::{keys, likeness};
@@ -52,21 +54,25 @@ impl InquiryService {
                     findings.unchecked.push(OLDER_ENTRIES);
                     break;
                 }
-                let people = self.manifests.shown_traveller(&entry.body).await?.people();
-                let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { continue };
                 if found.insert(row.id) {
-                    let port = PortId::new(&entry.body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
-                    // The version would show how often the result has changed.
-                    findings.rows.push(Row {
-                        kind: Kind::Record(RecordKind::Manifest),
-                        id: row.id,
-                        version: 0,
-                        alike,
-                        stood: Some((row.at, port)),
-                    });
+                    findings.rows.extend(self.manifest_row(entry, alike).await?);
                 }
             }
         }
         Ok(())
+    }
+
+    /// The row of an entry, scored by its best-matching name and document.
+    pub(super) async fn manifest_row(
+        &self,
+        Opened { header, body }: Opened<Passenger>,
+        alike: impl Fn(Person) -> Option<Alike>,
+    ) -> Result<Option<Row>, ApiError> {
+        let people = self.manifests.shown_traveller(&body).await?.people();
+        let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { return Ok(None) };
+        let port = PortId::new(&body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
+        // The version would show how often the result has changed.
+        let (kind, version) = (Kind::Record(RecordKind::Manifest), 0);
+        Ok(Some(Row { kind, id: header.id, version, alike, stood: Some((header.created.at, port)) }))
     }
 }

@@ -1,10 +1,13 @@
-//! Searches across kinds of records: the subject query (`find.rs`) and reverse screening (`look_back.rs`). Both return
-//! rows ranked by evidence, which are paged and released here.
+//! Searches across kinds of records: the subject query (`find.rs`), phrases (`phrase.rs`) and reverse screening
+//! (`look_back.rs`). All return rows ranked by evidence, which are paged and released here.
 
 pub(crate) mod cases;
 pub(crate) mod find;
+mod indexed;
 pub(crate) mod look_back;
 pub(crate) mod manifests;
+mod names;
+mod phrase;
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -155,7 +158,7 @@ const PLACE_BYTES: usize = 4 + 8 + 16;
 pub(crate) struct Findings {
     pub rows: Vec<Row>,
     unchecked: Vec<&'static str>,
-    /// Fields of the query that could not be used, with the reason.
+    /// Fields of the query that could not be used, and indexes that are incomplete, with the reason.
     unchecked_input: Vec<String>,
     /// What was not searched, and the records group that it needed.
     missing: Vec<(&'static str, GroupId)>,

@@ -11,6 +11,7 @@ mod partners;
 mod party;
 mod proposals;
 mod purges;
+mod record_index;
 mod redress;
 pub mod retention;
 mod secondary;

@@ -54,6 +54,14 @@ pub fn sees_results(admitted: &Admitted, sender: &AgencyId) -> bool {
     is_operator(admitted) || admitted.caller.agency == *sender
 }
 
+/// Whatever else its agreement opens, an outside agency that submits manifests sees only its own.
+pub fn is_carrier(admitted: &Admitted) -> bool {
+    admitted.authorised.as_ref().is_some_and(|on| {
+        let agreed = on.known.principal.agreement.as_ref();
+        on.known.agency.external && agreed.is_some_and(|it| it.functions.contains(&Function::ManifestSubmit))
+    })
+}
+
 pub const APIS: Dataset = Dataset::Apis;
 
 /// Reads manifests with the visibility of the caller.
@@ -122,12 +130,7 @@ impl ManifestReader {
         let record = record.filter(|record| record.header.kind == T::KIND);
         let record =
             record.and_then(|record| admitted.visibility.admit(Hidden::new(record)).ok()).map(|it| it.into_inner());
-        // Whatever else its agreement opens, an outside agency that submits manifests sees only its own.
-        let is_carrier = admitted.authorised.as_ref().is_some_and(|on| {
-            let agreed = on.known.principal.agreement.as_ref();
-            on.known.agency.external && agreed.is_some_and(|it| it.functions.contains(&Function::ManifestSubmit))
-        });
-        let record = record.filter(|record| !is_carrier || record.header.owner == admitted.caller.agency);
+        let record = record.filter(|record| !is_carrier(admitted) || record.header.owner == admitted.caller.agency);
         record.map(|record| Ok(Opened { body: self.records.open_as(&record)?, header: record.header })).transpose()
     }
 

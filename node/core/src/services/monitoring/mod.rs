@@ -1,6 +1,7 @@
 //! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
 mod cluster;
+mod record_index;
 
 use std::time::Duration;
 
@@ -22,6 +23,8 @@ use crate::runtime::vitals::Vitals;
 pub use crate::screening::index_metrics::SearchMetrics;
 use crate::services::manifests::work::ManifestWork;
 pub use cluster::ClusterMetrics;
+#[doc(hidden)]
+pub use record_index::RecordIndexMetrics;
 
 const REFERENCE_HEAD: &str = "\
 # Metrics
@@ -62,6 +65,8 @@ pub struct Metrics {
     pub calibration: IntGauge,
     #[doc(hidden)]
     pub without_pointers: IntGauge,
+    #[doc(hidden)]
+    pub record_index: RecordIndexMetrics,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -121,6 +126,7 @@ impl Metrics {
                 "portcullis_pointers_missing_groups",
                 "Records groups that each inspection asks, because their pointers are not complete. 0 in a cluster too small to need pointers.",
             )?,
+            record_index: RecordIndexMetrics::new(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(

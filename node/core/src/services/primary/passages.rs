@@ -12,6 +12,7 @@ use model::base::time::UnixMillis;
 use model::identity::number::plate_with_state;
 use model::records::crossing::{Crossing, Way};
 use model::records::lookout::Lookout;
+use model::records::record::StoredRecord;
 use model::screening::screen::Query;
 use proto::v1 as message;
 
@@ -34,6 +35,19 @@ pub struct Passage {
     pub who: Vec<Query>,
     /// The lookouts that a query hit.
     pub hits: Vec<RecordId>,
+}
+
+impl From<VisibleCrossing> for Passage {
+    fn from(VisibleCrossing { header, crossing, .. }: VisibleCrossing) -> Self {
+        Self {
+            crossing: Some((header.id, header.version)),
+            encounter: crossing.encounter,
+            at: header.created.at,
+            who: vec![crossing.question()],
+            port: crossing.port,
+            hits: Vec::new(),
+        }
+    }
 }
 
 /// Passages, and whether there are older ones that were not looked at.
@@ -83,16 +97,22 @@ impl QueryHistory {
                 .crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)
                 .await?;
             passages.is_cut |= next.is_some() && !seen.is_empty();
-            for VisibleCrossing { header, crossing, .. } in seen.into_iter().filter(|seen| ids.insert(seen.header.id)) {
-                passages.all.push(Passage {
-                    crossing: Some((header.id, header.version)),
-                    encounter: crossing.encounter,
-                    at: header.created.at,
-                    who: vec![crossing.question()],
-                    port: crossing.port,
-                    hits: Vec::new(),
-                });
-            }
+            passages.all.extend(seen.into_iter().filter(|seen| ids.insert(seen.header.id)).map(Passage::from));
+        }
+        Ok(passages)
+    }
+
+    /// The crossings among some records that the caller may see.
+    pub async fn passages_among(
+        &self,
+        admitted: &Admitted,
+        records: Vec<StoredRecord>,
+    ) -> Result<Vec<Passage>, ApiError> {
+        let (with_enhanced, mut passages) = (self.crossings.sees_enhanced_documents(admitted), Vec::new());
+        for record in records {
+            admitted.left()?;
+            passages
+                .extend(self.crossings.open_crossing(admitted, Some(record), with_enhanced).await?.map(Passage::from));
         }
         Ok(passages)
     }

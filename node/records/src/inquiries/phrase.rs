@@ -1,0 +1,159 @@
+//! Finds a phrase in the narratives of subject records and cases. The index finds the records that have all its words.
+
+use access::Object;
+use model::access::admit::Hidden;
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::text::text;
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::case::CaseState;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
+use model::records::subject::SubjectRecord;
+use model::screening::screen::Score;
+use node_core::audit::Released;
+use node_core::gate::Admitted;
+use node_core::rpcs;
+use node_core::runtime::error::ApiError;
+use node_core::services::cases::visibility::{Rights, SeenCase};
+use node_core::services::primary::crossings::time;
+use node_core::services::requests::{Call, TICK, tick_after};
+use node_core::services::writing::codes;
+use proto::v1 as message;
+use search::records::words::Phrase;
+use search::records::{Scope, Search};
+use tokio::time::Instant;
+
+use crate::inquiries::indexed::scope;
+use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::record_index::entry::{case_texts, key, subject_texts};
+
+const CHARS_MAX: usize = 200;
+const WORDS_MAX: usize = 16;
+/// The newest records of each scope that are read.
+const CANDIDATES_MAX: usize = 1_000;
+/// Records that are read at a time.
+const CHUNK: usize = 64;
+const OLDER_TEXTS: &str = "older records with these words: there are many; use a longer phrase or fewer kinds";
+
+rpcs! { narratives_server::Narratives for InquiryService, |service, admitted, call, it| {
+    // As a name, the phrase is found by auditors and checked for misuse.
+    find as FIND_PHRASE: Call::new("narrative_query", EventKind::SubjectQuery, Function::SubjectQuery),
+        audit [
+            "name" = ssn::guarded_text(it.phrase.trim()),
+            "searched" = "narratives".to_string(),
+            "kinds" = it.kinds.join(", "),
+            "from" = it.from.clone(),
+            "page_token" = it.page_token.clone(),
+        ]
+        => service.find_phrase(admitted, it).await;
+} }
+
+fn kinds_of(asked: &[String]) -> Result<Vec<RecordKind>, Invalid> {
+    let all = Vec::from_iter([RecordKind::Subject].into_iter().chain(RecordKind::CASES));
+    let known = |code: &String| {
+        let kind = all.iter().copied().find(|kind| kind.code() == code);
+        kind.ok_or_else(|| codes("kinds", all.iter().map(|kind| kind.code())))
+    };
+    if asked.is_empty() { Ok(all.clone()) } else { asked.iter().map(known).collect() }
+}
+
+impl InquiryService {
+    async fn find_phrase(
+        &self,
+        admitted: &Admitted,
+        request: message::FindPhraseRequest,
+    ) -> Result<Released<message::FindResponse>, ApiError> {
+        text("phrase", request.phrase.trim(), CHARS_MAX, true)?;
+        let phrase = Phrase::new(&ssn::guarded_text(&request.phrase))
+            .ok_or_else(|| Invalid::new("phrase", "has neither letters nor digits".into()))?;
+        let ring = self.records.keys().ring();
+        let words = phrase.words(&|text| key(&ring, text));
+        if words.len() > WORDS_MAX {
+            let reason = format!("has {} words, at most {WORDS_MAX} are allowed", words.len());
+            return Err(Invalid::new("phrase", reason).into());
+        }
+        let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
+        let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
+        // A passage is content of its record.
+        self.gate.also_as(admitted, Function::RecordView).ok_or_else(|| admitted.also_needs(Function::RecordView))?;
+        let mut findings = Findings::default();
+        findings.unless_missing("the newest narratives", self.shards.current(admitted).await)?;
+        let scopes = self.text_scopes(admitted, &kinds, from);
+        let (search, begun) = (Search { required: words.len(), words, scopes, ..Search::default() }, Instant::now());
+        let work = move |service: Self, admitted: Admitted| async move {
+            let rights = Rights::default();
+            for list in service.search_indexes(&admitted, search, ("narratives", &mut findings.unchecked_input)).await?
+            {
+                findings.unchecked.extend(list.is_cut.then_some(OLDER_TEXTS));
+                for chunk in list.ranked.chunks(CHUNK) {
+                    for record in service.read_candidates(&admitted, chunk).await? {
+                        findings.rows.extend(service.passage_row(&admitted, &rights, &phrase, record)?);
+                    }
+                }
+            }
+            Ok(findings)
+        };
+        let findings = self.aside(admitted, work).await?;
+        // Part of the time was spent on hidden records.
+        tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
+        self.release_page((FIND_PHRASE, admitted), findings, page).await
+    }
+
+    /// The text of an inspection or a redress case is only for those of its agency who work on such cases.
+    fn text_scopes(&self, admitted: &Admitted, kinds: &[RecordKind], from: UnixMillis) -> Vec<Scope> {
+        let can_use = |function| self.case_reader.can_use(admitted, function);
+        let (mut own, shared): (Vec<RecordKind>, Vec<RecordKind>) =
+            kinds.iter().partition(|kind| matches!(kind, RecordKind::Secondary | RecordKind::Redress));
+        own.retain(|kind| match kind {
+            RecordKind::Redress => can_use(Function::RedressCase),
+            _ => can_use(Function::SecondaryInspect) || can_use(Function::CaseApprove),
+        });
+        let owner = Some(admitted.caller.agency.clone());
+        vec![
+            scope(admitted, shared, from, CANDIDATES_MAX),
+            Scope { owner, ..scope(admitted, own, from, CANDIDATES_MAX) },
+        ]
+    }
+
+    fn passage_row(
+        &self,
+        admitted: &Admitted,
+        rights: &Rights,
+        phrase: &Phrase,
+        record: StoredRecord,
+    ) -> Result<Option<Row>, ApiError> {
+        let header = record.header.clone();
+        if header.state != RecordState::Active || !self.gate.would_open(admitted, Object::of(&header)) {
+            return Ok(None);
+        }
+        let (name, texts, stood) = if header.kind == RecordKind::Subject {
+            let Ok(seen) = admitted.visibility.admit(Hidden::new(record)) else { return Ok(None) };
+            let subject: SubjectRecord = self.records.open_as(seen.get())?;
+            (subject.display_name().to_string(), subject_texts(&subject), None)
+        } else {
+            let SeenCase { case, result_only, .. } = match self.case_reader.see_case(admitted, rights, Some(record)) {
+                Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(None),
+                seen => seen?,
+            };
+            if result_only || case.state == CaseState::Void {
+                return Ok(None);
+            }
+            let name = case.people.first().map(|person| person.name.clone()).unwrap_or_default();
+            (name, case_texts(&case), Some((header.created.at, case.port)))
+        };
+        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Alike {
+            name,
+            score: Score::MAX,
+            sentence,
+        });
+        Ok(alike.map(|alike| Row {
+            kind: Kind::Record(header.kind),
+            id: header.id,
+            version: header.version,
+            alike,
+            stood,
+        }))
+    }
+}

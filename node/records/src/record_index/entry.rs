@@ -1,0 +1,104 @@
+//! What is indexed of each kind of record.
+
+use model::access::labels::Labels;
+use model::base::date::BirthDate;
+use model::identity::ssn;
+use model::keys::seal::Keyring;
+use model::records::case::{Case, CaseState, Details, Person};
+use model::records::crossing::Crossing;
+use model::records::lookout::Lookout;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::TravelDocument;
+use model::screening::manifest::Passenger;
+use node_core::records::Records;
+use node_core::runtime::error::ApiError;
+use search::Tables;
+use search::records::{Entry, Key, names, words};
+
+/// Lookouts have an index of their own.
+pub fn is_indexed(kind: RecordKind) -> bool {
+    kind.is_searchable() && kind != RecordKind::Lookout
+}
+
+/// The keyed token of a text. The prefix keeps it apart from the blocking keys that are stored with records.
+pub fn key(ring: &Keyring, text: &str) -> Key {
+    let token = ring.clue(&format!("index {text}")).0;
+    Key::from_be_bytes(std::array::from_fn(|at| token[at]))
+}
+
+/// None if nothing finds the record.
+pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<Option<Entry>, ApiError> {
+    let header = &record.header;
+    let content = match header.kind {
+        _ if header.state != RecordState::Active => return Ok(None),
+        RecordKind::Subject => {
+            let subject: SubjectRecord = records.open_as(record)?;
+            Content { texts: subject_texts(&subject), ..Content::of(subject.likeness()) }
+        }
+        RecordKind::TravelDocument => Content::of(records.open_as::<TravelDocument>(record)?.likeness()),
+        RecordKind::Crossing => {
+            let Crossing { name, birth_date, .. } = records.open_as(record)?;
+            Content { names: Vec::from_iter(name), birth_dates: Vec::from_iter(birth_date), texts: Vec::new() }
+        }
+        RecordKind::Manifest => Content::of_people(records.open_as::<Passenger>(record)?.traveller().people()),
+        kind if kind.is_case() => match records.open_as::<Case>(record)? {
+            Case { state: CaseState::Void, .. } => return Ok(None),
+            case => Content { texts: case_texts(&case), ..Content::of_people(case.people) },
+        },
+        _ => return Ok(None),
+    };
+    let (ring, mut keys) = (records.keys().ring(), Vec::new());
+    let keyed = |text: &str| key(&ring, text);
+    content.names.iter().for_each(|name| names::keys(name, tables, &keyed, &mut keys));
+    content.texts.iter().for_each(|text| words::keys(text, &keyed, &mut keys));
+    if keys.is_empty() {
+        return Ok(None);
+    }
+    keys.extend(content.birth_dates.iter().flat_map(|date| names::birth(*date, &keyed).0).map(|(key, _)| key));
+    keys.sort_unstable();
+    keys.dedup();
+    Ok(Some(Entry { id: header.id, kind: header.kind, labels: Labels::of(header), created: header.created.at, keys }))
+}
+
+struct Content {
+    names: Vec<String>,
+    birth_dates: Vec<BirthDate>,
+    texts: Vec<String>,
+}
+
+impl Content {
+    fn of(Lookout { names, birth_dates, .. }: Lookout) -> Self {
+        let names = names.into_iter().flat_map(|name| std::iter::once(name.full).chain(name.original)).collect();
+        Self { names, birth_dates, texts: Vec::new() }
+    }
+
+    fn of_people(people: Vec<Person>) -> Self {
+        let birth_dates = people.iter().filter_map(|person| person.birth_date).collect();
+        Self { names: people.into_iter().map(|person| person.name).collect(), birth_dates, texts: Vec::new() }
+    }
+}
+
+/// The prose of a subject record.
+pub fn subject_texts(subject: &SubjectRecord) -> Vec<String> {
+    let narratives = subject.narratives.iter().map(|it| &it.text);
+    masked(narratives.chain(subject.violations.iter().map(|it| &it.text)).chain(&subject.remarks))
+}
+
+/// The prose that every reader of a whole case sees. So it has no log entry about another record, which may be hidden, and
+/// not the reason for a referral, which may stem from a hidden lookout.
+pub fn case_texts(case: &Case) -> Vec<String> {
+    let details = match &case.details {
+        Details::Moir(moir) => vec![&moir.narrative],
+        Details::Warning(warning) => vec![&warning.text],
+        Details::Redress(redress) => vec![&redress.statement],
+        Details::Seizure(seizure) => seizure.items.iter().map(|item| &item.description).collect(),
+        Details::Secondary(_) | Details::Cmir(_) | Details::I94(_) | Details::Check(_) => Vec::new(),
+    };
+    masked(details.into_iter().chain(case.log.iter().filter(|entry| entry.record.is_none()).map(|entry| &entry.text)))
+}
+
+/// A search must not confirm a guessed Social Security number.
+fn masked<'a>(texts: impl Iterator<Item = &'a String>) -> Vec<String> {
+    texts.filter(|text| !text.is_empty()).map(|text| ssn::guarded_text(text)).collect()
+}

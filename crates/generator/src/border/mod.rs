@@ -12,6 +12,8 @@ mod number;
 mod party;
 mod person;
 mod port;
+#[doc(hidden)]
+pub mod sample;
 mod volume;
 mod write;
 mod zone;

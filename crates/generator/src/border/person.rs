@@ -90,7 +90,7 @@ impl Border {
 }
 
 /// A day of some years; never the first of January, by which lists mean a year.
-fn day(rng: &mut Rng, (first, last): (usize, usize)) -> Day {
+pub(super) fn day(rng: &mut Rng, (first, last): (usize, usize)) -> Day {
     Day { year: rng.between(first, last) as i32, month: rng.between(1, 12) as u32, day: rng.between(2, 28) as u32 }
 }
 

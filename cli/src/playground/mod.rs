@@ -10,6 +10,7 @@ mod folders;
 pub(crate) mod interfaces;
 mod joiners;
 pub mod layout;
+pub(crate) mod month;
 pub mod node;
 mod partner;
 pub mod people;

@@ -31,7 +31,7 @@ use crate::install::ports::Ports;
 use crate::joining::split_address;
 use crate::pki::requests::text_of;
 
-const ADMINISTRATORS: [&str; 2] = ["founder", "founder-2"];
+pub(super) const ADMINISTRATORS: [&str; 2] = ["founder", "founder-2"];
 /// It holds the number of nodes, and is locked while its playground runs.
 const MARKER: &str = "playground.unfinished";
 

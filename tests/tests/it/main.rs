@@ -66,6 +66,7 @@ mod matcher;
 mod membership;
 mod metrics;
 mod misuse;
+mod month;
 mod new_year;
 mod no_false_clear;
 mod offline_decisions;

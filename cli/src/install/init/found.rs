@@ -123,7 +123,7 @@ fn refresh_account(station: &str, control_officer: &str) -> Founder {
 }
 
 /// The holder's own context keeps asking for the banner.
-pub(super) fn client_of(dir: &Path) -> Result<Client, CliError> {
+pub(crate) fn client_of(dir: &Path) -> Result<Client, CliError> {
     let file = dir.join(CONTEXT);
     let (acknowledges, deadline_ms) = (Some(to_hex(&banner_digest())), Some(DEADLINE_MAX_MS));
     Context { acknowledges, deadline_ms, ..Context::read(&file)? }.client(&file)

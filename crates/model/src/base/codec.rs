@@ -29,9 +29,14 @@ pub trait Stored: Serialize + DeserializeOwned {
     }
 
     /// For a type whose public fields are fixed: what this value holds besides them. A value that has any is stored as
-    /// the next version, with these bytes after its payload, and `of_version` reads it.
+    /// [`Self::extended_version`], with these bytes after its payload, and `of_version` reads it.
     fn extension(&self) -> Option<Result<Vec<u8>, CodecError>> {
         None
+    }
+
+    /// The version that a value with an extension is stored as.
+    fn extended_version(&self) -> u8 {
+        Self::VERSION + 1
     }
 }
 
@@ -67,7 +72,7 @@ pub fn encode<T: Stored>(value: &T) -> Result<Vec<u8>, CodecError> {
     let written = bincode::serde::encode_into_std_write(value, &mut out, config());
     written.map_err(|error| CodecError::Encode(error.to_string()))?;
     if let Some(extension) = value.extension() {
-        out[2] = T::VERSION + 1;
+        out[2] = value.extended_version();
         out.extend(extension?);
     }
     let sum = checksum(&out);

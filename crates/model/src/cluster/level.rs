@@ -48,6 +48,7 @@ impl Level {
     /// Automatic repair, recovery of single groups, and purges by group.
     pub const REPAIR: Self = Self(13);
     /// Layouts and messages for national scale: history by token, cheaper audit entries, and changes pushed to mirrors.
+    /// Also assignments and meetings on manifest entries.
     pub const NATIONAL: Self = Self(14);
     /// This program's.
     pub const NEWEST: Self = Self::NATIONAL;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::ReturnAddress;
+use super::{Arrangements, ReturnAddress};
 use crate::base::time::UnixMillis;
 
 /// Statements that are kept apart. Beyond this, two neighbours are combined.
@@ -70,6 +70,9 @@ pub struct History<T>(
     /// Who stated it. A passenger stores this as its extension.
     #[serde(skip)]
     pub(super) Option<Vec<ReturnAddress>>,
+    /// Also part of a passenger's extension. It is here because the fields of `Passenger` are released.
+    #[serde(skip)]
+    pub(super) Option<Box<Arrangements>>,
 );
 
 impl<T: Overlay> History<T> {

@@ -1,6 +1,7 @@
 //! Passenger manifests (decision 79): how a carrier's messages merge, and which boarding result follows from screening.
 
 mod address;
+mod arrangements;
 mod completeness;
 mod flight;
 mod history;
@@ -12,6 +13,8 @@ mod traveller;
 mod vetting;
 
 pub use address::ReturnAddress;
+#[doc(hidden)]
+pub use arrangements::{Arranged, Arrangements, Meeting};
 pub use flight::{Count, Counts, Flight, Plan};
 pub use history::{History, Overlay, Sent};
 pub use journey::{Journey, Transport};

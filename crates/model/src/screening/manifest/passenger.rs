@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Boarding, Count, Flight, History, Journey, Plan, Status, Traveller, Vetting};
+use super::{Arrangements, Boarding, Count, Flight, History, Journey, Plan, ReturnAddress, Status, Traveller, Vetting};
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::ids::{AgencyId, RecordId};
 use crate::base::time::UnixMillis;
@@ -55,21 +55,36 @@ pub struct Passenger {
     pub written_after: u64,
 }
 
+/// An entry, and the parts of its extension.
+type Extended = (Passenger, Option<Vec<ReturnAddress>>, Option<Box<Arrangements>>);
+
 impl Stored for Passenger {
     const TAG: u16 = 236;
     const VERSION: u8 = 1;
 
     fn of_version(version: u8, payload: &[u8]) -> Option<Result<Self, CodecError>> {
-        (version == 2).then(|| {
-            let (mut passenger, addresses): (Self, _) = codec::payload(payload)?;
-            passenger.history.1 = Some(addresses);
-            Ok(passenger)
-        })
+        let extended: Result<Extended, CodecError> = match version {
+            2 => codec::payload(payload).map(|(entry, addresses): (Self, _)| (entry, Some(addresses), None)),
+            3 => codec::payload(payload).map(|(entry, addresses, made): (Self, _, _)| (entry, addresses, Some(made))),
+            _ => return None,
+        };
+        Some(extended.map(|(mut entry, addresses, arrangements)| {
+            entry.history.1 = addresses;
+            entry.history.2 = arrangements;
+            entry
+        }))
     }
 
-    /// Version 2 adds the return addresses.
+    /// Version 2 adds the return addresses. Version 3 makes them optional, and adds the arrangements.
     fn extension(&self) -> Option<Result<Vec<u8>, CodecError>> {
-        self.history.1.as_ref().map(codec::bytes_of)
+        match &self.history.2 {
+            Some(arrangements) => Some(codec::bytes_of(&(&self.history.1, arrangements))),
+            None => self.history.1.as_ref().map(codec::bytes_of),
+        }
+    }
+
+    fn extended_version(&self) -> u8 {
+        if self.history.2.is_some() { 3 } else { 2 }
     }
 }
 
@@ -164,6 +179,6 @@ impl Passenger {
             listings.extend(person.ways().iter().chain(&born).map(CaseKey::traveller).map(Listing::Person));
             listings.extend(CaseKey::name(&person.name).map(Listing::Person));
         }
-        listings.into_iter().map(Listing::key).collect()
+        listings.into_iter().map(Listing::key).chain(self.meeting_key()).collect()
     }
 }

@@ -95,7 +95,9 @@ impl Vetting {
         self.screening = screening;
     }
 
-    fn undecided(&self) -> impl Iterator<Item = &Finding> {
+    /// The findings that wait for a decision.
+    #[doc(hidden)]
+    pub fn undecided(&self) -> impl Iterator<Item = &Finding> {
         let decision = self.decision.as_ref().filter(|it| it.identity == self.screening.identity);
         let findings = self.screening.findings.iter().filter(|finding| finding.cause != Cause::Overridden);
         findings.filter(move |finding| decision.is_none_or(|it| !it.findings.contains(*finding)))

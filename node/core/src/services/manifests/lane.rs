@@ -6,7 +6,7 @@ use model::base::time::UnixMillis;
 use model::records::case::{CaseKey, Day, Person};
 use model::records::crossing::{Crossing, DocumentUsed, Mode};
 use model::records::record::StoredRecord;
-use model::screening::manifest::{Boarding, Listing, Passenger, Status};
+use model::screening::manifest::{Boarding, Listing, Meeting, Passenger, Status};
 use model::storage::view::Timed;
 use proto::v1;
 use search::presented::Presented;
@@ -21,12 +21,24 @@ const FIRST_READ: usize = 32;
 /// Further rounds for a person's entries, and the entries of each: enough for four journeys a day.
 pub(crate) const FURTHER_ROUNDS_MAX: usize = 10;
 pub(crate) const FURTHER_READ: usize = 160;
+/// The meetings that are shown for one traveller, who may be on several manifests.
+const MEETINGS_MAX: usize = 3;
 
 /// The entries that may be a traveller's.
 pub struct Entries {
     pub records: Vec<StoredRecord>,
     /// False if older ones that may be current could not be read.
     pub is_complete: bool,
+}
+
+/// What the manifests say about a traveller at a lane.
+#[derive(Default)]
+pub(crate) struct Announced {
+    pub found: Option<v1::ManifestMatch>,
+    /// Each meeting as an instruction, with its entry.
+    pub meetings: Vec<(RecordId, String)>,
+    /// The entries behind both.
+    pub records: Vec<StoredRecord>,
 }
 
 /// Adds the gap to what an answer names as missing.
@@ -50,6 +62,22 @@ fn person_of(presented: &Presented) -> Person {
         }),
         address: String::new(),
     }
+}
+
+/// Sorts a person's entries by how well they fit a time, a mode and a conveyance, the best first.
+fn sort_by_fit(entries: &mut [Opened<Passenger>], (at, mode, conveyance): (UnixMillis, Mode, &str)) {
+    entries.sort_by_key(|Opened { header, body }| {
+        let fit = (!body.journey.fits(mode, conveyance), !body.status.is_listed(), body.status == Status::Booked);
+        (fit, body.journey.last_day().0.abs_diff(Day::of(at).0), header.created.at > at)
+    });
+}
+
+fn meeting_instruction(Opened { header, body: entry }: &Opened<Passenger>) -> Option<(RecordId, String)> {
+    let arranged = entry.arrangements()?.meeting.as_ref()?;
+    let Meeting { place, note } = arranged.value.as_ref()?;
+    let (name, number, day, by) = (&entry.name, &entry.journey.number, entry.journey.first_day(), &arranged.made.by);
+    let note = if note.is_empty() { String::new() } else { format!(". {note}") };
+    Some((header.id, format!("Meet on arrival: {name}, at {place}{note} (set by {by} for {number} of {day})")))
 }
 
 impl ManifestReader {
@@ -77,14 +105,14 @@ impl ManifestReader {
         is_read.then(|| self.list_of(&person_of(presented), admitted.at)).filter(|list| !list.tokens.is_empty())
     }
 
-    /// Among the entries of a list, the person's that best fits a time, a mode and a conveyance, and the error of
-    /// any that could not be opened.
-    fn entry_among(
+    /// Among the entries of a list, the person's current ones with the best fit first, and the error of any that
+    /// could not be opened.
+    fn entries_among(
         &self,
         admitted: &Admitted,
         (person, entries): (&Person, &[StoredRecord]),
         (at, mode, conveyance): (UnixMillis, Mode, &str),
-    ) -> (Option<Opened<Passenger>>, Option<ApiError>) {
+    ) -> (Vec<Opened<Passenger>>, Option<ApiError>) {
         let (mut found, mut failure) = (Vec::new(), None);
         for record in entries.iter().filter(|it| may_be_current(it.header.created.at, at)) {
             match self.see_apis_record::<Passenger>(admitted, Some(record.clone())) {
@@ -95,38 +123,43 @@ impl ManifestReader {
                 Err(error) => failure = Some(error),
             }
         }
-        let best = found.into_iter().min_by_key(|Opened { header, body }| {
-            let fit = (!body.journey.fits(mode, conveyance), !body.status.is_listed(), body.status == Status::Booked);
-            (fit, body.journey.last_day().0.abs_diff(Day::of(at).0), header.created.at > at)
-        });
-        (best, failure)
+        sort_by_fit(&mut found, (at, mode, conveyance));
+        (found, failure)
     }
 
-    /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read, and the record
-    /// of the entry. It never fails: an entry that cannot be opened is named in `missing`.
+    /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read. It never
+    /// fails: an entry that cannot be opened is named in `missing`.
     pub(crate) fn match_manifest(
         &self,
         admitted: &Admitted,
         (presented, entries): (&Presented, Option<&Entries>),
         (mode, conveyance): (Mode, &str),
         missing: &mut Vec<String>,
-    ) -> (Option<v1::ManifestMatch>, Option<StoredRecord>) {
+    ) -> Announced {
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
         let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
         let Some(Entries { records: entries, is_complete }) = entries else {
-            return (bare("unknown").filter(|_| self.has_lane_manifests(admitted)), None);
+            let found = bare("unknown").filter(|_| self.has_lane_manifests(admitted));
+            return Announced { found, ..Announced::default() };
         };
-        let (best, failure) = match entries.is_empty() {
-            true => (None, None),
-            false => self.entry_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance)),
+        let (own, failure) = match entries.is_empty() {
+            true => (Vec::new(), None),
+            false => self.entries_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance)),
         };
         if failure.is_some() {
             name_gap(missing);
         }
-        let Some(Opened { header, body: entry }) = best else {
-            return (bare(if *is_complete && failure.is_none() { "not-listed" } else { "unknown" }), None);
+        // Of any current entry: the meeting may be on the booking, or on a flight that the traveller has changed from.
+        let mut meetings = Vec::from_iter(own.iter().filter_map(meeting_instruction).take(MEETINGS_MAX));
+        if !meetings.is_empty() && self.as_lane_officer(admitted).is_none() {
+            meetings.clear();
+        }
+        let Some(Opened { header, body: entry }) = own.into_iter().next() else {
+            let found = bare(if *is_complete && failure.is_none() { "not-listed" } else { "unknown" });
+            return Announced { found, ..Announced::default() };
         };
-        let stored = entries.iter().find(|it| it.header.id == header.id).cloned();
+        let is_shown = |id: RecordId| id == header.id || meetings.iter().any(|(of, _)| *of == id);
+        let records = Vec::from_iter(entries.iter().filter(|it| is_shown(it.header.id)).cloned());
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
             (true, true) => "listed",
             (true, false) => "other-journey",
@@ -147,7 +180,7 @@ impl ManifestReader {
             status: entry.status.to_string(),
             result: if sees_results { entry.vetting.result().to_string() } else { String::new() },
         };
-        (Some(found), stored)
+        Announced { found: Some(found), meetings, records }
     }
 
     /// What the carrier supplied about the traveller of a crossing, if the caller may see it.
@@ -171,11 +204,12 @@ impl ManifestReader {
             }
             after = places.last().copied();
         }
-        match self.entry_among(&reader, (&person, &entries), (at, crossing.mode, conveyance)) {
-            (Some(entry), _) if entry.body.journey.fits(crossing.mode, conveyance) => {
-                Ok(Some(self.carrier_data(&entry).await?))
+        let (own, failure) = self.entries_among(&reader, (&person, &entries), (at, crossing.mode, conveyance));
+        match own.first() {
+            Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
+                Ok(Some(self.carrier_data(entry).await?))
             }
-            (_, failure) => failure.map_or(Ok(None), Err),
+            _ => failure.map_or(Ok(None), Err),
         }
     }
 }

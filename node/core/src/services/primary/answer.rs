@@ -20,6 +20,7 @@ use crate::services::search::bands::{Bands, more};
 use crate::services::search::verdict::{Flags, Instructions, PartyFindings};
 
 /// What was looked up about a traveller, or about the vehicle.
+#[derive(Default)]
 pub struct LookedUp {
     pub hits: Vec<Hit>,
     /// None if no document was presented or its status is unknown.
@@ -27,14 +28,18 @@ pub struct LookedUp {
     /// None where the history could not be read.
     pub crossings: Option<Vec<VisibleCrossing>>,
     pub manifest: Option<message::ManifestMatch>,
+    /// Each meeting on arrival as an instruction, with its manifest entry.
+    pub meetings: Vec<(RecordId, String)>,
 }
 
 impl LookedUp {
-    /// The ids of the document, manifest entry and crossings that are shown.
+    /// The ids of the document, manifest entries and crossings that are shown.
     pub fn shown_ids(&self) -> impl Iterator<Item = RecordId> {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
         let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
-        document.chain(entry).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
+        let is_other = |id: &RecordId| self.manifest.as_ref().is_none_or(|found| found.passenger != id.to_string());
+        let others = Vec::from_iter(self.meetings.iter().map(|(id, _)| *id).filter(is_other));
+        document.chain(entry).chain(others).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
     }
 }
 
@@ -91,7 +96,9 @@ pub(super) fn answer_of(
     let (mut travellers, mut members) = (Vec::new(), Vec::new());
     for (query, (input, found)) in party.all().zip(looked_up).enumerate() {
         let whom = party.whom(query);
-        let mut lines = instructions.of(&found.hits);
+        // Meetings come first: a verdict has room for few instructions, and a lookout's can be read in its record.
+        let mut lines = Vec::from_iter(found.meetings.iter().map(|(_, line)| line.clone()));
+        lines.extend(instructions.of(&found.hits));
         lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
         let (mut answer, mut findings) = notes.add((whom, &input.presented), found, more(payload, query), partial);
         findings.instructions = lines;
@@ -147,7 +154,7 @@ impl Notes {
     fn add(
         &mut self,
         (whom, presented): (u16, &Presented),
-        LookedUp { hits, standing, crossings, manifest }: LookedUp,
+        LookedUp { hits, standing, crossings, manifest, .. }: LookedUp,
         more: (bool, bool),
         is_partial: bool,
     ) -> (message::TravellerAnswer, Findings) {
@@ -210,7 +217,7 @@ mod tests {
         let payload = EventPayload { terms, ..EventPayload::default() };
         for (partial, advice) in [(false, "go"), (true, "ask-again")] {
             let standing = Some(message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() });
-            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: Some(Vec::new()), manifest: None }];
+            let found = vec![LookedUp { standing, crossings: Some(Vec::new()), ..LookedUp::default() }];
             let known = (&Flags::default(), &Instructions::default());
             let Answer { body: answer, terms, .. } =
                 answer_of(RequestId::default(), (&party, found), known, partial, &payload);
@@ -227,7 +234,7 @@ mod tests {
         let party = Party::read(&request, UnixMillis(0), &search::Tables::unlearned()).expect("valid");
         for (state, advice) in [("stolen", "refer"), ("valid", "ask-again")] {
             let standing = Some(message::DocumentStanding { state: state.into(), ..Default::default() });
-            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: None, manifest: None }];
+            let found = vec![LookedUp { standing, crossings: None, ..LookedUp::default() }];
             let known = (&Flags::default(), &Instructions::default());
             let Answer { body: answer, terms, .. } =
                 answer_of(RequestId::default(), (&party, found), known, false, &EventPayload::default());

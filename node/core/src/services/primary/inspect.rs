@@ -11,7 +11,6 @@ use model::base::date::BirthDate;
 use model::base::ids::Purpose;
 use model::cluster::island::DEFERRED;
 use model::records::crossing::Mode;
-use model::records::record::StoredRecord;
 use model::records::travel_document::ShownDocument;
 use model::screening::primary::of_document;
 use model::screening::screen::Hit;
@@ -31,6 +30,7 @@ use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
 use crate::services::documents::{DocumentLookup, Earlier, LocalDocuments, is_reported};
 use crate::services::manifests::ManifestReader;
+use crate::services::manifests::lane::Announced;
 use crate::services::monitoring::Metrics;
 use crate::services::offline::OfflineDecisions;
 use crate::services::partners::consult::Consultations;
@@ -83,8 +83,8 @@ struct Searched {
     answered: GroupResults,
     round: Round,
     histories: Histories,
-    /// For each traveller, the manifest entry and its record.
-    manifests: Vec<(Option<message::ManifestMatch>, Option<StoredRecord>)>,
+    /// One for each traveller.
+    manifests: Vec<Announced>,
 }
 
 /// What is known about each member of a party, and the records behind it.
@@ -169,11 +169,11 @@ impl Inspector {
                 None
             });
             fetched.extend(crossings.iter().flatten().map(|seen| (seen.header.id, Some(seen.stored.clone()))));
-            members.push(LookedUp { hits, standing, crossings, manifest: None });
+            members.push(LookedUp { hits, standing, crossings, ..LookedUp::default() });
         }
-        for (member, (manifest, entry)) in members.iter_mut().zip(manifests) {
-            member.manifest = manifest;
-            fetched.extend(entry.map(|record| (record.header.id, Some(record))));
+        for (member, Announced { found, meetings, records }) in members.iter_mut().zip(manifests) {
+            (member.manifest, member.meetings) = (found, meetings);
+            fetched.extend(records.into_iter().map(|record| (record.header.id, Some(record))));
         }
         fetched.extend(round.documents.into_records().map(|record| (record.header.id, Some(record))));
         Findings { members, fetched, reach: round.reach }

@@ -78,7 +78,7 @@ impl Inspector {
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
             let standing = self.document_status(&lane, &round, &input.presented, &[]).ok().flatten();
             referring.push(Vec::from_iter(hits.iter().filter(|hit| refers(hit)).cloned()));
-            looked_up.push(LookedUp { manifest: None, hits, standing, crossings });
+            looked_up.push(LookedUp { hits, standing, crossings, ..LookedUp::default() });
         }
         let mut flags = self.party_flags(&lane, &round.reach, (&party, &looked_up)).await;
         // The party's own referral is no earlier one.
@@ -87,7 +87,7 @@ impl Inspector {
         for ((place, input), entries) in (1..).zip(&party.travellers).zip(&round.manifests).filter(|_| has_conveyance) {
             for mode in [Mode::Air, Mode::Sea, Mode::Land] {
                 let (traveller, missing) = ((&input.presented, entries.as_ref()), &mut histories.missing);
-                let (found, _) = self.manifests.match_manifest(&lane, traveller, (mode, conveyance), missing);
+                let found = self.manifests.match_manifest(&lane, traveller, (mode, conveyance), missing).found;
                 let Some(entry) = found else { break };
                 flags.raised.extend(manifest_flags(&entry).into_iter().map(|flag| (place, flag)));
                 if entry.state != "other-journey" {

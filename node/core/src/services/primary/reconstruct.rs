@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::audit::beside::Inspected;
 use model::audit::event::{EventPayload, ResultRef};
-use model::base::ids::{Purpose, RequestId};
+use model::base::ids::{Purpose, RecordId, RequestId};
 use model::base::time::UnixMillis;
 use model::screening::screen::Hit;
 use prost::Message;
@@ -27,12 +27,22 @@ use crate::services::search::input::QueryInput;
 use crate::services::search::verdict::Flags;
 
 impl LookedUp {
-    /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each.
+    /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each. After
+    /// them each meeting has a row, with the member's position, the instruction and the entry.
     pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
         let mut kept = Vec::from_iter(party.iter().map(Self::kept));
         if party.iter().any(|found| found.manifest.is_some()) {
             let matches = party.iter().map(|found| found.manifest.as_ref().map(Message::encode_to_vec));
             kept.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
+        }
+        for (member, found) in party.iter().enumerate() {
+            for (entry, line) in &found.meetings {
+                kept.push(Inspected {
+                    hits: member,
+                    standing: Some(line.as_bytes().to_vec()),
+                    crossings: vec![*entry],
+                });
+            }
         }
         kept
     }
@@ -82,14 +92,21 @@ impl Inspector {
             of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
             looked_up.push(of_one);
         }
-        let matches = kept.iter().skip(looked_up.len());
+        let (members, mut entries) = (looked_up.len(), Vec::<RecordId>::new());
+        let matches = kept.iter().skip(members);
         for (found, kept) in looked_up.iter_mut().zip(matches) {
             found.manifest = kept.standing.as_deref().and_then(|bytes| message::ManifestMatch::decode(bytes).ok());
+            entries.extend(found.manifest.as_ref().and_then(|it| it.passenger.parse::<RecordId>().ok()));
+        }
+        for Inspected { hits: member, standing, crossings } in kept.iter().skip(2 * members) {
+            if let (Some(found), Some(line), Some(entry)) = (looked_up.get_mut(*member), standing, crossings.first()) {
+                found.meetings.push((*entry, String::from_utf8_lossy(line).into_owned()));
+                entries.push(*entry);
+            }
+        }
+        for id in entries {
             // The answer outlasts the entry by many years.
-            if let Some(id) = found.manifest.as_ref().and_then(|it| it.passenger.parse().ok())
-                && !self.redactor.redaction(reader).sees(id).await?
-                && !self.store.was_purged(id).await?
-            {
+            if !self.redactor.redaction(reader).sees(id).await? && !self.store.was_purged(id).await? {
                 return Ok(RebuiltAnswer::nothing(NOT_THERE));
             }
         }
@@ -217,7 +234,7 @@ impl Inspector {
             hits,
             standing,
             crossings: Some(crossings),
-            manifest: None,
+            ..LookedUp::default()
         }))
     }
 }

@@ -31,6 +31,7 @@ impl Services {
             agencies: accounts.users.agencies_server(),
             agreements: accounts.agreements.agreements_server(),
             api_keys: accounts.portal.api_keys_server(),
+            arrivals: partners.manifest_service.arrivals_server(),
             audit: core.audit.audit_server(),
             backups: admin.backup_service.backups_server(),
             cases: cases.cases.cases_server(),

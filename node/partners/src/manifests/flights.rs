@@ -45,7 +45,11 @@ fn counts_message(counts: &Counts, with_results: bool, with_hits: bool) -> v1::F
     }
 }
 
-fn flight_message(admitted: &Admitted, Opened { header, body }: Opened<Flight>, with_hits: bool) -> v1::FlightRecord {
+pub(super) fn flight_message(
+    admitted: &Admitted,
+    Opened { header, body }: Opened<Flight>,
+    with_hits: bool,
+) -> v1::FlightRecord {
     let counts = Some(counts_message(&body.counts, sees_results(admitted, &header.owner), with_hits));
     v1::FlightRecord { counts, ..body.message(&header) }
 }

@@ -1,6 +1,6 @@
 //! What screening found, as officers see it, and their decisions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use access::Act;
@@ -15,7 +15,7 @@ use model::base::text::text;
 use model::command::Changed;
 use model::identity::ssn;
 use model::records::record::{Stamp, StoredRecord};
-use model::screening::manifest::{Boarding, Decision, Listing, Passenger};
+use model::screening::manifest::{Boarding, Decision, Finding, Listing, Passenger};
 use model::screening::primary::priority;
 use model::screening::screen::Hit;
 use node_core::audit::{Released, Unreleased};
@@ -36,6 +36,9 @@ use proto::v1;
 use crate::manifests::ManifestService;
 use crate::manifests::amend::Amendment;
 
+/// Lookouts that are read together.
+const LOOKOUTS_AT_ONCE: usize = 128;
+
 /// Entries as one caller sees them.
 pub(crate) struct PassengerPage<'a> {
     service: &'a ManifestService,
@@ -47,6 +50,8 @@ pub(crate) struct PassengerPage<'a> {
     pub shown: Vec<RecordId>,
     /// What the page does without, if the response names the missing groups.
     pub reachable: Reachable,
+    /// Whether the caller may know of each lookout that has been read.
+    lookouts: BTreeMap<RecordId, bool>,
 }
 
 impl<'a> PassengerPage<'a> {
@@ -58,6 +63,7 @@ impl<'a> PassengerPage<'a> {
             passengers: Page::new(size)?,
             shown: Vec::new(),
             reachable: Reachable::all(),
+            lookouts: BTreeMap::new(),
         })
     }
 
@@ -66,10 +72,7 @@ impl<'a> PassengerPage<'a> {
     }
 
     /// A lookout of a missing group comes from the watch set, unless that is too stale to decide who may see it.
-    async fn lookout(&self, id: RecordId) -> Result<Option<StoredRecord>> {
-        if self.reachable.has(id) {
-            return self.service.store.get(DATASET, id).await;
-        }
+    fn watched_lookout(&self, id: RecordId) -> Result<Option<StoredRecord>> {
         let routing = self.service.shards.routing()?;
         match routing.holder(id.slot()).and_then(|share| self.service.shards.copy_age(self.admitted, share.group())) {
             Ok(_) => self.service.store.watched(id, None),
@@ -77,25 +80,55 @@ impl<'a> PassengerPage<'a> {
         }
     }
 
+    /// Reads the lookouts that these entries' findings name, for [`Self::sees`].
+    pub async fn read_lookouts(&mut self, entries: &[Opened<Passenger>]) -> Result<()> {
+        let Some(officer) = &self.officer else { return Ok(()) };
+        let mut unread = BTreeSet::<RecordId>::new();
+        for entry in entries {
+            let named = entry.body.vetting.screening.findings.iter().filter_map(|finding| finding.lookout);
+            unread.extend(named.filter(|id| !self.lookouts.contains_key(id)));
+        }
+        let (mut wanted, mut records) = (Vec::new(), Vec::new());
+        for id in unread {
+            self.lookouts.insert(id, false);
+            match self.reachable.has(id) {
+                true => wanted.push((DATASET, id, None)),
+                false => records.push(self.watched_lookout(id)?),
+            }
+        }
+        for part in wanted.chunks(LOOKOUTS_AT_ONCE) {
+            let read = self.service.store.get_many(part).await?;
+            records.extend(read);
+        }
+        for record in records.into_iter().flatten() {
+            let (id, record) = (record.header.id, Hidden::new(record));
+            // A hidden lookout shows itself only while it is on primary.
+            let on_primary = record.presence(officer.at).on_primary;
+            self.lookouts.insert(id, !matches!(officer.visibility.show(record, on_primary), Seen::Nothing));
+        }
+        Ok(())
+    }
+
+    /// Whether the caller may know of a finding.
+    pub fn sees(&self, finding: &Finding) -> bool {
+        self.officer.is_some() && finding.lookout.is_none_or(|id| self.lookouts.get(&id) == Some(&true))
+    }
+
     pub async fn push(&mut self, entry: &Opened<Passenger>) -> Result<()> {
+        Box::pin(self.read_lookouts(std::slice::from_ref(entry))).await?;
         let (mut row, vetting) =
             (Box::pin(self.service.manifests.carrier_data_within(entry, &self.reachable)).await?, &entry.body.vetting);
         if sees_results(self.admitted, &entry.header.owner) {
             (row.result, row.update_pending) = (vetting.result().to_string(), entry.body.has_update());
         }
-        if let Some(officer) = &self.officer {
+        if self.officer.is_some() {
             (row.version, row.open) = (entry.header.version, entry.body.is_open());
             row.decision = vetting.decision.as_ref().map(decision_message);
             for finding in &vetting.screening.findings {
-                if let Some(id) = finding.lookout {
-                    // A hidden lookout shows itself only while it is on primary.
-                    let Some(record) = self.lookout(id).await?.map(Hidden::new) else { continue };
-                    let on_primary = record.presence(officer.at).on_primary;
-                    if matches!(officer.visibility.show(record, on_primary), Seen::Nothing) {
-                        continue;
-                    }
-                    self.shown.push(id);
+                if !self.sees(finding) {
+                    continue;
                 }
+                self.shown.extend(finding.lookout);
                 row.findings.push(v1::PassengerFinding {
                     cause: finding.cause.to_string(),
                     reason: finding.reason().into(),
@@ -119,7 +152,7 @@ fn decision_message(decision: &Decision) -> v1::BoardingDecision {
     }
 }
 
-fn no_lane_officer(admitted: &Admitted) -> ApiError {
+pub(super) fn no_lane_officer(admitted: &Admitted) -> ApiError {
     match is_operator(admitted) {
         true => admitted.also_needs(Function::PrimaryQuery),
         false => ApiError::only_for("officers of the operating agency"),
@@ -234,6 +267,7 @@ impl ManifestService {
                 return Err(stale.clone());
             }
             vetting.decision = Some(decision.clone());
+            entry.end_assignment(&decision.made, request);
             Ok(Some(entry))
         };
         let kind = EventKind::BoardingDecision;

@@ -2,6 +2,7 @@
 
 pub(crate) mod amend;
 pub(crate) mod answers;
+pub(crate) mod arrivals;
 pub(crate) mod federated;
 pub(crate) mod flights;
 pub(crate) mod hits;

@@ -1,5 +1,6 @@
 //! Manifests through the API.
 
+mod arrivals;
 mod carriers;
 mod durability;
 mod interchanges;

@@ -38,7 +38,10 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
     writeFileSync(file, "Surname;First name;Date of birth;Passport\nZetterwall;Ylva;23.11.1985;FQ4810004\n");
     const { receipts } = await cluster.cli("manifest", "submit", file, "--mode=bus", "--number=Coach 402", `--departure=${day}T08:30`);
     expect(receipts[0].results).toMatchObject([{ surname: "Zetterwall", result: "board" }]);
-    await open("/flights", /Coach ?402[^]*QZ481/i);
+    await open("/flights/all", /Coach ?402[^]*QZ481/i);
+    await check("flights-all");
+    await open("/flights", /QZ481/);
+    await expect(main).toContainText(/Coach ?402/i);
     await check("flights-board");
     await page.getByRole("link", { name: "QZ481" }).click();
     await expect(row("YXKULL")).toContainText("FQ4810002");
@@ -107,7 +110,11 @@ test("an IMO crew list is submitted as a manifest @full", async ({ page, cluster
     "6. No.;7. Family name;8. Given names;10. Nationality;11. Date and place of birth;15. Number of identity document",
     "1;Tjernstrom;Halvard;NOR;21.09.1966 Bergen;HV5510001", "2;Okkenhaug;Ragnfrid;NOR;30.01.1990 Molde;HV5510002", "3;;;;;",
   ];
-  await page.getByLabel("Crew or passenger list").setInputFiles({ name: "crew.csv", mimeType: "text/csv", buffer: Buffer.from(rows.join("\n")) });
+  const file = { name: "crew.csv", mimeType: "text/csv", buffer: Buffer.from(rows.join("\n")) };
+  await page.getByLabel("PAXLST or PNRGOV file").setInputFiles(file);
+  await page.getByRole("button", { name: "Submit and screen" }).click();
+  await expect(page.locator("main")).toContainText("That file is a spreadsheet.");
+  await page.getByLabel("Crew or passenger list").setInputFiles(file);
   await page.getByLabel("Vessel name or service number").fill("HAVORN");
   await page.getByLabel("Departure").fill(`${new Date(Date.now() + 86_400_000).toISOString().slice(0, 10)}T09:00`);
   await page.getByRole("button", { name: "Submit the list" }).click();

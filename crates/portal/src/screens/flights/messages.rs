@@ -1,5 +1,6 @@
 //! Submitting a manifest, and correcting or dismissing an EDIFACT message in the quarantine.
 
+use axum::http::StatusCode;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::rpc::{flights, manifests};
 use serde_json::{Value, json};
@@ -15,10 +16,22 @@ pub async fn form(cx: Cx) -> Reply {
     cx.page(SUBMIT, json!({}))
 }
 
+/// Sent as EDIFACT, it would only fill the quarantine.
+fn is_spreadsheet(name: &str, content: &[u8]) -> bool {
+    let name = name.to_ascii_lowercase();
+    let is_text = [".csv", ".tsv"].iter().any(|it| name.ends_with(it));
+    [".xlsx", ".xls", ".ods"].iter().any(|it| name.ends_with(it))
+        || (is_text && !content.windows(6).any(|it| it == b"PAXLST" || it == b"PNRGOV"))
+}
+
 pub async fn submit(cx: Cx) -> Reply {
     let is_table = cx.form().get("step") == "table";
     let answer = match cx.form().files.first().filter(|file| !file.content.is_empty()) {
         Some(file) if is_table => submit_table(&cx, file.content.to_vec()).await,
+        Some(file) if is_spreadsheet(&file.name, &file.content) => {
+            let text = "That file is a spreadsheet. Submit it with the second form, as a crew or passenger list.";
+            Err(Error::Http(StatusCode::UNPROCESSABLE_ENTITY, text.into()))
+        }
         Some(file) => cx.call(manifests::SUBMIT, json!({ "edifact": BASE64_STANDARD.encode(&file.content) })).await,
         None => Err(Error::invalid(if is_table { "table" } else { "edifact" }, "choose a file that is not empty")),
     };
@@ -31,7 +44,7 @@ pub async fn submit(cx: Cx) -> Reply {
 async fn submit_table(cx: &Cx, file: Vec<u8>) -> Result<Value, Error> {
     let (form, layout) = (cx.form(), reading::layout(cx.form()));
     let list = with_files(cx, move |files| files.read_manifest(file, &layout)).await?;
-    let fields = ["mode", "number", "origin", "destination", "departure"];
+    let fields = ["mode", "number", "origin", "destination", "departure", "arrival"];
     let journey = Value::from_iter(fields.map(|name| (name, form.get(name))));
     let manifest = json!({ "journey": journey, "travellers": list.travellers });
     let mut answer = cx.call(manifests::SUBMIT, json!({ "manifest": manifest })).await?;

@@ -1,24 +1,30 @@
-//! Flights: the board, passengers, the hit queue, data quality and the quarantine.
+//! Flights: the arrivals desk, passengers, data quality and the quarantine.
 
+mod desk;
+mod flight;
 mod messages;
 mod passenger;
+mod seats;
 
 use client::rpc::flights;
-use model::access::function::Function::{ManifestSubmit, ManifestView, PrimaryQuery};
+use model::access::function::Function::{ManifestSubmit, ManifestView};
 use serde_json::{Value, json};
 
-use crate::web::{Cx, Reply, Routes};
+use crate::web::{Cx, Error, Reply, Routes};
 
 const ROWS: usize = 50;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
-        .get("/flights", &[ManifestView, ManifestSubmit], board)
-        .get("/flights/{id}", &[ManifestView], flight)
-        .get("/flights/hits", &[ManifestView], hits)
+        .get("/flights", &[ManifestView, ManifestSubmit], desk::board)
+        .get("/flights/all", &[ManifestView], all)
+        .get("/flights/{id}", &[ManifestView], flight::show)
+        .post("/flights/{id}", &[ManifestView], flight::search)
+        .get("/flights/hits", &[ManifestView], desk::hits)
+        .get("/flights/meetings", &[ManifestView], desk::meetings)
         .get("/flights/quality", &[ManifestView], quality)
         .get("/flights/passengers/{id}", &[ManifestView], passenger::show)
-        .post("/flights/passengers/{id}", &[ManifestView], passenger::decide)
+        .post("/flights/passengers/{id}", &[ManifestView], passenger::change)
         .get("/flights/submit", &[ManifestSubmit], messages::form)
         .upload("/flights/submit", &[ManifestSubmit], messages::submit)
         .get("/flights/quarantine", &[ManifestView], quarantine)
@@ -35,32 +41,25 @@ fn paged(cx: &Cx, filters: &[&str]) -> Value {
     request
 }
 
-/// Shows the answer to a call, or its error beside the filters.
-async fn show(cx: &Cx, template: &str, path: &'static str, request: Value) -> Reply {
-    match cx.call_as(cx.session(), path, request).await {
+/// Shows an answer, or its error beside the filters.
+fn render(cx: &Cx, template: &str, answer: Result<Value, Error>) -> Reply {
+    match answer {
         Ok(answer) => cx.page(template, answer),
         Err(error) => cx.page_with_error(template, json!({}), error),
     }
 }
 
-async fn board(cx: Cx) -> Reply {
-    if !cx.may(ManifestView) {
-        return cx.redirect("/flights/submit");
-    }
-    show(&cx, "flights/board.html", flights::LIST.path, paged(&cx, &["day", "carrier", "number", "place"])).await
+async fn show(cx: &Cx, template: &str, path: &'static str, request: Value) -> Reply {
+    render(cx, template, cx.call_as(cx.session(), path, request).await)
 }
 
-async fn flight(cx: Cx) -> Reply {
-    let mut request = paged(&cx, &["result"]);
-    request["id"] = cx.param("id").into();
-    cx.page("flights/flight.html", cx.call(flights::GET, request).await?)
+/// The passengers in an answer of `Flights`, as `Arrivals` lists them. A node of an earlier release lacks that service.
+fn as_travellers(answer: &Value) -> Value {
+    answer["passengers"].as_array().into_iter().flatten().map(|entry| json!({ "entry": entry })).collect()
 }
 
-async fn hits(cx: Cx) -> Reply {
-    if !cx.may(PrimaryQuery) {
-        return cx.redirect("/flights");
-    }
-    show(&cx, "flights/hits.html", flights::HITS.path, paged(&cx, &[])).await
+async fn all(cx: Cx) -> Reply {
+    show(&cx, "flights/all.html", flights::LIST.path, paged(&cx, &["day", "carrier", "number", "place"])).await
 }
 
 async fn quality(cx: Cx) -> Reply {

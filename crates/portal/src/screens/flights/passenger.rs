@@ -1,6 +1,6 @@
-//! One traveller of a flight beside the matching lookouts, and the boarding decision.
+//! One traveller of a flight beside the matching lookouts: the boarding decision, the assignment and the meeting.
 
-use client::rpc::flights;
+use client::rpc::{arrivals, flights};
 use serde_json::{Value, json};
 
 use crate::screens::lane::compare::mark_hits;
@@ -9,8 +9,19 @@ use crate::web::{Cx, Error, Reply};
 const PAGE: &str = "flights/passenger.html";
 
 async fn load(cx: &Cx) -> Result<Value, Error> {
-    let mut answer = cx.call(flights::GET_PASSENGER, json!({ "id": cx.param("id") })).await?;
+    let request = json!({ "id": cx.param("id") });
+    let mut answer = cx.call(flights::GET_PASSENGER, request.clone()).await?;
     mark_hits(&mut answer["hits"]);
+    match cx.call(arrivals::GET_TRAVELLER, request).await {
+        Ok(mut desk) => {
+            answer["arrival"] = desk["traveller"].take();
+            answer["companions"] = desk["companions"].take();
+        }
+        Err(error) if error.interrupts() => return Err(error),
+        Err(Error::Api(error)) if error.is_unknown_call() => {}
+        // The hits can still be decided.
+        Err(error) => answer["arrival_error"] = error.view(),
+    }
     Ok(answer)
 }
 
@@ -18,14 +29,49 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx).await?)
 }
 
-pub async fn decide(cx: Cx) -> Reply {
-    let form = cx.form();
-    let request = json!({
-        "id": cx.param("id"), "expected_version": form.number("version")?,
-        "result": form.get("result"), "reason": form.get("reason"),
-    });
-    match cx.call(flights::DECIDE, request).await {
-        Ok(_) => cx.done(cx.url(), "The decision is recorded."),
+/// Makes the change that the form's `step` names, and returns the confirmation.
+async fn apply(cx: &Cx) -> Result<String, Error> {
+    let (form, step) = (cx.form(), cx.form().get("step"));
+    let mut request = json!({ "id": cx.param("id"), "expected_version": form.number("version")? });
+    let (path, done) = match step {
+        "take" => {
+            request["officer"] = json!(cx.session()?.user);
+            (arrivals::ASSIGN.path, "The hit is assigned to you.")
+        }
+        "assign" => {
+            request["officer"] = form.get("officer").into();
+            (arrivals::ASSIGN.path, "The hit is assigned.")
+        }
+        "release" => {
+            request["release"] = true.into();
+            (arrivals::ASSIGN.path, "The hit is released.")
+        }
+        "meet" => {
+            request["place"] = form.get("place").into();
+            request["note"] = form.get("note").into();
+            (arrivals::MEET.path, "The meeting is saved.")
+        }
+        "end-meeting" => {
+            request["end"] = true.into();
+            (arrivals::MEET.path, "The meeting is ended. Lanes no longer show it.")
+        }
+        _ => {
+            request["result"] = form.get("result").into();
+            request["reason"] = form.get("reason").into();
+            (flights::DECIDE.path, "The decision is recorded.")
+        }
+    };
+    let answer = cx.call_as(cx.session(), path, request).await?;
+    Ok(match answer["warnings"][0]["text"].as_str() {
+        Some(warning) if step == "meet" => format!("The meeting is saved, but {warning}."),
+        _ => done.to_string(),
+    })
+}
+
+pub async fn change(cx: Cx) -> Reply {
+    let next = Some(cx.form().get("next")).filter(|it| it.starts_with("/flights")).unwrap_or(cx.url());
+    match apply(&cx).await {
+        Ok(done) => cx.done(next, done),
         Err(error) if error.interrupts() => Err(error),
         Err(error) => match load(&cx).await {
             Ok(values) => cx.page_with_error(PAGE, values, error),

@@ -4,6 +4,8 @@
 // The future of a call holds those of its steps, each within its span.
 #![recursion_limit = "256"]
 
+mod access_requests;
+mod appeals;
 mod change;
 mod create;
 mod hits;

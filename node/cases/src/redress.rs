@@ -14,6 +14,7 @@ use node_core::services::primary::crossings::crossing_message;
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
 
+use crate::appeals::{agency_name, ports, where_to_appeal};
 use crate::service::CaseService;
 
 /// Crossings that are listed, and that are counted.
@@ -105,17 +106,19 @@ impl CaseService {
         if case.state == CaseState::Void {
             return Err(Invalid::new("id", "is void, so it has no letter".into()).into());
         }
-        let (subject, paragraphs) = letter(&case.number, redress);
+        let ((subject, mut paragraphs), agency) = (letter(&case.number, redress), agency_name(admitted, &header));
+        if redress.appeal_by().is_some() {
+            // After the right to appeal, which is the last paragraph but one.
+            let address = where_to_appeal(&ports(&self.groups)?, &case.port, (&header.owner, &agency));
+            paragraphs.insert(paragraphs.len().saturating_sub(1), address);
+        }
         let body = message::RedressLetter {
             date: Day::of(admitted.at).to_string(),
             name: person.name.clone(),
             address: person.address.clone(),
             subject,
             paragraphs,
-            agency: admitted
-                .authorised
-                .as_ref()
-                .map_or_else(|| header.owner.to_string(), |on| on.known.agency.name.clone()),
+            agency,
             audit: None,
         };
         self.release_cases(admitted, (&[header], Vec::new()), body).await

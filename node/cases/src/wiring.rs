@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use node_core::services::{Core, Parts};
 
+use crate::access_requests::AccessService;
 use crate::service::CaseService;
 
 /// The services that the node serves.
 pub struct Services {
     pub cases: Arc<CaseService>,
+    pub access_requests: Arc<AccessService>,
 }
 
 impl Services {
@@ -28,6 +30,11 @@ impl Services {
             overrides: core.overrides.clone(),
             inspector: core.inspector.clone(),
         });
-        Self { cases }
+        let access_requests = Arc::new(AccessService {
+            requests: core.requests.clone(),
+            entries: parts.entries.clone(),
+            cases: cases.clone(),
+        });
+        Self { cases, access_requests }
     }
 }

@@ -1,5 +1,6 @@
 //! Case records through the API, written as JSON.
 
+mod access_requests;
 mod admission;
 mod against_advice;
 mod corrections;

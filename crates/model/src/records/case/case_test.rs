@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::i94::{AdmitUntil, DepartureSource, I94};
-use super::redress::{Appeal, Decision, Redress, RedressOutcome, RedressRequest, Route};
+use super::redress::{Appeal, Decision, Exemption, Redress, RedressOutcome, RedressRequest, Route};
 use super::secondary::{Finding, FindingKind, Outcome, Secondary, SubjectNotice};
 use super::*;
 use crate::base::ids::UserId;
@@ -163,4 +163,16 @@ fn a_misidentification_letter_is_the_same_for_every_outcome() {
         ..redress(RedressRequest::Misidentification)
     };
     assert_eq!(BTreeSet::from_iter(RedressOutcome::ALL.iter().map(|it| letter::letter("A1", &decided(it)))).len(), 1);
+}
+
+#[test]
+fn an_access_letter_does_not_tell_whether_anything_is_withheld() {
+    let written = |outcome: RedressOutcome, exemptions: &[Exemption]| {
+        let exemptions = exemptions.iter().copied().collect();
+        let decided = Decision { outcome, exemptions, ..decision(RedressOutcome::Granted) };
+        letter::letter("A1", &Redress { decision: Some(decided), ..redress(RedressRequest::Access) })
+    };
+    assert_eq!(written(RedressOutcome::Granted, &[]), written(RedressOutcome::PartlyGranted, &[Exemption::J2]));
+    assert_eq!(written(RedressOutcome::NoRecord, &[]), written(RedressOutcome::Denied, &[Exemption::K2]));
+    assert_ne!(written(RedressOutcome::NoRecord, &[]), written(RedressOutcome::Granted, &[]));
 }

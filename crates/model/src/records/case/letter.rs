@@ -2,6 +2,13 @@
 
 use super::redress::{Decision, Exemption, Redress, RedressOutcome, RedressRequest};
 
+/// What every answer to an access request says, whether or not anything is withheld.
+pub const ACCESS_NOTICE: &str = "Law enforcement records are exempt from release under 5 U.S.C. 552a(j), 552a(k) and \
+    552(b). We tell every requester this, and can neither confirm nor deny that any other record concerns you.";
+
+/// Followed by an agency's ID, the column of the table `ports` that holds the agency's address for appeals.
+pub const APPEALS_FIELD: &str = "appeals-";
+
 /// The subject line and the paragraphs.
 pub fn letter(number: &str, redress: &Redress) -> (String, Vec<String>) {
     let request = match redress.request {
@@ -41,25 +48,23 @@ fn decided(request: RedressRequest, decision: &Decision) -> Vec<String> {
                       neither confirm nor deny that any watch list or law enforcement record concerns you.";
         return vec![review.into()];
     }
+    // A partial grant, a denial or a cited exemption would tell that an exempt record exists.
+    if request == RedressRequest::Access {
+        let outcome = match decision.outcome {
+            RedressOutcome::Granted | RedressOutcome::PartlyGranted => {
+                "It is granted for the records that we can release."
+            }
+            RedressOutcome::Denied | RedressOutcome::NoRecord => "We found no record that we can release.",
+        };
+        return vec![outcome.into(), decision.explanation.clone(), ACCESS_NOTICE.into()];
+    }
     let outcome = match decision.outcome {
         RedressOutcome::Granted => "It is granted.",
         RedressOutcome::PartlyGranted => "It is granted in part.",
         RedressOutcome::Denied => "It is denied.",
         RedressOutcome::NoRecord => "We found no record that is subject to it.",
     };
-    let citations: Vec<&str> = decision.exemptions.iter().copied().map(citation).collect();
+    let citations: Vec<&str> = decision.exemptions.iter().copied().map(Exemption::citation).collect();
     let exemptions = (!citations.is_empty()).then(|| format!("We rely on 5 U.S.C. {}.", citations.join(", ")));
     [outcome.into(), decision.explanation.clone()].into_iter().chain(exemptions).collect()
-}
-
-fn citation(exemption: Exemption) -> &'static str {
-    match exemption {
-        Exemption::J2 => "552a(j)(2)",
-        Exemption::K1 => "552a(k)(1)",
-        Exemption::K2 => "552a(k)(2)",
-        Exemption::B6 => "552(b)(6)",
-        Exemption::B7a => "552(b)(7)(A)",
-        Exemption::B7c => "552(b)(7)(C)",
-        Exemption::B7e => "552(b)(7)(E)",
-    }
 }

@@ -58,6 +58,21 @@ crate::coded! {
     }
 }
 
+impl Exemption {
+    /// Its section of title 5 of the United States Code.
+    pub fn citation(self) -> &'static str {
+        match self {
+            Self::J2 => "552a(j)(2)",
+            Self::K1 => "552a(k)(1)",
+            Self::K2 => "552a(k)(2)",
+            Self::B6 => "552(b)(6)",
+            Self::B7a => "552(b)(7)(A)",
+            Self::B7c => "552(b)(7)(C)",
+            Self::B7e => "552(b)(7)(E)",
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decision {
     pub outcome: RedressOutcome,

@@ -1,0 +1,182 @@
+//! The officer's decisions on gathered records. The reasons go into the case's log and are purged with it. The working
+//! state holds only keyed digests and codes.
+
+use std::fmt;
+
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, Token};
+use model::base::text::bounded;
+use model::records::case::redress::Exemption;
+use model::records::case::{Case, Person};
+use node_core::gate::Admitted;
+use node_core::records::entries::{Batch, Collection, Expect};
+use node_core::runtime::error::ApiError;
+use node_core::services::cases::write::follow_up;
+use node_core::services::requests::request_id;
+use node_core::services::writing::handlers::Reply;
+use node_core::services::writing::{codes, record_id};
+use prost::Message;
+use proto::convert::cases::{person_to, reason};
+use proto::v1 as message;
+use proto::v1::case_step::Step;
+
+use super::gather::Found;
+use super::{AccessService, PAGE_SIZE, access_request};
+
+pub(super) const RELEASE: &str = "release";
+const WITHHOLD: &str = "withhold";
+const OTHER_PERSON: &str = "other-person";
+
+const ENTRY: &str = "choices";
+const CHOICES_MAX: usize = 5_000;
+/// From the last decision. It outlasts an appeal; afterwards the records are undecided again.
+const KEPT_YEARS: u8 = 2;
+
+/// A record within one case, and what was shown of it.
+pub(super) struct Key {
+    record: String,
+    content: String,
+}
+
+impl Key {
+    fn read(text: &str) -> Result<Self, Invalid> {
+        let digest = |half: &str| half.parse::<Token>().ok().map(|token| token.to_string());
+        let key = text.split_once('-').and_then(|(record, content)| digest(record).zip(digest(content)));
+        let (record, content) =
+            key.ok_or_else(|| Invalid::new("records", "must be keys of gathered records".into()))?;
+        Ok(Self { record, content })
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.record, self.content)
+    }
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct Choice {
+    #[prost(string, tag = "1")]
+    record: String,
+    #[prost(string, tag = "2")]
+    content: String,
+    #[prost(string, tag = "3")]
+    pub decision: String,
+    #[prost(string, tag = "4")]
+    pub exemption: String,
+    /// The position of its entry in the case's log.
+    #[prost(uint64, tag = "5")]
+    pub logged: u64,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub(super) struct Choices {
+    #[prost(message, repeated, tag = "1")]
+    all: Vec<Choice>,
+}
+
+impl Choices {
+    /// The decision in force. Nothing is released in a form that the officer has not seen.
+    pub fn on(&self, key: &Key) -> Option<&Choice> {
+        self.all.iter().find(|it| it.record == key.record && (it.content == key.content || it.decision == WITHHOLD))
+    }
+
+    /// A retry can arrive after a later decision, which then stands.
+    fn set(&mut self, choice: Choice) {
+        match self.all.iter().position(|it| it.record == choice.record) {
+            Some(at) if self.all[at].logged > choice.logged => {}
+            Some(at) => self.all[at] = choice,
+            None => self.all.push(choice),
+        }
+    }
+}
+
+fn collection(case: RecordId) -> Collection {
+    Collection::new(case, "access-review").limited(1, 1 << 20)
+}
+
+/// Checks a decision. Returns its exemption, if it has one, and its text for the log.
+fn describe(request: &message::ReviewRecordsRequest) -> Result<(String, String), Invalid> {
+    let count = request.records.len();
+    if count == 0 {
+        return Err(Invalid::new("records", "select at least one".into()));
+    }
+    bounded("records", count, PAGE_SIZE)?;
+    let records = format!("{count} gathered record{}", if count == 1 { "" } else { "s" });
+    let (exemption, heading) = match request.decision.as_str() {
+        RELEASE => (String::new(), format!("Approved {records} for release")),
+        OTHER_PERSON => (String::new(), format!("Left out {records} of another person")),
+        WITHHOLD => {
+            let exemption = Exemption::from_code(&request.exemption)
+                .ok_or_else(|| Invalid::new("exemption", "choose the one that allows withholding".into()))?;
+            (exemption.to_string(), format!("Withheld {records} under 5 U.S.C. {}", exemption.citation()))
+        }
+        _ => return Err(codes("decision", [RELEASE, WITHHOLD, OTHER_PERSON].into_iter())),
+    };
+    if request.reason.trim().is_empty() && request.decision != WITHHOLD {
+        return Ok((exemption, heading));
+    }
+    Ok((exemption, format!("{heading}: {}", reason("reason", &request.reason)?)))
+}
+
+impl AccessService {
+    /// It covers the requester too, so that correcting their identity undoes the releases.
+    pub(super) fn key_of(&self, (case, requester): (RecordId, &Person), found: &Found) -> Key {
+        let ring = self.cases.records.keys().ring();
+        let identity = |person: &Person| {
+            message::CasePerson { address: String::new(), ..person_to(person) }.encode_length_delimited_to_vec()
+        };
+        let record = [case.0, found.header.id.0].concat();
+        let content = [record.clone(), identity(requester), identity(&found.person), found.record.encode_to_vec()];
+        Key { record: ring.content(&record).to_string(), content: ring.content(&content.concat()).to_string() }
+    }
+
+    /// Every acknowledged decision, and what a write of them must expect.
+    pub(super) async fn stored_choices(
+        &self,
+        admitted: &Admitted,
+        case: RecordId,
+    ) -> Result<(Choices, Expect), ApiError> {
+        self.entries.catch_up(collection(case), admitted.left()?).await?;
+        let entry = self.entries.get(collection(case), ENTRY).await?;
+        let choices = entry.as_ref().map(|entry| entry.message::<Choices>()).transpose()?;
+        Ok((choices.unwrap_or_default(), Expect::unchanged(entry.as_ref())))
+    }
+
+    /// The log comes first: the case's version orders concurrent reviews, and no decision is in force without its
+    /// reason. If the second write fails, a retry with the same request ID finishes it.
+    pub(super) async fn review_records(
+        &self,
+        admitted: &Admitted,
+        request: message::ReviewRecordsRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let (own, id, cases) = (request_id(&request.request_id)?, record_id(&request.id)?, &self.cases);
+        let (exemption, note) = describe(&request)?;
+        let keys = request.records.iter().map(|key| Key::read(key)).collect::<Result<Vec<_>, _>>()?;
+        let seen = cases.case_reader.case_by_id(admitted, id).await?;
+        access_request(&seen.case)?;
+        let (mut choices, expect) = self.stored_choices(admitted, id).await?;
+        let based_on = cases.store.any(id, request.expected_version).await?.ok_or(ApiError::NoRecord)?;
+        let logged = cases.records.open_as::<Case>(&based_on)?.log.len() as u64;
+        for Key { record, content } in keys {
+            let (decision, exemption) = (request.decision.clone(), exemption.clone());
+            choices.set(Choice { record, content, decision, exemption, logged });
+        }
+        if choices.all.len() > CHOICES_MAX {
+            let limit = format!("a case can decide on at most {CHOICES_MAX}: open another for the older ones");
+            return Err(Invalid::new("records", limit).into());
+        }
+        let change = message::ChangeCaseRequest {
+            request_id: request.request_id.clone(),
+            id: request.id.clone(),
+            expected_version: request.expected_version,
+            steps: vec![message::CaseStep { step: Some(Step::Note(note)) }],
+        };
+        let answer = Box::pin(cases.change_redress(admitted, change)).await?;
+        let (mut batch, asked) = (Batch::default(), request.encode_to_vec());
+        batch.put(collection(id), ENTRY, expect, choices.encode_to_vec(), Some(admitted.at.years_later(KEPT_YEARS)));
+        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, (follow_up(own, id), &asked), batch).await?;
+        Ok(answer)
+    }
+}

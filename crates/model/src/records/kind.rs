@@ -330,7 +330,7 @@ impl RecordKind {
                     dataset: Dataset::Tecs,
                     since: 8,
                     newest_first: true,
-                    has_images: false,
+                    has_images: true,
                     linkable: false,
                     removal: Removal::Two,
                 },

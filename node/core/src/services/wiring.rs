@@ -202,6 +202,7 @@ impl Core {
         });
         let images = Arc::new(ImageService {
             gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
             records: parts.records.clone(),
             store: parts.store.clone(),
             shards: shards.clone(),

@@ -11,6 +11,7 @@ use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
 use model::base::limits::IMAGES_MAX;
+use model::cluster::level::Level;
 use model::command::Command;
 use model::command::attach_image::AttachImage;
 use model::command::remove::{RemoveRecord, held};
@@ -19,6 +20,7 @@ use model::keys::seal::Scope;
 use model::records::image::{Image, may_have_images};
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use proto::v1 as message;
+use raft::groups::Groups;
 
 use crate::audit::Released;
 use crate::gate::{Admitted, Gate, Need};
@@ -38,6 +40,7 @@ pub(super) fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
 /// The function that a call needs for the images of a kind of record.
 pub(super) fn function_for(call: Call, kind: RecordKind) -> Function {
     match (call.kind == EventKind::ImageWrite, kind) {
+        (_, RecordKind::Redress) => Function::RedressCase,
         (false, RecordKind::Crossing) => Function::QueryHistory,
         (false, _) => Function::RecordView,
         (true, RecordKind::Crossing) => Function::CrossingRecord,
@@ -53,6 +56,7 @@ type Pictured<T> = Result<(Admitted, T), ApiError>;
 #[derive(Clone)]
 pub struct ImageService {
     pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
     pub(crate) records: Records,
     pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) shards: Arc<Shards>,
@@ -85,7 +89,11 @@ impl ImageService {
         let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
         let kind = kind.unwrap_or(RecordKind::TravelDocument);
         let function = function_for(call, kind);
-        let entitled = self.gate.also_as(admitted, function).ok_or(ApiError::Hidden(Denial::Function));
+        // Like the case itself, a requester's documents stay within its agency.
+        let is_foreign = kind == RecordKind::Redress
+            && record.as_ref().is_some_and(|record| record.header.owner != admitted.caller.agency);
+        let entitled = self.gate.also_as(admitted, function).filter(|_| !is_foreign);
+        let entitled = entitled.ok_or(ApiError::Hidden(Denial::Function));
         let seen = entitled.and_then(|entitled| require_visible_as(&entitled.visibility, kind, record));
         // Missing and hidden records of every kind are refused alike.
         let (mut admitted, need) = (admitted.clone(), if seen.is_ok() { Need::Function(function) } else { call.need });
@@ -139,6 +147,14 @@ impl ImageService {
         let own = request_id(&request.request_id)?;
         let (ref admitted, StoredRecord { header: record, .. }) =
             self.pictured_to_change(admitted, &request.record).await?;
+        // A replica of an earlier release would refuse the command that the others apply.
+        if record.kind == RecordKind::Redress
+            && self.groups.routing()?.holder(record.id.slot())?.group().machine().level() < Level::NATIONAL
+        {
+            let reason =
+                format!("documents of a redress case need feature level {}: finish the upgrade", Level::NATIONAL);
+            return Err(Invalid::new("record", reason).into());
+        }
         let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &request.content)?;
         let keys = self.records.keys();
         let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));

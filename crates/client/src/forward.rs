@@ -84,7 +84,7 @@ impl Client {
                 self.long_question()
             }
             None if inspects || screens => self.question(),
-            None if path == rpc::reports::GENERATE.path => self.reporting(),
+            None if path == rpc::reports::GENERATE.path || path == rpc::trends::COUNT.path => self.reporting(),
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
             None => self.read(),
         };

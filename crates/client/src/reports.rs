@@ -20,6 +20,11 @@ impl Client {
         self.unary(self.reporting(), request, rpc::reports::GENERATE).await
     }
 
+    /// The same by hour or lane, in one port's local time.
+    pub async fn local_report(&self, request: v1::ManagementReportRequest) -> Result<v1::LocalReport, ClientError> {
+        self.unary(self.reporting(), request, rpc::trends::COUNT).await
+    }
+
     pub(crate) fn reporting(&self) -> Plan {
         let plan = self.read();
         let attempt = plan.deadline.max(ATTEMPT);

@@ -28,6 +28,7 @@ impl Services {
         let admin = node_admin::Services::start(parts, &core, tasks, node);
         let servers = Arc::new(Servers {
             access_policies: accounts.users.access_policies_server(),
+            access_requests: cases.access_requests.access_requests_server(),
             agencies: accounts.users.agencies_server(),
             agreements: accounts.agreements.agreements_server(),
             api_keys: accounts.portal.api_keys_server(),
@@ -86,6 +87,7 @@ impl Services {
             subscriptions: records.subscriptions.subscriptions_server(),
             team: accounts.users.team_server(),
             training: accounts.governance.training_server(),
+            trends: retention.report_service.trends_server(),
             upgrades: admin.cluster.upgrades_server(),
             users: accounts.users.users_server(),
             watch: admin.watch.watch_server(),

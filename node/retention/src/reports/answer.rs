@@ -13,8 +13,12 @@ use crate::reports::Run;
 
 impl Run {
     pub(super) fn answer(self) -> Result<(message::ManagementReport, EventPayload), ApiError> {
-        let Self { service, admitted, sheet, lookouts, mut notes, mut incomplete, .. } = self;
-        let (Query { kind, by, port, first, last, .. }, table) = (sheet.query.clone(), sheet.finish());
+        let Self { service, admitted, sheet, local, lookouts, mut notes, mut incomplete, .. } = self;
+        let (Query { kind, by, port, first, last, .. }, mut table) = (sheet.query.clone(), sheet.finish());
+        let is_local = local.is_some();
+        if let Some(local) = local {
+            (table.rows, table.omitted) = local.finish(admitted.at);
+        }
         let ports = service.groups.get(GroupId::Directory)?.read(|state| state.table(TableName::Ports))?;
         let ports = ports.unwrap_or_else(|| built_in(TableName::Ports));
         let values = |counts: &Counts| -> Vec<String> {
@@ -24,7 +28,7 @@ impl Run {
         let (mut rows, mut payload) = (Vec::new(), admitted.payload());
         for (key, counts) in table.rows {
             let description = match by {
-                Grouping::Port => ports.entry(&key).map(|port| port.text.clone()),
+                Grouping::Port if !is_local => ports.entry(&key).map(|port| port.text.clone()),
                 Grouping::Lookout => {
                     let lookout = key.parse::<RecordId>().ok().and_then(|id| lookouts.get(&id)?.as_ref());
                     payload.results.extend(lookout.map(|it| audit_reference(it.id, it.version)));

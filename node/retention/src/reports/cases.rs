@@ -1,6 +1,7 @@
 //! Counts the cases that the caller may see.
 
 use model::access::function::Function;
+use model::base::time::UnixMillis;
 use model::records::case::i94::AdmitUntil;
 use model::records::case::{Case, CaseKey, Day, Details};
 use model::records::record::{RecordHeader, RecordKind};
@@ -10,21 +11,31 @@ use node_core::services::cases::visibility::SeenCase;
 use search::script::{Role, Script, role};
 
 use crate::reports::Run;
+use crate::reports::local::{LocalPeriod, lane_of};
 
 const RESULTS_ONLY: &str = "You may see only the disposition of some inspections, so no other figure includes them. \
     The rest needs secondary-inspect or case-approve in the owning agency.";
 const NO_REDRESS: &str = "Your account lacks the function redress-case, so no request is counted.";
 
-impl Run {
-    pub(super) async fn count_cases(&mut self) -> Result<(), ApiError> {
-        let Query { kind: report, port, first, last, .. } = self.sheet.query.clone();
+/// Where the cases of a report are found.
+pub(super) struct Candidates {
+    pub kind: RecordKind,
+    pub keys: Vec<CaseKey>,
+    pub created: (Option<UnixMillis>, Option<UnixMillis>),
+}
+
+impl Candidates {
+    pub fn of(query: &Query, local: Option<&LocalPeriod>) -> Self {
+        let Query { kind: report, port, first, last, .. } = query;
         // A day that an officer enters is local, and can be any time before the case was recorded.
         let entered = (Some(Day(first.0.saturating_sub(1)).start()), None);
+        let (from, to) = local.map_or((first.start(), last.plus(1).start()), |it| (it.from, it.to));
         let (kind, created) = match report {
-            ReportKind::Traffic => return Ok(()),
-            ReportKind::Referrals | ReportKind::Waits | ReportKind::Lookouts | ReportKind::FalseMatches => {
-                (RecordKind::Secondary, (Some(first.start()), Some(last.plus(1).start())))
-            }
+            ReportKind::Traffic
+            | ReportKind::Referrals
+            | ReportKind::Waits
+            | ReportKind::Lookouts
+            | ReportKind::FalseMatches => (RecordKind::Secondary, (Some(from), Some(to))),
             ReportKind::Seizures => (RecordKind::Seizure, entered),
             ReportKind::Redress => (RecordKind::Redress, entered),
             ReportKind::Overstays => (RecordKind::I94, (None, None)),
@@ -34,6 +45,14 @@ impl Run {
             ReportKind::Lookouts => vec![CaseKey::list(kind, None, false)],
             _ => vec![CaseKey::list(kind, port.as_ref(), false)],
         };
+        Self { kind, keys, created }
+    }
+}
+
+impl Run {
+    pub(super) async fn count_cases(&mut self) -> Result<(), ApiError> {
+        let period = self.local.as_ref().map(|it| &it.period);
+        let Candidates { kind, keys, created } = Candidates::of(&self.sheet.query, period);
         let (service, admitted) = (self.service.clone(), self.admitted.clone());
         let gate = &service.gate;
         if kind == RecordKind::Redress && gate.authority().is_some() && !gate.may_use(&admitted, Function::RedressCase)
@@ -57,19 +76,21 @@ impl Run {
         Ok(())
     }
 
-    async fn count_case(&mut self, mut seen: SeenCase) -> Result<(), ApiError> {
+    pub(super) async fn count_case(&mut self, mut seen: SeenCase) -> Result<(), ApiError> {
         if let Details::I94(i94) = &seen.case.details {
             if !matches!(i94.until, Some(AdmitUntil::Day(day)) if self.sheet.query.covers(&seen.case.port, day)) {
                 return Ok(());
             }
             seen = self.service.case_reader.with_departure(&self.admitted, seen).await?;
         }
+        let (lane, now) = (lane_of(&seen).to_owned(), self.admitted.at);
         let SeenCase { header, case, result_only, .. } = seen;
+        let place = (header.created.at, lane.as_str());
         if result_only {
             self.notes.insert(RESULTS_ONLY.into());
         }
         match (self.sheet.query.kind, result_only) {
-            (ReportKind::Referrals, true) => self.sheet.add_result(&header, &case),
+            (ReportKind::Referrals, true) => self.add(place, |sheet| sheet.add_result(&header, &case)),
             (_, true) => {}
             (ReportKind::Lookouts | ReportKind::FalseMatches, false) => self.count_matches(&header, &case)?,
             (ReportKind::Overstays, false) => {
@@ -79,7 +100,7 @@ impl Run {
                     self.service.case_reader.port_zones()?.day(&case.port, self.admitted.at),
                 );
             }
-            (_, false) => self.sheet.add_case(&header, &case, self.admitted.at),
+            (_, false) => self.add(place, |sheet| sheet.add_case(&header, &case, now)),
         }
         Ok(())
     }

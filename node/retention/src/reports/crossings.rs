@@ -22,6 +22,10 @@ impl Run {
         }
         // Read once: a crossing that gets its token meanwhile must still count in only one of the two ways.
         let untallied = self.service.store.untallied().await?;
+        let period = self.local.as_ref().map(|it| it.period.clone());
+        if let Some(period) = period.filter(|it| it.is_by_lane || !untallied.is_empty()) {
+            return self.count_at_port(&period).await;
+        }
         let mut after = None;
         loop {
             let page = self.service.store.next_tallies(after).await?;
@@ -44,6 +48,12 @@ impl Run {
             let Some(sample) = self.wanted(sample)? else { continue };
             tokens.push(token);
             samples.push(sample);
+        }
+        if let Some(period) = self.local.as_ref().map(|it| it.period.clone()) {
+            for (token, sample) in tokens.into_iter().zip(&samples) {
+                self.count_hours(&period, token, sample).await?;
+            }
+            return Ok(());
         }
         let (mut first, end) = (self.sheet.query.first, self.sheet.query.last.plus(1));
         while first < end {

@@ -1,8 +1,12 @@
 //! Management reports. A node counts one at a time, off the threads that serve Raft and the lanes.
 
 pub(crate) mod answer;
+mod behind;
 pub(crate) mod cases;
 pub(crate) mod crossings;
+mod local;
+mod local_crossings;
+mod trends;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,9 +15,10 @@ use std::time::Duration;
 use model::access::admit::{Hidden, Visible};
 use model::access::function::Function;
 use model::access::labels::Label;
-use model::audit::event::EventKind;
+use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
 use model::cluster::level::Level;
 use model::records::case::Day;
 use model::records::record::{Dataset, RecordHeader, StoredRecord};
@@ -34,6 +39,8 @@ use raft::groups::Groups;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+use self::local::LocalRows;
+
 /// Records that are read at a time.
 const PAGE: usize = 1_000;
 /// The time that is kept for auditing and sending a report that was cut short.
@@ -47,6 +54,8 @@ struct Run {
     abandoned: CancellationToken,
     reserve: Duration,
     sheet: Sheet,
+    /// The rows of a report by hour or lane. `sheet` then gives only the total.
+    local: Option<LocalRows>,
     /// The lookouts behind the matches so far; None if hidden or purged.
     lookouts: BTreeMap<RecordId, Option<RecordHeader>>,
     /// They must not depend on records that are hidden from the caller.
@@ -85,7 +94,17 @@ impl ReportService {
     ) -> Reply<message::ManagementReport> {
         let message::ManagementReportRequest { report, port, first_day, last_day, by, saved_as } = request;
         let query = Query::read(&report, &by, &port, (&first_day, &last_day), Day::of(admitted.at))?;
-        if !["", "csv", "xlsx"].contains(&saved_as.as_str()) {
+        let (body, payload) = self.count_report(admitted, (query, None), &saved_as).await?;
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(GENERATE.kind), payload)).await
+    }
+
+    async fn count_report(
+        &self,
+        admitted: &Admitted,
+        (query, local): (Query, Option<LocalRows>),
+        saved_as: &str,
+    ) -> Result<(message::ManagementReport, EventPayload), ApiError> {
+        if !["", "csv", "xlsx"].contains(&saved_as) {
             return Err(Invalid::new("saved_as", "must be csv or xlsx".into()).into());
         }
         if self.groups.get(GroupId::Directory)?.read(|state| state.level())? < Level::CASES {
@@ -98,16 +117,8 @@ impl ReportService {
         let permit = self.permits.clone().try_acquire_owned().map_err(|_| ApiError::Overloaded { again: BUSY })?;
         let abandoned = self.stopping.child_token();
         let _abandon_on_drop = abandoned.clone().drop_guard();
-        let mut run = Run {
-            service: self.clone(),
-            admitted: admitted.clone(),
-            abandoned,
-            reserve: RESERVE.min(admitted.left()? / 2),
-            sheet: Sheet::new(query),
-            lookouts: BTreeMap::new(),
-            notes: BTreeSet::new(),
-            incomplete: Vec::new(),
-        };
+        let reserve = RESERVE.min(admitted.left()? / 2);
+        let mut run = Run { abandoned, reserve, local, ..Run::new(self, admitted, query) };
         let work = async move {
             let _permit = permit;
             match run.count().await {
@@ -117,17 +128,39 @@ impl ReportService {
             run.answer()
         };
         let done = self.work.drive(Box::pin(work)).await;
-        let (body, payload) = done.unwrap_or_else(|| Err(ApiError::Internal("a report panicked".into())))?;
-        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(GENERATE.kind), payload)).await
+        done.unwrap_or_else(|| Err(ApiError::Internal("a report panicked".into())))
     }
 }
 
 impl Run {
+    fn new(service: &ReportService, admitted: &Admitted, query: Query) -> Self {
+        Self {
+            service: service.clone(),
+            admitted: admitted.clone(),
+            abandoned: CancellationToken::new(),
+            reserve: Duration::ZERO,
+            sheet: Sheet::new(query),
+            local: None,
+            lookouts: BTreeMap::new(),
+            notes: BTreeSet::new(),
+            incomplete: Vec::new(),
+        }
+    }
+
+    /// Counts something that happened at a time and lane.
+    fn add(&mut self, place: (UnixMillis, &str), count: impl Fn(&mut Sheet)) {
+        count(&mut self.sheet);
+        if let Some(local) = &mut self.local {
+            count(local.sheet(place, &self.sheet.query));
+        }
+    }
+
     async fn count(&mut self) -> Result<(), ApiError> {
-        if matches!(self.sheet.query.kind, ReportKind::Traffic | ReportKind::Referrals) {
+        let kind = self.sheet.query.kind;
+        if matches!(kind, ReportKind::Traffic | ReportKind::Referrals) {
             self.count_crossings().await?;
         }
-        self.count_cases().await
+        if kind == ReportKind::Traffic { Ok(()) } else { self.count_cases().await }
     }
 
     /// Fails with `Deadline` when counting must stop.

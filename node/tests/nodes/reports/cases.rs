@@ -133,6 +133,9 @@ async fn inspections_give_outcomes_waits_and_false_matches_without_hidden_lookou
     assert!(site.report(AGENT, "waits").await.unwrap().notes[0].contains("only the disposition"));
     assert_eq!(site.report(CHIEF, "lookouts").await.unwrap().level, "1");
     assert_eq!(site.report(OFFICER, "lookouts").await.unwrap().level, "4");
+    for (who, lookout, cases) in [(CHIEF, 1, 2), (OFFICER, 2, 1), (CHIEF, 2, 0)] {
+        assert_eq!(site.behind(who, "lookouts", &lookouts[lookout]).await.len(), cases, "{who:?} {lookout}");
+    }
 }
 
 fn seizure(day: &str, items: &[(&str, &str)]) -> Of {

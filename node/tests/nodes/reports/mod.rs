@@ -6,3 +6,4 @@ mod history;
 mod month;
 mod site;
 mod traffic;
+mod trends;

@@ -35,7 +35,13 @@ test("a supervisor reads, saves and prints a management report", async ({ page, 
   await page.getByLabel("First day").fill("2019-06-01");
   await press("Show");
   await expect(total).toHaveText(["60", "60", "0", "6", "10.0", "0"]);
-  await expect(page.getByRole("img", { name: "Crossings. Highest: 0401 with 40." }).locator("rect")).toHaveCount(2);
+  await expect(page.locator(".chart--trend").first().locator(".chart__bar")).toHaveCount(30);
+  await check("reports-trend");
+  await page.getByRole("link", { name: "By port" }).click();
+  const [crossings, share] = [page.locator(".chart").first(), page.locator(".chart").last()];
+  await expect(crossings).toContainText("Highest: Boston (0401) with 40.");
+  await expect(crossings.locator(".chart__bar")).toHaveCount(2);
+  await expect(share.locator(".chart__bar").first()).toHaveAttribute("width", "10.00%");
   await check("reports-by-port");
 
   const table = "0101,Portland,20,20,0,2,10,0,\n0401,Boston,40,40,0,4,10,0,\nTotal,,60,60,0,6,10,0,";
@@ -47,10 +53,12 @@ test("a supervisor reads, saves and prints a management report", async ({ page, 
   expect(readFileSync(saved, "utf8")).toContain(table);
   await expect(cluster.cli("--as", "records-2", "report", "traffic")).rejects.toThrow(/R11/);
 
+  await page.getByRole("link", { name: "By day" }).click();
+  await expect(page.locator(".chart--trend")).toHaveCount(2);
   await page.getByLabel("Port", { exact: true }).fill("0401");
-  await page.getByLabel("Group by").selectOption("day");
   await press("Show");
   await expect(page.locator(".figures tbody tr")).toHaveCount(31);
+  await expect(total.first()).toHaveText("40");
   await press("Print");
   await expect(page.locator(".marking--top")).toContainText("Access level 1 · Owned by CBP");
   await check("reports-print");

@@ -4,9 +4,10 @@ use client::v1::ManagementReport;
 use table::{OutputFormat, Value, Writer};
 
 /// The port and period of a report, in words.
-pub fn scope(ManagementReport { port, first_day, last_day, .. }: &ManagementReport) -> String {
+pub fn scope(ManagementReport { port, first_day, last_day, by, .. }: &ManagementReport) -> String {
     let port = if port.is_empty() { "All ports".into() } else { format!("Port {port}") };
-    format!("{port}, {} to {last_day} (UTC)", if first_day.is_empty() { "up" } else { first_day.as_str() })
+    let clock = if ["hour", "lane"].contains(&by.as_str()) { "local time" } else { "UTC" };
+    format!("{port}, {} to {last_day} ({clock})", if first_day.is_empty() { "up" } else { first_day.as_str() })
 }
 
 /// The heading of the column of keys.

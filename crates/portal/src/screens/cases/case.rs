@@ -48,10 +48,12 @@ impl Case {
         let kind = case["kind"].as_str().and_then(RecordKind::from_code);
         let may_change =
             case["owner"] == cx.session()?.agency && case["state"] != "void" && cx.may(Function::CaseWrite);
+        // A requester's documents have a tab of their own, and stay off the overview and its printout.
+        let has_images = kind.is_some_and(|kind| kind.spec().has_images && kind != RecordKind::Redress);
         Ok(json!({
             "here": self.url(), "may_change": may_change, "is_old": version != 0,
             "area": if case["kind"] == "redress" { "redress" } else { cx.area() },
-            "has_images": kind.is_some_and(|kind| kind.spec().has_images), "case": case,
+            "has_images": has_images, "case": case,
         }))
     }
 

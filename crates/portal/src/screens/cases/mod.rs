@@ -1,8 +1,10 @@
 //! Case records of every kind. Their forms are tables in `templates/cases`, whose inputs are named by API path.
 
+mod access;
 mod case;
 mod correction;
 mod create;
+mod documents;
 mod draft;
 mod lists;
 mod page;
@@ -10,10 +12,11 @@ mod party;
 mod step;
 mod timeline;
 
+use axum::http::StatusCode;
 use model::access::function::Function;
 use serde_json::json;
 
-use crate::web::{Cx, Routes};
+use crate::web::{Cx, Error, Routes};
 pub use case::Case;
 pub use correction::Correction;
 
@@ -34,8 +37,24 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/cases/{id}", &[RecordView], step::submit)
         .get("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::show)
         .post("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::submit)
+        .get("/cases/{id}/records", &[RedressCase], access::show)
+        .post("/cases/{id}/records", &[RedressCase], access::submit)
+        .get("/cases/{id}/documents", &[RedressCase], documents::show)
+        .upload("/cases/{id}/documents", &[RedressCase], documents::attach)
+        .post("/cases/{id}/documents/{image}/detach", &[RedressCase], documents::detach)
         .get("/redress", &[RedressCase], lists::backlog)
         .get("/redress/fact-sheet", &[], |cx: Cx| async move { cx.page("cases/fact_sheet.html", json!({})) })
         .get("/timeline", &[SubjectQuery], timeline::show)
         .post("/timeline", &[SubjectQuery], timeline::submit)
+}
+
+/// Explains the refusal of a call that a node of an earlier release does not have.
+pub fn after_upgrade(error: Error) -> Error {
+    match error {
+        Error::Api(error) if error.is_unknown_call() => Error::Http(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "This is available once every node of the cluster has been upgraded.".into(),
+        ),
+        error => error,
+    }
 }

@@ -1,14 +1,17 @@
 //! Printouts. A node authorises and audits each one, with every record on it, before it is rendered.
 
+mod handouts;
+
 use std::collections::BTreeSet;
 
 use client::rpc;
 use model::access::function::Function;
+use model::access::reference::TableName;
 use model::records::case::party::is_about_companion;
 use serde_json::{Value, json};
 
 use super::cases::Case;
-use super::records::{self, Record, items, require, text};
+use super::records::{self, Record, items, text};
 use super::search;
 use crate::web::{Cx, Reply, Routes};
 
@@ -18,7 +21,20 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/print/records/{kind}", &[Function::Print], list)
         .post("/print/records/{kind}/{id}", &[Function::Print], record)
         .post("/print/cases/{id}", &[Function::Print], case)
-        .post("/print/cases/{id}/letter", &[Function::Print], letter)
+        .post("/print/cases/{id}/letter", &[Function::Print], handouts::letter)
+        .post("/print/cases/{id}/records", &[Function::Print], handouts::bundle)
+        .post("/print/cases/{id}/slip", &[Function::Print], handouts::slip)
+        .post("/print/cases/{id}/receipt", &[Function::Print], handouts::receipt)
+}
+
+/// What a code of a reference table stands for. Empty if that is unknown, so that the code is shown instead.
+pub async fn meaning(cx: &Cx, table: TableName, code: &str) -> String {
+    if code.is_empty() {
+        return String::new();
+    }
+    let found = cx.call(rpc::reference::GET, json!({ "table": table, "prefix": code })).await.unwrap_or_default();
+    let entry = items(&found["entries"]).iter().find(|it| text(&it["code"]).eq_ignore_ascii_case(code));
+    entry.map_or("", |it| text(&it["text"])).to_owned()
 }
 
 async fn print(cx: &Cx, template: &str, mut values: Value, copy: Value) -> Reply {
@@ -63,13 +79,6 @@ fn leave_out_restricted(case: &mut Value) {
         case["details"]["secondary"]["reason"] = json!("");
         case["details"]["secondary"]["safety"] = json!([]);
     }
-}
-
-async fn letter(cx: Cx) -> Reply {
-    require(&cx, Function::RedressCase)?;
-    let id = Case::of(&cx)?.id;
-    let values = json!({ "letter": cx.call(rpc::redress::LETTER, json!({ "id": id })).await? });
-    print(&cx, "print/letter.html", values, json!({ "what": "redress letter", "records": [id] })).await
 }
 
 async fn list(cx: Cx) -> Reply {

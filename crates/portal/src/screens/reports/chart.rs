@@ -1,0 +1,121 @@
+//! The geometry of a report's charts. Every axis starts at zero and ends on a round number that is shown.
+
+use serde_json::{Value, json};
+
+use crate::screens::records::{items, text};
+
+/// The rows that a chart of categories shows.
+const BARS_MAX: usize = 12;
+/// A few columns leave room for this many, so that they do not grow into blocks.
+const SLOTS_MIN: usize = 12;
+const LABELS_MAX: usize = 6;
+
+/// One value of one row.
+struct Point<'a> {
+    row: &'a Value,
+    text: &'a str,
+    size: f64,
+}
+
+/// The least round number that is not below a value, and whose half is whole.
+fn axis_end(highest: f64) -> u64 {
+    let mut ends = (0..18).flat_map(|power| [2_u64, 4, 6, 8, 10].map(|it| it * 10_u64.pow(power)));
+    ends.find(|end| *end as f64 >= highest).unwrap_or(u64::MAX)
+}
+
+fn percent(share: f64) -> String {
+    format!("{:.2}%", 100.0 * share)
+}
+
+/// A chart for each headline figure. The period that `now` falls in is marked as unfinished.
+pub fn all(report: &Value, now: &str) -> Value {
+    let columns = items(&report["columns"]).iter().enumerate();
+    columns.filter(|(_, column)| column["charted"] == true).map(|(at, _)| chart(report, at, now)).collect()
+}
+
+fn chart(report: &Value, at: usize, now: &str) -> Value {
+    let mut points = Vec::new();
+    for row in items(&report["rows"]) {
+        let written = text(&row["values"][at]);
+        points.push(Point { row, text: written, size: written.parse().unwrap_or_default() });
+    }
+    let (column, by) = (&report["columns"][at], text(&report["by"]));
+    let (is_share, over_time) = (text(&column["name"]).ends_with("_percent"), ["hour", "day", "month"].contains(&by));
+    let top = points.iter().rev().max_by(|one, other| one.size.total_cmp(&other.size)).filter(|it| it.size > 0.0);
+    // A bar's track reads as the whole, so a share is drawn against 100.
+    let end = if is_share && !over_time { 100 } else { axis_end(top.map_or(0.0, |it| it.size)) };
+    let mut chart = json!({
+        "title": column["title"], "total": report["total"][at], "unit": if is_share { "%" } else { "" },
+        "top": top.map(|it| json!({ "name": it.row["name"], "text": it.text })),
+        "end": end.to_string(), "half": (end / 2).to_string(),
+    });
+    if over_time {
+        chart["columns"] = columns(&points, end as f64, (by, now));
+    } else {
+        points.retain(|it| !it.text.is_empty());
+        points.sort_by(|one, other| other.size.total_cmp(&one.size));
+        chart["is_cut"] = json!(points.len() > BARS_MAX);
+        chart["bars"] = points.iter().take(BARS_MAX).map(|it| bar(it, end as f64)).collect();
+    }
+    chart
+}
+
+fn bar(Point { row, text, size }: &Point<'_>, end: f64) -> Value {
+    json!({ "name": row["name"], "link": row["link"], "text": text, "width": percent(size / end) })
+}
+
+fn columns(points: &[Point<'_>], end: f64, (by, now): (&str, &str)) -> Value {
+    let slots = points.len().max(SLOTS_MIN);
+    let step = match (by, slots.div_ceil(LABELS_MAX)) {
+        ("hour", step @ 13..) => step.next_multiple_of(24),
+        ("hour", step @ 7..) => step.next_multiple_of(12),
+        ("hour", step) => step.next_multiple_of(3),
+        (_, step) => step,
+    };
+    let width = 1.0 / slots as f64;
+    let mut all = Vec::new();
+    for (at, point) in points.iter().enumerate() {
+        let (key, left, height) = (text(&point.row["key"]), at as f64 * width, point.size / end);
+        let label = if by == "hour" { key.get("YYYY-".len()..).unwrap_or(key) } else { key };
+        let is_labelled = at.is_multiple_of(step) && left < 0.93;
+        all.push(json!({
+            "name": point.row["name"], "link": point.row["link"], "text": point.text,
+            "slot": { "x": percent(left), "width": percent(width), "middle": percent(left + width / 2.0) },
+            "x": percent(left + width / 10.0), "width": percent(width * 0.8),
+            "y": percent(1.0 - height), "height": percent(height),
+            "label": is_labelled.then_some(label), "is_unfinished": now.starts_with(key),
+        }));
+    }
+    all.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn report(by: &str, column: &str, rows: &[(&str, &str)]) -> Value {
+        let rows =
+            Vec::from_iter(rows.iter().map(|(key, value)| json!({ "key": key, "name": key, "values": [value] })));
+        json!({ "by": by, "columns": [{ "name": column, "charted": true }], "rows": rows })
+    }
+
+    #[test]
+    fn an_axis_ends_on_a_round_number() {
+        assert_eq!([0.0, 1.0, 4.0, 4.1, 47.0, 100.0, 1_001.0].map(axis_end), [2, 2, 4, 6, 60, 100, 2_000]);
+    }
+
+    #[test]
+    fn a_share_is_drawn_against_the_whole() {
+        let charts = all(&report("port", "referred_percent", &[("0101", ""), ("0401", "47.0")]), "");
+        assert_eq!(charts[0]["bars"], json!([{ "name": "0401", "link": null, "text": "47.0", "width": "47.00%" }]));
+    }
+
+    #[test]
+    fn a_trend_keeps_its_order_and_marks_the_period_that_has_not_ended() {
+        let days = [("2026-03-01", "30"), ("2026-03-02", "0"), ("2026-03-03", "40")];
+        let charts = all(&report("day", "crossings", &days), "2026-03-03T09:00:00Z");
+        let each = |field: &str| Value::from_iter(items(&charts[0]["columns"]).iter().map(|it| it[field].clone()));
+        assert_eq!(each("height"), json!(["75.00%", "0.00%", "100.00%"]));
+        assert_eq!(each("is_unfinished"), json!([false, false, true]));
+    }
+}

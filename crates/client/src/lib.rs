@@ -34,6 +34,7 @@ mod islands;
 mod joining;
 mod learned;
 mod links;
+mod lookout_checks;
 mod lookouts;
 mod manifests;
 mod matching;

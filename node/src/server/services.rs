@@ -55,6 +55,7 @@ impl Services {
             joining: admin.joining.joining_server(),
             links: records.record_links.links_server(),
             loads: records.imports.loads_server(),
+            lookout_checks: records.lookouts.lookout_checks_server(),
             lookout_edits: records.lookouts.lookout_edits_server(),
             lookouts: records.lookouts.lookouts_server(),
             manifests: partners.manifest_service.manifests_server(),

@@ -17,6 +17,7 @@ mod imports;
 mod interfaces;
 mod life;
 mod lookout_edits;
+mod lookouts;
 mod lost_disks;
 mod manifests;
 mod misuse;

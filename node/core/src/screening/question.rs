@@ -129,7 +129,7 @@ impl ScreeningQuery {
 
     /// A reading of this query, then the same with each other date and nationality, and without a date that is
     /// doubtful.
-    pub(crate) fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
+    pub fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
         let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
         let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });
         let of_country = countries.iter().map(|code| Query { nationality: Some(code.clone()), ..query.clone() });

@@ -1,5 +1,6 @@
 //! Lookouts: create, read, change, remove, list, history.
 
+mod checks;
 pub(crate) mod edits;
 pub(crate) mod life;
 pub(crate) mod propose;

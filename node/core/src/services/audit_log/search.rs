@@ -205,6 +205,13 @@ impl Wanted {
         {
             return Ok(false);
         }
+        let with_unsaved_content = [EventKind::SubjectQuery, EventKind::QueryHistory, EventKind::LookBack];
+        if !self.words.is_empty()
+            && header.kind().is_some_and(|kind| with_unsaved_content.contains(&kind))
+            && redaction.hides_unsaved_in(index, leaf).await?
+        {
+            return Ok(false);
+        }
         if let Some(record) = self.record
             && !redaction.finds_by(record, &header, (index, leaf)).await?
         {

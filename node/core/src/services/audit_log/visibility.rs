@@ -34,6 +34,8 @@ const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
 const DOCUMENT_KIND: &str = "document_kind";
 /// Terms that name an event's record. For an override, its lookout comes first.
 const NAMING: [&str; 3] = ["lookout", "id", "record"];
+/// The term that marks a request with the unsaved content of a lookout. Its value is the lookout's access level.
+pub const UNSAVED_LEVEL: &str = "lookout_level";
 
 /// Caches which records a reader may see, so that each is read once.
 pub struct Redaction<'a> {
@@ -98,6 +100,9 @@ impl<'a> Redaction<'a> {
         let named = NAMING.iter().find_map(|name| payload.terms.iter().find(|term| term.field == *name));
         let named = named.and_then(|term| term.value.parse().ok());
         let sees_named = if let Some(id) = named { Some(self.sees(id).await?) } else { None };
+        if self.hides_unsaved(payload).await? {
+            payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
+        }
         match kind {
             Some(kind) if kind.writes() => {
                 let about = named.or(header.changes.first().map(|changed| RecordId(changed.id)));
@@ -141,6 +146,23 @@ impl<'a> Redaction<'a> {
         }
         self.cut_beside(sees_named, payload).await?;
         self.cut_results(kind, sees_named, payload).await
+    }
+
+    /// Whether a payload has unsaved content for a lookout that is hidden from the reader, or may be once it is saved.
+    async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+        let Some(level) = payload.terms.iter().find(|term| term.field == UNSAVED_LEVEL) else { return Ok(false) };
+        let stored = payload.terms.iter().find(|term| term.field == "lookout");
+        let stored: Option<RecordId> = stored.and_then(|term| term.value.parse().ok());
+        match stored {
+            Some(id) => Ok(!self.sees(id).await?),
+            None => Ok(!self.visibility.is_ungated() && level.value != "1"),
+        }
+    }
+
+    /// The same for a stored event. Its names and numbers must then not find it.
+    pub async fn hides_unsaved_in(&mut self, index: u64, stored: &StoredLeaf) -> Result<bool, ApiError> {
+        let (_, Some(payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
+        self.hides_unsaved(&payload).await
     }
 
     /// Filters an answer's related records, and removes them all if they were found through a hidden record.

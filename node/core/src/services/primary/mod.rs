@@ -13,6 +13,7 @@ pub mod flagged;
 pub mod flags;
 pub mod history;
 pub mod inspect;
+pub mod inspections;
 pub mod lane;
 pub mod open_referrals;
 pub mod party_screening;

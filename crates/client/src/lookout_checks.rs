@@ -1,0 +1,18 @@
+//! Checks of a lookout before it is saved or approved, and what it has led to.
+
+use proto::v1;
+
+use crate::people::calls;
+use crate::{Client, ClientError};
+
+calls! { lookout_checks:
+    reads {
+        /// The lookouts that may have the same subject as one that is not saved yet.
+        lookout_duplicates = DUPLICATES(LookoutDuplicatesRequest) -> LookoutDuplicatesResponse;
+        /// One page of the past travellers whom a lookout, or a change of it, would have stopped or released.
+        lookout_trial = TRIAL(LookoutTrialRequest) -> LookoutTrialResponse;
+        /// One page of a lookout's hits, with the cases that followed.
+        lookout_encounters = ENCOUNTERS(LookoutEncountersRequest) -> LookoutEncountersResponse;
+    }
+    writes {}
+}

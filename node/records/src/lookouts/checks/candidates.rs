@@ -1,0 +1,99 @@
+//! Finds the past travellers and vehicles that either version of a lookout may match.
+
+use std::collections::BTreeSet;
+
+use model::audit::subject::Subject;
+use model::base::ids::{RecordId, RequestId};
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
+use model::records::lookout::{Lookout, SubjectKind};
+use node_core::gate::Admitted;
+use node_core::records::CROSSINGS;
+use node_core::runtime::error::ApiError;
+
+use super::answer::Gaps;
+use super::visit::Visit;
+use super::{lacks_birth_date, lacks_dataset};
+use crate::inquiries::InquiryService;
+
+/// Inspections, and further crossings, that one trial screens.
+const CANDIDATES_MAX: usize = 2 * PASSAGES_MAX;
+const OLDER: &str = "older lane checks and crossings: there are too many for one trial; choose fewer days";
+pub(super) const NEWEST: &str = "the newest lane checks of some ports: part of the cluster did not answer";
+pub(super) const NO_CROSSINGS: &str = "crossings and the lanes' decisions: your account does not include them";
+const OTHER_SPELLINGS: &str =
+    "lane checks that ended without a decision and spell the name differently: the lookout has no full date of birth";
+const CONVEYANCES: &str = "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
+
+/// What the query history indexes about a lookout's subject.
+fn subjects(lookout: &Lookout) -> Vec<Subject> {
+    let documents = lookout.documents.iter().map(|it| &it.number);
+    let numbers = documents.chain(lookout.registrations.iter().map(|it| &it.number));
+    let plates = lookout.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
+    let mut subjects = Vec::from_iter(lookout.names.iter().filter_map(|name| Subject::name(&name.full)));
+    subjects.extend(numbers.filter_map(|number| Subject::number(number)));
+    subjects.extend(plates.flat_map(|plate| plate.comparable().writings()).map(Subject::Number));
+    subjects.extend(lookout.birth_dates.iter().map(|date| Subject::Born(date.to_string())));
+    subjects
+}
+
+/// Everyone since a time whom the stored lookout hit, or whose party shares a key with one of the versions.
+pub(super) async fn visits(
+    inquiries: &InquiryService,
+    reader: &Admitted,
+    (id, versions): (Option<RecordId>, &[&Lookout]),
+    from: UnixMillis,
+    gaps: &mut Gaps,
+) -> Result<Vec<Visit>, ApiError> {
+    let mut about = BTreeSet::from_iter(id.map(Subject::Record));
+    for lookout in versions {
+        about.extend(subjects(lookout));
+        gaps.add_if(matches!(lookout.subject, SubjectKind::Vessel | SubjectKind::Aircraft), CONVEYANCES);
+    }
+    let inspections = inquiries.history.inspections_about(reader, &about, (from, CANDIDATES_MAX)).await?;
+    gaps.add_if(inspections.is_cut, OLDER);
+    gaps.add_if(inspections.is_behind, NEWEST);
+    // An inspection has all that the lane was given. A crossing stands in where none was found.
+    let inspected = BTreeSet::from_iter(inspections.all.iter().map(|it| it.encounter));
+    let ids = crossing_ids(inquiries, reader, (versions, from), &inspected, gaps).await?;
+    let crossings = inquiries.history.crossings_by_id(reader, &ids).await?;
+
+    let (mut visits, mut members) = (Vec::new(), BTreeSet::new());
+    for inspection in &inspections.all {
+        visits.extend(Visit::of_inspection(inspection, &inquiries.tables));
+    }
+    for crossing in crossings {
+        visits.extend(Visit::of_crossing(crossing, &inquiries.tables));
+    }
+    visits.retain(|visit| members.insert((visit.encounter, visit.place)));
+    Ok(visits)
+}
+
+/// The newest candidate crossings outside some encounters.
+async fn crossing_ids(
+    inquiries: &InquiryService,
+    reader: &Admitted,
+    (versions, from): (&[&Lookout], UnixMillis),
+    except: &BTreeSet<RequestId>,
+    gaps: &mut Gaps,
+) -> Result<Vec<RecordId>, ApiError> {
+    gaps.add_if(lacks_dataset(reader, CROSSINGS), NO_CROSSINGS);
+    let mut passages = Vec::new();
+    for lookout in versions {
+        let by_keys = inquiries.history.crossings_like(reader, lookout, from).await?;
+        gaps.add_if(by_keys.is_cut, OLDER);
+        passages.extend(by_keys.all);
+        if lacks_birth_date(lookout) {
+            let (by_name, unchecked) = inquiries.crossings_by_name(reader, lookout, from).await?;
+            passages.extend(by_name);
+            for what in unchecked {
+                gaps.add_if(true, &what);
+            }
+            gaps.add_if(lookout.subject == SubjectKind::Person, OTHER_SPELLINGS);
+        }
+    }
+    passages.retain(|passage| !except.contains(&passage.encounter));
+    let by_time = BTreeSet::from_iter(passages.iter().filter_map(|it| Some((it.at, it.crossing?.0))));
+    gaps.add_if(by_time.len() > CANDIDATES_MAX, OLDER);
+    Ok(by_time.into_iter().rev().take(CANDIDATES_MAX).map(|(_, id)| id).collect())
+}

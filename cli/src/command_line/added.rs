@@ -23,6 +23,7 @@ pub(super) fn all() -> Vec<Addition> {
         under("partner", "", commands::partners::connect::run),
         under("crossing", "get", commands::records::crossing::correct::run),
         under("lookout", "update", commands::records::lookout::edits::run),
+        under("lookout", "review", commands::records::lookout::checks::run),
         under("pki", "rotate", commands::cluster::authority::renew_own),
         under("placement", "status", commands::cluster::repair::run),
     ]

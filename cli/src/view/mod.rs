@@ -17,6 +17,7 @@ pub mod interface;
 pub mod island;
 pub mod links;
 pub mod lookout;
+pub(crate) mod lookout_checks;
 pub(crate) mod lookout_edit;
 pub mod manifest;
 pub(crate) mod nodes;

@@ -1,6 +1,7 @@
 //! `lookout`: the list of its commands; changes and reads have a file each.
 
 pub mod change;
+pub(crate) mod checks;
 pub(crate) mod edits;
 pub mod fields;
 pub mod life;

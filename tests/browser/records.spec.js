@@ -144,10 +144,10 @@ test("a lookout gets an image, an override and a note, and is removed by two peo
   await follow(page, "Images");
   const choose = (buffer) => input(page, "image").setInputFiles({ name: "photo.png", mimeType: "image/png", buffer });
   await choose(Buffer.from("not an image"));
-  await send(page, { caption: "At secondary, 2025" }, "Attach");
+  await shows(page, "cannot be read as an image");
   await expect(input(page, "image")).toHaveAttribute("aria-invalid", "true");
   await choose(await page.locator(".masthead__brand img").screenshot({ caret: "initial" }));
-  await send(page, {}, "Attach");
+  await send(page, { caption: "At secondary, 2025" }, "Attach");
   await page.getByAltText("At secondary, 2025").evaluate((image) => image.decode());
   await check("records-images");
   await follow(page, "Overview");

@@ -2,18 +2,22 @@
 
 use axum::http::StatusCode;
 use client::rpc;
+use model::access::function::Function;
 use model::identity::country;
 use model::records::lookout::SubjectKind;
 use serde_json::{Value, json};
 
-use super::input::Posted;
+use super::duplicates::{self, Check};
+use super::input::{Edited, Posted};
 use super::merge::merge;
 use super::record::Kind;
-use super::{Record, describe, items, life, rename_field, require, schema, text};
+use super::{Record, describe, images, items, life, rename_field, require, schema, text, trial};
 use crate::screens::cases::Correction;
 use crate::web::{Cx, Error, Form, Reply};
 
 const PAGE: &str = "records/editor.html";
+const NOT_COMPARED: &str = "It could not be compared with all other lookouts, so search for duplicates.";
+const DEFAULT_CAPTION: &str = "Photograph";
 
 struct Editor {
     kind: Kind,
@@ -42,25 +46,34 @@ pub async fn submit(cx: Cx) -> Reply {
     if !cx.form().get("add").is_empty() {
         return cx.page(PAGE, editor.values(&cx));
     }
+    if editor.kind == Kind::Lookout && !cx.form().get("trial").is_empty() {
+        return editor.with_trial(&cx).await;
+    }
+    let note = match editor.duplicates(&cx).await? {
+        Check::Clear => "",
+        Check::Incomplete => NOT_COMPARED,
+        Check::Found(found) => {
+            let mut values = editor.values(&cx);
+            values["duplicates"] = found;
+            return cx.page(PAGE, values);
+        }
+    };
     let answer = match editor.save(&cx, version).await {
         Ok(answer) => answer,
         Err(error) => return editor.refused(&cx, error).await,
     };
-    if let Some(correction) = &editor.correction {
-        return correction.finish(&cx, &answer).await;
+    match &editor.correction {
+        Some(correction) => correction.finish(&cx, &answer).await,
+        None => editor.saved(&cx, &answer, note).await,
     }
-    if editor.record.is_none()
-        && let Some(reply) = hidden_from_creator(&cx, &answer).await
-    {
-        return reply;
-    }
-    let url = Record { kind: editor.kind, id: text(&answer["id"]).into() }.url();
-    match items(&answer["warnings"]) {
-        [] => cx.done(&url, life::confirmation(&answer)),
-        // The only warning is that the edit waits, which the record's page shows.
-        [_] if answer["change"] == "submitted" => cx.done(&url, life::confirmation(&answer)),
-        warnings => cx.page("records/warnings.html", json!({ "here": url, "warnings": warnings })),
-    }
+}
+
+fn may_attach(cx: &Cx) -> bool {
+    cx.may(Function::RecordUpdate) && cx.may(Function::LookoutUpdate)
+}
+
+fn sentences(all: &[&str]) -> String {
+    Vec::from_iter(all.iter().copied().filter(|it| !it.is_empty())).join(" ")
 }
 
 /// The access labels that the inputs `level` and `shared_with` stand for.
@@ -76,13 +89,17 @@ pub fn labels(form: &Form) -> Result<Vec<String>, Error> {
 
 /// The confirmation for a new record that only classes of other users see. Opening it would count against its creator.
 pub async fn hidden_from_creator(cx: &Cx, created: &Value) -> Option<Reply> {
+    Some(cx.done("/", confirmation_if_hidden(cx, created).await?))
+}
+
+async fn confirmation_if_hidden(cx: &Cx, created: &Value) -> Option<String> {
     let labels = labels(cx.form()).ok().filter(|it| cx.form().get("level") == "3" && !it.is_empty())?;
     let me = cx.call(rpc::sessions::WHO_AM_I, json!({})).await.ok()?;
     let is_member = items(&me["classes"]).iter().any(|class| labels.contains(&format!("C:{}", text(class))));
     let mut message =
         format!("Created with the ID {}. You are in none of its classes, so you cannot open it.", text(&created["id"]));
     message.extend(items(&created["warnings"]).iter().map(|it| format!(" {}", text(&it["text"]))));
-    (!is_member).then(|| cx.done("/", message))
+    (!is_member).then_some(message)
 }
 
 impl Editor {
@@ -123,12 +140,75 @@ impl Editor {
             "kind": self.kind.code(), "class": self.stored()["subject"], "record": self.base,
             "here": self.record.as_ref().map(Record::url), "countries": country::all().collect::<Vec<_>>(),
             "case_id": self.correction.as_ref().map(Correction::case_id),
+            "takes_photograph": self.is_new_lookout() && may_attach(cx),
+            "offers_trial": self.kind == Kind::Lookout && cx.may(Function::QueryHistory),
             "sections": Posted::of(cx.form()).view(&schema::of(self.kind), self.stored()),
         })
     }
 
+    fn edited(&self, cx: &Cx) -> Result<Edited, Error> {
+        Posted::of(cx.form()).apply(&schema::of(self.kind), self.stored())
+    }
+
+    /// Points an error about a field of the request at its input.
+    fn at_input(&self, error: Error, edited: &Edited) -> Error {
+        rename_field(error, |field| match field.strip_prefix(&format!("{}.", self.kind.body())) {
+            Some(field) => edited.input_for(field),
+            None if field.starts_with("labels") => "shared_with".into(),
+            None => field.into(),
+        })
+    }
+
+    fn is_new_lookout(&self) -> bool {
+        self.kind == Kind::Lookout && self.record.is_none()
+    }
+
+    async fn duplicates(&self, cx: &Cx) -> Result<Check, Error> {
+        // Bad input is reported when the record is saved.
+        let Some(edited) = self.edited(cx).ok().filter(|_| self.is_new_lookout()) else { return Ok(Check::Clear) };
+        duplicates::check(cx, &edited.body).await
+    }
+
+    /// The form again, with a trial of its content.
+    async fn with_trial(&self, cx: &Cx) -> Reply {
+        let mut values = self.values(cx);
+        let edited = match self.edited(cx) {
+            Ok(edited) => edited,
+            Err(error) => return cx.page_with_error(PAGE, values, error),
+        };
+        match trial::of_unsaved(cx, self.record.as_ref(), edited.body.clone()).await {
+            Ok(result) => values["trial"] = result,
+            Err(error) => return cx.page_with_error(PAGE, values, self.at_input(error, &edited)),
+        }
+        cx.page(PAGE, values)
+    }
+
+    /// Attaches the photograph of a new lookout, and confirms. Nothing that fails here undoes the change.
+    async fn saved(&self, cx: &Cx, answer: &Value, note: &str) -> Reply {
+        let has_photograph = self.is_new_lookout() && images::is_posted(cx) && may_attach(cx);
+        if self.record.is_none()
+            && let Some(confirmation) = confirmation_if_hidden(cx, answer).await
+        {
+            let unattached = if has_photograph { "Ask a member of one to attach the photograph." } else { "" };
+            return cx.done("/", sentences(&[confirmation.as_str(), unattached, note]));
+        }
+        let record = Record { kind: self.kind, id: text(&answer["id"]).into() };
+        let (url, warnings) = (record.url(), items(&answer["warnings"]));
+        let mut values = json!({ "here": url, "warnings": warnings, "note": note });
+        let caption = Some(cx.form().get("caption")).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_CAPTION);
+        if has_photograph && let Err(error) = images::attach_as(cx, &record.id, caption).await {
+            values["error"] = error.view();
+            return cx.page("records/unattached.html", values);
+        }
+        // If the only warning is that the edit waits, the record's page shows that.
+        if warnings.is_empty() || (warnings.len() == 1 && answer["change"] == "submitted") {
+            return cx.done(&url, sentences(&[life::confirmation(answer).as_str(), note]));
+        }
+        cx.page("records/warnings.html", values)
+    }
+
     async fn save(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
-        let edited = Posted::of(cx.form()).apply(&schema::of(self.kind), self.stored())?;
+        let edited = self.edited(cx)?;
         let saved = match (&self.record, cx.form().number("merge_with")?) {
             (None, _) => self.create(cx, &edited.body).await,
             (Some(record), 0) => record.update(cx, version, edited.body.clone()).await,
@@ -137,12 +217,7 @@ impl Editor {
                 record.update(cx, newer, merge(self.stored(), &edited.body, &theirs)).await
             }
         };
-        let input = |field: &str| match field.strip_prefix(&format!("{}.", self.kind.body())) {
-            Some(field) => edited.input_for(field),
-            None if field.starts_with("labels") => "shared_with".into(),
-            None => field.into(),
-        };
-        saved.map_err(|error| rename_field(error, input))
+        saved.map_err(|error| self.at_input(error, &edited))
     }
 
     async fn create(&self, cx: &Cx, body: &Value) -> Result<Value, Error> {

@@ -9,9 +9,11 @@ use model::base::limits::IMAGE_BYTES_MAX;
 use serde_json::{Value, json};
 
 use super::{Target, page, rename_field, require, text};
-use crate::web::{Cx, Error, Reply};
+use crate::web::{Cx, Error, Form, Reply};
 
 const PAGE: &str = "records/images.html";
+/// The field that `photograph.js` fills with the image in base64. Unlike a file, it survives a form that is shown again.
+const RESIZED: &str = "image_data";
 
 pub async fn list(cx: &Cx, id: &str) -> Result<Value, Error> {
     Ok(cx.call(rpc::images::LIST, json!({ "record": id })).await?["images"].take())
@@ -40,19 +42,32 @@ pub async fn content_of(cx: &Cx, id: &str) -> Reply {
     Ok(([(header::CONTENT_TYPE, media_type)], bytes).into_response())
 }
 
-/// Attaches the uploaded file to a record of any kind.
-pub async fn attach_to(cx: &Cx, id: &str) -> Result<Value, Error> {
-    let attached = match cx.form().files.as_slice() {
-        [file] if file.content.len() <= IMAGE_BYTES_MAX => {
-            let request =
-                json!({ "record": id, "caption": cx.form().get("caption"), "content": STANDARD.encode(&file.content) });
-            cx.call(rpc::images::ATTACH, request).await
-        }
-        _ => Err(Error::invalid(
-            "image",
-            format!("choose one JPEG or PNG file of at most {} KiB", IMAGE_BYTES_MAX / 1024),
-        )),
+/// Whether the form has an image.
+pub fn is_posted(cx: &Cx) -> bool {
+    [RESIZED, "image"].iter().any(|field| !cx.form().get(field).is_empty())
+}
+
+/// The image that the browser has resized, or without scripts the file as it was chosen.
+fn posted(form: &Form) -> Result<Vec<u8>, Error> {
+    let content = match (form.get(RESIZED), form.files.as_slice()) {
+        ("", [file]) => Some(file.content.to_vec()),
+        ("", _) => None,
+        (resized, _) => STANDARD.decode(resized).ok(),
     };
+    content.filter(|content| content.len() <= IMAGE_BYTES_MAX).ok_or_else(|| {
+        Error::invalid("image", format!("choose one JPEG or PNG file of at most {} KiB", IMAGE_BYTES_MAX / 1024))
+    })
+}
+
+/// Attaches the form's image to a record of any kind.
+pub async fn attach_to(cx: &Cx, id: &str) -> Result<Value, Error> {
+    attach_as(cx, id, cx.form().get("caption")).await
+}
+
+/// The same with a given caption.
+pub async fn attach_as(cx: &Cx, id: &str, caption: &str) -> Result<Value, Error> {
+    let request = json!({ "record": id, "caption": caption, "content": STANDARD.encode(posted(cx.form())?) });
+    let attached = cx.call(rpc::images::ATTACH, request).await;
     attached.map_err(|error| rename_field(error, |field| field.replace("content", "image")))
 }
 

@@ -1,7 +1,9 @@
 //! Lookouts, subject records and travel documents: lists, the record page and its tabs, and the forms.
 
 mod describe;
+mod duplicates;
 mod editor;
+mod encounters;
 mod fields;
 mod graph;
 pub mod images;
@@ -17,6 +19,7 @@ pub mod pending;
 mod record;
 mod schema;
 mod target;
+mod trial;
 mod versions;
 
 use model::access::function::Function;
@@ -41,6 +44,8 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/records/{kind}/{id}/edit", &[LookoutUpdate, RecordUpdate], editor::show)
         .post("/records/{kind}/{id}/edit", &[LookoutUpdate, RecordUpdate], editor::submit)
         .get("/records/{kind}/{id}/versions", &[RecordHistory], versions::show)
+        .get("/records/{kind}/{id}/encounters", &[RecordView], encounters::show)
+        .get("/records/{kind}/{id}/trial", &[QueryHistory], trial::show)
         .get("/records/{kind}/{id}/images", &[RecordView], images::show)
         .upload("/records/{kind}/{id}/images", &[RecordUpdate], images::attach)
         .get("/records/{kind}/{id}/images/{image}", &[RecordView], images::content)

@@ -42,6 +42,14 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(OVERVIEW, overview(&cx, &Record::of(&cx)?, cx.form().number("version")?).await?)
 }
 
+/// Words the error of a node that is older than the portal and lacks a call.
+pub fn unless_outdated(error: Error) -> Error {
+    if matches!(&error, Error::Api(refusal) if refusal.is_unknown_call()) {
+        return Error::Http(StatusCode::SERVICE_UNAVAILABLE, "This is available once the cluster is upgraded.".into());
+    }
+    error
+}
+
 /// Shows a tab again after a failed change. If the tab cannot be loaded, the input is kept on a page of its own.
 pub async fn failed(cx: &Cx, template: &str, load: impl Future<Output = Result<Value, Error>>, error: Error) -> Reply {
     if error.interrupts() || error.status() == StatusCode::NOT_FOUND {

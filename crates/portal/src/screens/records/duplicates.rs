@@ -1,0 +1,66 @@
+//! The check for duplicates before a new lookout is saved. It only warns, and its failure never keeps a lookout out.
+
+use std::time::Duration;
+
+use client::rpc::lookout_checks;
+use model::access::function::Function;
+use model::base::ids::{RecordId, RequestId};
+use serde_json::{Value, json};
+
+use super::{items, text};
+use crate::web::{Cx, Error};
+
+const WAIT_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Debug, PartialEq)]
+pub enum Check {
+    /// Nothing was found that the user has not already chosen to ignore.
+    Clear,
+    /// The same, but not all lookouts were compared.
+    Incomplete,
+    /// The node's answer.
+    Found(Value),
+}
+
+/// Fails only if the user must authenticate first, after which the form is sent again.
+pub async fn check(cx: &Cx, lookout: &Value) -> Result<Check, Error> {
+    if !cx.may(Function::SubjectQuery) || !cx.may(Function::RecordView) {
+        return Ok(Check::Incomplete);
+    }
+    let request = json!({ "lookout": lookout, "level": cx.form().get("level") });
+    let answer = match tokio::time::timeout(WAIT_MAX, cx.call(lookout_checks::DUPLICATES, request)).await {
+        Ok(Ok(answer)) => answer,
+        Ok(Err(error)) if error.interrupts() => return Err(error),
+        Ok(Err(_)) | Err(_) => return Ok(Check::Incomplete),
+    };
+    let own = cx.form().get("request_id").parse::<RequestId>().ok().map(|id| RecordId::of_request(id).to_string());
+    Ok(judge(answer, own.as_deref(), &cx.form().all("despite").join(",")))
+}
+
+/// `own` is the lookout that this form creates, and `ignored` lists those that the user has seen and passed.
+fn judge(answer: Value, own: Option<&str>, ignored: &str) -> Check {
+    let ids = Vec::from_iter(items(&answer["duplicates"]).iter().map(|it| text(&it["record"]["id"])));
+    // A form that is sent twice finds its own lookout. Saving it again changes nothing.
+    let is_repeated = own.is_some_and(|own| ids.contains(&own));
+    if !is_repeated && ids.iter().any(|id| !ignored.split(',').any(|it| it == *id)) {
+        Check::Found(answer)
+    } else if items(&answer["unchecked"]).is_empty() {
+        Check::Clear
+    } else {
+        Check::Incomplete
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_lookout_that_the_user_has_not_passed_stops_the_form() {
+        let answer = json!({ "duplicates": [{ "record": { "id": "a1" } }, { "record": { "id": "b2" } }] });
+        assert_eq!(judge(answer.clone(), Some("c3"), "a1"), Check::Found(answer.clone()));
+        assert_eq!(judge(answer.clone(), Some("c3"), "b2,a1"), Check::Clear);
+        assert_eq!(judge(answer, Some("b2"), ""), Check::Clear);
+        assert_eq!(judge(json!({ "unchecked": ["some lookouts"] }), None, ""), Check::Incomplete);
+    }
+}

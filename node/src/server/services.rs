@@ -32,6 +32,7 @@ impl Services {
             agreements: accounts.agreements.agreements_server(),
             api_keys: accounts.portal.api_keys_server(),
             audit: core.audit.audit_server(),
+            audit_trail: core.audit.audit_trail_server(),
             backups: admin.backup_service.backups_server(),
             cases: cases.cases.cases_server(),
             catalog: accounts.portal.catalog_server(),

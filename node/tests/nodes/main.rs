@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a failed expectation is the result of a test")]
 
 mod ailments;
+mod audit;
 mod audit_leader;
 mod batch;
 mod budgets;

@@ -85,6 +85,7 @@ fn answers(cluster: &Cluster, node: usize, receipt: &Value) -> Vec<Value> {
     vec![
         ask("Audit/Read", json!({"receipt": receipt}), "events"),
         ask("Audit/Search", json!({"user": USER, "name": "Mia Solano"}), "events"),
+        ask("AuditTrail/List", json!({"user": USER, "name": "Mia Solano"}), "events"),
         ask("Audit/Export", json!({"limit": index + 1}), "leaves"),
         ask("Audit/Checkpoint", json!({"year": 2100, "size": size, "old_size": 1}), "root"),
         ask("Audit/ProveAll", json!({"year": 2100, "size": size, "indexes": [index]}), "leaves"),

@@ -6,6 +6,7 @@ pub mod prove;
 pub mod reads;
 pub mod search;
 pub mod shown;
+mod trail;
 pub mod visibility;
 
 use std::sync::Arc;

@@ -23,25 +23,25 @@ use crate::services::audit_log::{AuditService, SEARCH};
 use crate::services::requests::page_size;
 
 /// Maximum leaves scanned per call. If they do not fill the page, the next call continues.
-const LOOKED_AT_MAX: usize = 5_000;
+pub(super) const LOOKED_AT_MAX: usize = 5_000;
 /// Rows per read.
 const ROWS: usize = 512;
 
 /// Search criteria: the index keys, and further conditions on the header.
-struct Wanted {
-    ways: Vec<FoundBy>,
+pub(super) struct Wanted {
+    pub(super) ways: Vec<FoundBy>,
     user: Option<String>,
     port: Option<String>,
     session: Option<SessionName>,
     kinds: Vec<u16>,
     verdicts: Vec<u16>,
     /// Further index keys, all of which must match too.
-    also: Vec<Vec<FoundBy>>,
+    pub(super) also: Vec<Vec<FoundBy>>,
     record: Option<RecordId>,
     /// The requested name and number.
     words: Vec<Subject>,
-    since: Option<UnixMillis>,
-    until: Option<UnixMillis>,
+    pub(super) since: Option<UnixMillis>,
+    pub(super) until: Option<UnixMillis>,
 }
 
 /// A page of leaves.
@@ -73,7 +73,7 @@ impl AuditService {
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SEARCH.kind), payload)).await
     }
 
-    async fn wanted(
+    pub(super) async fn wanted(
         &self,
         request: &message::SearchAuditRequest,
         redaction: &mut Redaction<'_>,
@@ -171,7 +171,12 @@ impl Wanted {
         }
     }
 
-    async fn is(&self, index: u64, leaf: &StoredLeaf, redaction: &mut Redaction<'_>) -> Result<bool, ApiError> {
+    pub(super) async fn is(
+        &self,
+        index: u64,
+        leaf: &StoredLeaf,
+        redaction: &mut Redaction<'_>,
+    ) -> Result<bool, ApiError> {
         let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
         let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);

@@ -54,7 +54,7 @@ test("an auditor sees what an officer was shown, but no hidden record", async ({
   await shows(name);
   expect(page.url()).not.toContain("Quillon");
   await check("audit-search");
-  await follow("Inspect");
+  await follow(`Checked ${name}`);
   await shows("This matches the original.");
   await expect(main.getByRole("table", { name: "Hit" })).toContainText(name);
   await verified();
@@ -67,12 +67,12 @@ test("an auditor sees what an officer was shown, but no hidden record", async ({
   await shows("Not compared with the original.");
   expect(await page.content()).not.toMatch(new RegExp(`Marrowgate|${hidden.id}`, "i"));
   await page.goto(`/audit?record=${hidden.id}`);
-  await follow("Create");
+  await follow("Created a record");
   await shows("Circumstances");
   expect(await page.content()).not.toMatch(/Marrowgate|QV7731905/i);
 
   await follow("officer");
-  await shows("By kind");
+  await shows("By activity");
   await check("audit-activity");
   await follow("Signs of misuse");
   await shows("A sign is a lead");
@@ -126,7 +126,7 @@ test("an account goes from request to suspension and back @full", async ({ page,
 
   await as("control-officer");
   await follow("Grant access");
-  await expect(page.locator("#access")).not.toContainText("auditor");
+  await expect(page.locator("#access")).not.toContainText(/auditor/i);
   await page.locator("#access").selectOption("function primary-query");
   await sign("Grant access");
   await follow("Certify account");
@@ -166,7 +166,7 @@ test("three people make an agreement, and its key works until it is revoked @ful
   await follow("Draft an agreement");
   await fill({ agreement: "isa-1", authority: "19 U.S.C. 1628", expires: day(700) });
   await page.locator("#kind").selectOption("isa");
-  for (const box of ["Subject query", "Record view", "TECS", "1"]) await page.getByLabel(box, { exact: true }).check();
+  for (const box of ["Search records", "View records", "TECS", "1"]) await page.getByLabel(box, { exact: true }).check();
   await press("Save draft");
   await expect(page.locator("#systems")).toHaveAttribute("aria-invalid", "true");
   await check("agreement-draft");
@@ -284,7 +284,7 @@ test("an agency is edited, and a memorandum drafted and ended @full", async ({ p
   await follow("Memoranda");
   await follow("Draft a memorandum");
   await fill({ memorandum: "river-1", class: "CBP/river", to_agency: "RVP", to: day(90) });
-  await page.getByLabel("Record view").check();
+  await page.getByLabel("View records").check();
   await check("memorandum-form");
   await sign("Save draft");
   await shows("Waiting for a custodian");
@@ -314,16 +314,17 @@ test("an auditor follows a sign of misuse and pages through events @full", async
   await signIn("auditor");
   await page.goto("/audit/findings?only=sequence");
   await check("audit-findings-found");
-  await follow("Query");
-  await shows("Query by officer");
+  await follow("Screened");
+  await shows(/Screened Wystan Pellerin: No lookout hit.*by officer/s);
   await follow("Audit");
   await fill({ name: "Wystan Pellerin" });
   await press("Search");
   await shows("Matching events");
   await expect(main.locator("tbody tr")).toHaveCount(50);
-  await follow("Next page");
-  await shows("KX5512054");
-  await expect(main).not.toContainText("KX5512000");
+  await expect(main.locator("tbody tr").first()).toContainText("KX5512054");
+  await follow("Older events");
+  await shows("KX5512000");
+  await expect(main).not.toContainText("KX5512054");
 });
 
 test("the cluster's status reports a lost node @full", async ({ page, signIn, check }) => {

@@ -76,13 +76,13 @@ test("administrators keep the register and a personnel file @full", async ({ pag
     await check("controls");
     await follow("Positions");
     await follow("Define a position");
-    await tick("Record view");
+    await tick("View records");
     await tick("TECS");
     await sign("Save", { code: "clerk", title: "Clerk" });
     await follow("Edit");
     await check("position-form");
     await sign("Save", { title: "Records clerk" });
-    await shows(/Records clerk.*record-view/s);
+    await shows(/Records clerk.*View records/s);
     await follow("Matters");
     await follow("List a matter's users");
     await sign("Save", { code: "GJ-1", users: "officer, nobody" });

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { test as base, expect } from "@playwright/test";
 import { startPlayground } from "./playground.js";
 import { startProvider } from "./provider.js";
+import { internalWording } from "./wording.js";
 
 export { expect, startPlayground };
 
@@ -62,13 +63,19 @@ export const test = base.extend({
       await page.waitForLoadState();
     }),
 
-  /** Checks the current screen for WCAG 2.1 AA and for a tablet's width. With SCREENSHOTS=DIR it saves DIR/name.png. */
+  /**
+   * Checks the current screen for WCAG 2.1 AA, a tablet's width and internal wording. With SCREENSHOTS=DIR it saves DIR/name.png.
+   * With WORDING=report, internal wording is printed and fails nothing.
+   */
   check: ({ page }, use) =>
     use(async (name) => {
       await page.waitForLoadState();
       const folder = process.env.SCREENSHOTS;
       if (folder) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true, caret: "initial" });
       expect.soft(await violations(page), `accessibility of ${name}`).toEqual([]);
+      const wording = await internalWording(page);
+      if (process.env.WORDING === "report") for (const line of wording) console.log(`wording of ${name}: ${line}`);
+      else expect.soft(wording, `internal wording on ${name}`).toEqual([]);
       const size = page.viewportSize();
       await page.setViewportSize(TABLET);
       const width = await page.evaluate(() => document.documentElement.scrollWidth);

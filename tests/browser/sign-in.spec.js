@@ -56,7 +56,7 @@ test("a user sets a password, signs in, signs a change with a key file, unlocks 
     await page.locator("#key").setInputFiles(join(cluster.dir, "signing/control-officer.key"));
     const [sent] = await Promise.all([page.waitForRequest((it) => it.method() === "POST"), press(page, "Sign and submit")]);
     expect(sent.postData()).not.toContain("PRIVATE");
-    await expect(page.getByRole("table", { name: "Grants" })).toContainText("record-list");
+    await expect(page.getByRole("table", { name: "Grants" })).toContainText("List records");
   });
 
   await test.step("a code works once, and a copied cookie outlives neither the lock nor the session", async () => {
@@ -110,7 +110,7 @@ test("a privileged change keeps its input while the user confirms their identity
   await check("sign-in-confirm");
   await press(page, "Confirm with Agency SSO");
   await atProvider(page, "control-officer");
-  await expect(page.getByRole("table", { name: "Grants" })).toContainText("record-history");
+  await expect(page.getByRole("table", { name: "Grants" })).toContainText("View earlier versions");
 });
 
 test("the node refuses an altered ID token, another sign-in's, and a weak one", async ({ page, provider }) => {

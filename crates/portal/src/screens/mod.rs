@@ -23,6 +23,7 @@ mod retention;
 mod search;
 mod signing_key;
 mod supervisor;
+mod time_zone;
 
 pub use self::lane::classes::Classes;
 use crate::web::Routes;
@@ -50,6 +51,7 @@ pub fn routes(routes: Routes) -> Routes {
         audit::routes,
         retention::routes,
         cluster::routes,
+        time_zone::routes,
         manual::routes,
         api_docs::routes,
     ];

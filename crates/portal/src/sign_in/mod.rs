@@ -105,6 +105,7 @@ async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value
     let account = cx.call_as(Ok(session.clone()), sessions::WHO_AM_I.path, json!({})).await?;
     note_access(&mut session, &account)?;
     *cx.visitor() = cx.portal.new_visitor(Some(session));
+    cx.look_up_time_zone().await;
     Ok(())
 }
 

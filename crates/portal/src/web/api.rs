@@ -104,6 +104,7 @@ impl Cx {
                 request["request_id"] = json!(id);
                 id
             });
+            self.read_local_fields(path, &mut request);
             let message = DynamicMessage::deserialize(method.input(), request);
             let message = message.map_err(|error| Error::invalid("request", error.to_string()))?.encode_to_vec();
             let signature = match id.zip(client::act_of(method.input().name(), &message)?) {

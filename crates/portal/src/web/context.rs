@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
+use super::labels::function_name;
 use super::visitor::Visitor;
 use super::{Error, Form, Reply, Session};
 use crate::Portal;
@@ -99,14 +100,12 @@ impl Cx {
 
     /// Refuses a user who has none of these functions. A node's refusal would count towards a suspension.
     pub fn needs_any(&self, functions: &[Function]) -> Result<(), Error> {
-        let Some(first) = functions.first().filter(|_| !functions.iter().any(|it| self.may(*it))) else {
+        if functions.is_empty() || functions.iter().any(|it| self.may(*it)) {
             return Ok(());
-        };
-        let (codes, user) = (Vec::from_iter(functions.iter().map(|it| it.code())).join(" or "), self.session()?.user);
-        let text = format!(
-            "This page needs {codes}. Ask your control officer, who can grant it under Accounts or with \
-             `portcullis grant {user} --function {first}`."
-        );
+        }
+        self.session()?;
+        let names = Vec::from_iter(functions.iter().map(|it| format!("“{}”", function_name(it.code())))).join(" or ");
+        let text = format!("Your account lacks the function {names}. A control officer can grant it under Accounts.");
         Err(Error::Http(StatusCode::FORBIDDEN, text))
     }
 
@@ -135,12 +134,13 @@ impl Cx {
                 })
             },
         );
-        let (csrf, flash) = {
+        let (csrf, flash, port_zone) = {
             let mut visitor = self.visitor();
-            (visitor.csrf.clone(), visitor.flash.take())
+            (visitor.csrf.clone(), visitor.flash.take(), visitor.port_zone.clone())
         };
         let settings = &self.portal.settings;
         let mut all = json!({
+            "port_zone": port_zone, "display_zone": self.display_zone(),
             "me": user, "csrf": csrf, "flash": flash, "form": form, "form_lists": lists,
             "path": self.head.uri.path(), "url": self.url(), "area": self.area(), "now": self.now().rfc3339_seconds(),
             "request_id": settings.client.new_request_id(), "idle_seconds": settings.idle_lock.as_secs(),

@@ -8,6 +8,8 @@ use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
 use serde_json::{Value, json};
 
+use super::{error_text, wording};
+
 /// The result of a handler.
 pub type Reply = Result<Response, Error>;
 
@@ -91,15 +93,15 @@ impl Error {
         }
     }
 
-    /// The error as templates see it. `text` does not repeat the field.
+    /// The error as templates see it. `text` does not repeat the field; `cause` is for the operator.
     pub fn view(&self) -> Value {
-        let (status, text) = (self.status().as_u16(), self.to_string());
-        let Self::Api(ClientError { field, code, outcome_unknown, .. }) = self else {
-            return json!({ "status": status, "text": text });
+        let status = self.status().as_u16();
+        let Self::Api(error) = self else {
+            return json!({ "status": status, "text": wording::plain(&self.to_string()) });
         };
-        let text = field.as_ref().and_then(|field| text.strip_prefix(&format!("{field}: "))).unwrap_or(&text);
-        // The page links to Training instead.
-        let text = text.split_once(" in the portal or with `").map_or(text, |(before, _)| before);
-        json!({ "status": status, "text": text, "field": field, "code": code, "outcome_unknown": outcome_unknown })
+        json!({
+            "status": status, "text": error_text::of(error), "field": error.field, "code": error.code,
+            "outcome_unknown": error.outcome_unknown, "cause": error_text::is_outage(error).then_some(&error.text),
+        })
     }
 }

@@ -7,7 +7,7 @@ use minijinja::{AutoEscape, Environment, UndefinedBehavior};
 use model::records::kind::{CaseSpec, RecordKind};
 use serde_json::Value;
 
-use super::{Error, qr};
+use super::{Error, filters, qr};
 
 static EMBEDDED: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
 
@@ -27,9 +27,7 @@ impl Templates {
         });
         environment
             .set_loader(|name| Ok(EMBEDDED.get_file(name).and_then(|file| file.contents_utf8()).map(Into::into)));
-        environment.add_filter("sentence", |text: Option<&str>| sentence(text.unwrap_or_default()));
-        environment
-            .add_filter("label", |code: Option<&str>| sentence(&code.unwrap_or_default().replace(['-', '_'], " ")));
+        filters::add_to(&mut environment);
         environment.add_filter("percent", |score: Option<f64>| format!("{:.0}%", 100.0 * score.unwrap_or_default()));
         environment.add_filter("qr", |text: Option<&str>| minijinja::Value::from_serialize(text.and_then(qr::draw)));
         environment.add_global("case_kinds", case_kinds(|_| true));
@@ -57,12 +55,6 @@ fn case_kinds(test: fn(CaseSpec) -> bool) -> Vec<&'static str> {
     RecordKind::CASES.into_iter().filter(|kind| kind.case_spec().is_some_and(test)).map(RecordKind::code).collect()
 }
 
-/// Capitalises the first letter and leaves the rest.
-fn sentence(text: &str) -> String {
-    let mut letters = text.chars();
-    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -77,6 +69,17 @@ mod tests {
             assert!(named.split(' ').any(|code| code == kind.code()), "cases/codes.html lacks {kind}");
             assert!(EMBEDDED.contains(format!("cases/kinds/{kind}.html")), "cases/kinds/{kind}.html is missing");
         }
+    }
+
+    #[test]
+    fn the_time_macro_shows_the_zone_of_the_page_and_keeps_utc() {
+        let environment = Templates::new(None).environment;
+        let source = r#"{% import "ui.html" as ui %}{{ ui.time("2027-01-15T03:15:09Z") }}{{ ui.time(none) }}"#;
+        let shown = environment.render_str(source, serde_json::json!({ "display_zone": "America/Denver" }));
+        assert_eq!(
+            shown.expect("renders"),
+            r#"<time datetime="2027-01-15T03:15:09Z" title="2027-01-15 03:15 UTC">2027-01-14 20:15 MST</time>"#
+        );
     }
 
     #[test]

@@ -19,6 +19,11 @@ pub struct Visitor {
     /// A confirmation for the next page.
     pub flash: Option<String>,
     pub signed_out: bool,
+    /// The IANA name of the port's time zone; empty if it has none.
+    #[serde(default)]
+    pub port_zone: String,
+    #[serde(default)]
+    pub prefers_utc: bool,
 }
 
 /// How a user signed in, and so how they re-authenticate.
@@ -55,7 +60,14 @@ impl Portal {
     }
 
     pub(crate) fn new_visitor(&self, session: Option<Session>) -> Visitor {
-        Visitor { csrf: self.random(), session, flash: None, signed_out: false }
+        Visitor {
+            csrf: self.random(),
+            session,
+            flash: None,
+            signed_out: false,
+            port_zone: String::new(),
+            prefers_utc: false,
+        }
     }
 
     fn cookie_name(&self, name: &str) -> String {

@@ -1,11 +1,15 @@
 //! The audit log and the accounting of disclosures.
 
 mod disclosures;
+mod download;
 mod event;
 mod events;
 mod findings;
+mod kinds;
 mod proof;
 mod search;
+mod summary;
+mod terms;
 mod verification;
 
 use client::rpc::audit;
@@ -19,6 +23,7 @@ pub fn routes(routes: Routes) -> Routes {
     routes
         .get("/audit", &[AuditRead, DisclosureRead], search::show)
         .post("/audit", &[AuditRead], search::submit)
+        .post("/audit/download", &[AuditRead], download::file)
         .get("/audit/users/{user}", &[AuditRead], search::activity)
         .get("/audit/events/{receipt}", &[AuditRead], event::show)
         .get("/audit/findings", &[FindingsRead], findings::show)

@@ -1,23 +1,22 @@
 //! The search of the audit log, and one user's activity.
 
 use model::access::function::Function;
-use model::audit::event::{EventKind, Verdict};
 use serde_json::{Value, json};
 
-use super::events::{PURPOSE, Query};
+use super::download::ROWS_MAX;
+use super::events::{Limits, PURPOSE, Query};
+use super::kinds::Topic;
 use crate::screens::accounts::input::encoded;
 use crate::web::{Cx, Error, Reply};
 
 const SEARCH: &str = "audit/search.html";
 const SEARCH_ROWS: usize = 50;
 const ACTIVITY_ROWS: usize = 250;
+const PAGE_CALLS: usize = 4;
 const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
 fn choices() -> Value {
-    json!({
-        "kinds": EventKind::ALL.iter().map(|kind| kind.code()).collect::<Vec<_>>(),
-        "verdicts": Verdict::ALL.iter().map(|verdict| verdict.code()).collect::<Vec<_>>(),
-    })
+    json!({ "topics": Topic::TITLES, "download_rows": ROWS_MAX })
 }
 
 fn query(cx: &Cx) -> Result<Query, Error> {
@@ -30,13 +29,17 @@ fn query(cx: &Cx) -> Result<Query, Error> {
 async fn results(cx: &Cx, template: &str, query: &Query, rows: usize) -> Reply {
     let mut values = choices();
     values["form"] = json!(query.filters);
-    match query.page(cx, rows).await {
-        Ok(page) => {
-            values["page"] = page;
-            cx.page(template, values)
-        }
-        Err(error) => cx.page_with_error(template, values, error),
-    }
+    let events = match query.read(cx, Limits { rows, calls: PAGE_CALLS }, "").await {
+        Ok(events) => events,
+        Err(error) => return cx.page_with_error(template, values, error),
+    };
+    let next = if events.next.is_empty() { None } else { Some(query.sealed(cx, events.next)?) };
+    let first = query.sealed(cx, Vec::new())?;
+    values["page"] = json!({
+        "rows": events.rows, "has_gap": events.has_gap, "first": first, "next": next,
+        "continued": !query.before.is_empty(),
+    });
+    cx.page(template, values)
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -50,7 +53,7 @@ pub async fn submit(cx: Cx) -> Reply {
     let target = match cx.form().get("receipt") {
         "" => Query::of(cx.form()).and_then(|query| Ok(format!("/audit?q={}", cx.seal(PURPOSE, &query)?))),
         receipt if receipt.len() == 64 => Ok(format!("/audit/events/{}", encoded(receipt))),
-        _ => Err(Error::invalid("receipt", "must be 64 hexadecimal digits")),
+        _ => Err(Error::invalid("receipt", "must have all 64 characters, as on the printout")),
     };
     target.map_or_else(|error| cx.page_with_error(SEARCH, choices(), error), |to| cx.redirect(&to))
 }
@@ -58,7 +61,7 @@ pub async fn submit(cx: Cx) -> Reply {
 pub async fn activity(cx: Cx) -> Reply {
     let mut query = query(&cx)?;
     if cx.form().fields.is_empty() {
-        query.filters.extend(cx.now().before(WEEK_MS).day().map(|day| ("since".into(), day.to_string())));
+        query.filters.insert("since".into(), cx.local_time().day(&cx.now().before(WEEK_MS).rfc3339()));
     }
     query.filters.insert("user".into(), cx.param("user").into());
     results(&cx, "audit/activity.html", &query, ACTIVITY_ROWS).await

@@ -8,7 +8,7 @@ use model::access::function::Function;
 use model::base::time::UnixMillis;
 use serde_json::json;
 
-use super::accounts::input::section;
+use super::accounts::input::{section, text};
 use crate::web::{Cx, Reply, Routes};
 
 pub fn routes(routes: Routes) -> Routes {
@@ -26,6 +26,7 @@ async fn show(cx: Cx) -> Reply {
     report["overview"] = section(overview)?;
     report["backup_age"] = report["overview"]["backup"]["age_seconds"].as_u64().map(span).into();
     report["islands"] = section(islands)?;
+    report["offline_obstacle"] = health::offline_obstacle(text(&report["islands"]["spools"])).into();
     report["upgrade"] = section(upgrade)?;
     report["health"] = json!(health::of(&report));
     for name in ["complete", "oldest", "failed"] {

@@ -1,0 +1,178 @@
+//! An event in one line: what was done, to whom, and with what result.
+
+use std::collections::BTreeMap;
+
+use model::audit::event::{EventKind, GROUND, TRAVELLER, UNCHECKED, Verdict};
+use model::base::wording::plain_answer;
+use model::screening::primary::Ground;
+use model::screening::verdict::{Findings, State};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::kinds::{Deed, Topic};
+use super::terms::{Fact, facts, flags, values};
+use crate::screens::accounts::input::{items, text};
+use crate::web::LocalTime;
+use crate::web::labels::{label, lower_label, refusal_name};
+use crate::web::wording::{capitalised, verdict_reason};
+
+const NAMED_MAX: usize = 3;
+const BRIEF_MAX: usize = 3;
+/// The fields that say whom an event is about, the best first.
+const NAMING: [&str; 5] = ["name", "document", "number", "plate", "registration"];
+/// A row leaves these to the event's page, or has them in its result.
+const MINOR: &str =
+    "traveller direction mode device ground flag disposition nationality document_kind document_country";
+
+/// A result and the tone of its tag.
+type Outcome = (String, &'static str);
+
+#[derive(Debug, Serialize)]
+pub struct Summary {
+    pub topic: Option<Topic>,
+    /// Such as `Checked`. The subject follows it.
+    pub action: String,
+    /// Names or numbers, as they were typed or scanned.
+    pub subject: String,
+    /// Empty if there is no more to say than that it was done.
+    pub result: String,
+    pub tone: &'static str,
+    pub reason: String,
+    pub facts: Vec<Fact>,
+    /// The few facts that a row has room for.
+    pub brief: Vec<Fact>,
+}
+
+impl Summary {
+    pub fn of(event: &Value, time: &LocalTime) -> Self {
+        let (kind, verdict) = (EventKind::from_code(text(&event["kind"])), Verdict::from_code(text(&event["verdict"])));
+        let reads_table = kind == Some(EventKind::Administration) && !values(event, "table").is_empty();
+        let (deed, facts) = (if reads_table { Some(Deed::READ_TABLE) } else { kind.map(Deed::of) }, facts(event, time));
+        let is_done = !matches!(verdict, Some(Verdict::Refused | Verdict::Failed));
+        let named = deed.as_ref().map(|deed| subjects(deed, &facts)).unwrap_or_default();
+        let action = match &deed {
+            None => "An event that needs a newer portal".into(),
+            Some(deed) if named.is_empty() => deed.text(is_done),
+            Some(deed) => format!("{} {}", deed.text(is_done), deed.link.unwrap_or_default()),
+        };
+        let mut subject = named[..named.len().min(NAMED_MAX)].join(", ");
+        if named.len() > NAMED_MAX {
+            subject += &format!(" and {} more", named.len() - NAMED_MAX);
+        }
+        let mut reason = if is_done { String::new() } else { refusal_name(text(&event["code"])) };
+        let (result, tone): Outcome = match (verdict, kind) {
+            (Some(Verdict::Refused), _) => ("Refused".into(), "bad"),
+            (Some(Verdict::Failed), _) => ("Failed".into(), "warn"),
+            (Some(Verdict::Begun), _) => ("Started".into(), "neutral"),
+            (Some(Verdict::Unchanged), _) => ("No change".into(), "neutral"),
+            // Without its findings, a check would read as clear.
+            _ if event["payload_destroyed"] == true => {
+                reason = "The details were destroyed at the end of their retention period".into();
+                Outcome::default()
+            }
+            (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
+                let (outcome, why) = of_check(event);
+                reason = why;
+                outcome
+            }
+            (Some(_), Some(kind)) => of_other(kind, event),
+            _ => Outcome::default(),
+        };
+        let is_brief = |fact: &&Fact| !MINOR.split(' ').any(|it| it == fact.field) && !named.contains(&fact.value);
+        let brief = facts.iter().filter(is_brief).take(BRIEF_MAX).cloned().collect();
+        let (topic, action) = (deed.map(|deed| deed.topic), capitalised(action.trim_end()));
+        Self { topic, action, subject, result, tone, reason, facts, brief }
+    }
+}
+
+/// One name or number for each traveller, or else the event's own.
+fn subjects(deed: &Deed, facts: &[Fact]) -> Vec<String> {
+    let fields: &[&str] = match deed.topic {
+        _ if deed.link.is_none() => &[],
+        Topic::Access | Topic::Sessions => &["user"],
+        _ => &NAMING,
+    };
+    let name = |own: &[Fact]| {
+        let named = fields.iter().find_map(|field| own.iter().find(|fact| fact.field == *field));
+        named.map(|fact| fact.value.clone())
+    };
+    let travellers = Vec::from_iter(facts.split(|fact| fact.field == TRAVELLER).skip(1).filter_map(name));
+    if travellers.is_empty() { Vec::from_iter(name(facts)) } else { travellers }
+}
+
+/// The lane's verdict and its reason, from the findings that the reader may see.
+fn of_check(event: &Value) -> (Outcome, String) {
+    let grounds = values(event, GROUND).into_iter().filter_map(|value| value.parse::<Ground>().ok());
+    let is_complete = values(event, UNCHECKED).is_empty();
+    let mut findings = Findings::new(grounds.map(|ground| ground.cause), Vec::new(), is_complete);
+    findings.flags.extend(flags(event));
+    let verdict = findings.verdict();
+    let (word, tone) = match verdict.state {
+        State::Refer => ("REFER", "bad"),
+        State::Compare => ("COMPARE", "warn"),
+        State::Wait => ("WAIT", "info"),
+        State::Go => ("GO", "good"),
+        _ => ("NOT CHECKED", "warn"),
+    };
+    let reason =
+        if verdict.reasons.is_empty() { String::new() } else { verdict_reason(&plain_answer(&verdict.reason)) };
+    ((word.into(), tone), reason)
+}
+
+fn of_other(kind: EventKind, event: &Value) -> Outcome {
+    use EventKind::{
+        Advance, BatchRow, Dispose, DocumentFeed, Expire, FederatedView, Hold, Import, Load, Purge, Query, Remove,
+        SubjectQuery,
+    };
+    match kind {
+        Query | BatchRow => of_screening(event),
+        FederatedView => of_partners(event).unwrap_or_default(),
+        SubjectQuery => match items(&event["results"]).len() + items(&event["queries_shown"]).len() {
+            0 => ("No results".into(), "neutral"),
+            count => (counted(count, "result", "results"), "neutral"),
+        },
+        Dispose => (tally(values(event, "disposition")), "info"),
+        Advance | Remove | Hold | Expire | Import | Load | DocumentFeed | Purge => {
+            (tally(items(&event["changes"]).iter().map(|change| text(&change["change"]))), "info")
+        }
+        _ => Outcome::default(),
+    }
+}
+
+/// The event of a query keeps its hits but not its advice, so this never says that somebody was clear.
+fn of_screening(event: &Value) -> Outcome {
+    let results = items(&event["results"]).iter().filter(|result| result["overridden"] != true);
+    let (possible, hits): (Vec<&Value>, Vec<&Value>) = results.partition(|result| result["possible"] == true);
+    match (hits.len(), of_partners(event), possible.len()) {
+        (0, Some(partners), _) => partners,
+        (0, None, 0) => ("No lookout hit".into(), "neutral"),
+        (0, None, count) => (counted(count, "possible match", "possible matches"), "warn"),
+        (count, ..) => (counted(count, "hit", "hits"), "bad"),
+    }
+}
+
+fn of_partners(event: &Value) -> Option<Outcome> {
+    let refers = flags(event).into_iter().any(|flag| flag.is_from_partner() && flag.state() == State::Refer);
+    refers.then(|| ("Partner hit".into(), "bad"))
+}
+
+fn counted(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+/// `Admitted` for one code, and `2 admitted, 1 referred` for several.
+fn tally<'a>(codes: impl IntoIterator<Item = &'a str>) -> String {
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for code in codes {
+        *counts.entry(code).or_default() += 1;
+    }
+    let counts = Vec::from_iter(counts);
+    match counts[..] {
+        [(code, 1)] => label(code),
+        _ => Vec::from_iter(counts.iter().map(|(code, count)| format!("{count} {}", lower_label(code)))).join(", "),
+    }
+}
+
+#[cfg(test)]
+#[path = "summary_test.rs"]
+mod tests;

@@ -1,0 +1,83 @@
+//! The time zone of a session: that of its port, unless the user has switched to UTC. It is looked up at sign-in and kept
+//! in the cookie, so that no page waits for it and an offline port still has it.
+
+use std::time::Duration;
+
+use client::rpc::{audit, audit_trail, cases, disclosures, flights, inquiries, overrides, reference};
+use model::access::reference::{TIME_ZONE, TableName, built_in};
+use serde_json::{Value, json};
+
+use super::{Cx, LocalTime};
+
+const LOOK_UP_WAIT: Duration = Duration::from_secs(2);
+
+/// The fields of requests in which a typed date or time is local. Nodes would read it as UTC.
+const LOCAL_FIELDS: [(&str, &[&str]); 8] = [
+    (audit::FINDINGS.path, &["since", "until"]),
+    (audit_trail::LIST.path, &["since", "until"]),
+    (cases::LIST.path, &["from", "to"]),
+    (cases::OVERRIDE_MATCH.path, &["expires"]),
+    (disclosures::LIST.path, &["since", "until"]),
+    (flights::QUALITY.path, &["from", "to"]),
+    (inquiries::FIND.path, &["from"]),
+    (overrides::RECORD.path, &["expires"]),
+];
+
+impl Cx {
+    /// Notes the zone of the session's port. Without an answer the built-in table is used, and the sign-in goes on.
+    pub async fn look_up_time_zone(&self) {
+        let Ok(port) = self.session().map(|session| session.station) else { return };
+        let call = self.call(reference::GET, json!({ "table": TableName::Ports.code(), "prefix": port }));
+        let table = tokio::time::timeout(LOOK_UP_WAIT, call).await.ok().and_then(Result::ok).unwrap_or_default();
+        self.visitor().port_zone = zone_of(&port, &table);
+    }
+
+    /// The IANA name of the zone in which times are shown; empty for UTC.
+    pub(super) fn display_zone(&self) -> String {
+        let visitor = self.visitor();
+        if visitor.prefers_utc { String::new() } else { visitor.port_zone.clone() }
+    }
+
+    pub fn local_time(&self) -> LocalTime {
+        LocalTime::in_zone(&self.display_zone())
+    }
+
+    /// Converts the local dates and times of a request. What cannot be read is left for the node to accept or refuse.
+    pub(super) fn read_local_fields(&self, path: &str, request: &mut Value) {
+        let Some((_, fields)) = LOCAL_FIELDS.iter().find(|(call, _)| *call == path) else { return };
+        let local = self.local_time();
+        for field in *fields {
+            if let Some(time) = request[*field].as_str().and_then(|typed| local.read(typed)) {
+                request[*field] = time.into();
+            }
+        }
+    }
+}
+
+/// As on the nodes, a port for which the table names no zone keeps its built-in one. Empty if it has none.
+fn zone_of(port: &str, table: &Value) -> String {
+    let entries = table["entries"].as_array().into_iter().flatten();
+    let own = entries.filter(|entry| entry["code"].as_str().is_some_and(|code| code.eq_ignore_ascii_case(port)));
+    let mut fields = own.filter_map(|entry| entry["fields"].as_array()).flatten();
+    match fields.find(|field| field["name"] == TIME_ZONE).and_then(|field| field["value"].as_str()) {
+        Some(zone) => zone.trim().into(),
+        None => {
+            let ports = built_in(TableName::Ports);
+            ports.entry(port).and_then(|entry| entry.fields.get(TIME_ZONE)).cloned().unwrap_or_default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_port_has_the_zone_of_the_table_or_else_its_built_in_one() {
+        let entry = |code: &str, zone: &str| json!({ "code": code, "fields": [{ "name": TIME_ZONE, "value": zone }] });
+        let table =
+            json!({ "entries": [entry("GUM2", "Asia/Tokyo"), entry("GUM", "Pacific/Guam"), { "code": "2404" }] });
+        assert_eq!(["gum", "2404", "9999"].map(|port| zone_of(port, &table)), ["Pacific/Guam", "America/Denver", ""]);
+        assert_eq!(zone_of("2404", &Value::Null), "America/Denver");
+    }
+}

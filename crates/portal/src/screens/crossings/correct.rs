@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::id;
 use crate::screens::lane::classes;
 use crate::screens::records::{items, rename_field, text};
+use crate::web::wording::plain;
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "crossings/correct.html";
@@ -70,7 +71,7 @@ pub async fn correct(cx: Cx) -> Reply {
         Ok(answer) => {
             let notes: String =
                 items(&answer["warnings"]).iter().map(|it| [" Note: ", text(&it["text"]), "."].concat()).collect();
-            cx.done(&format!("/crossings/{}", id(&cx)?), format!("The crossing was corrected.{notes}"))
+            cx.done(&format!("/crossings/{}", id(&cx)?), format!("The crossing was corrected.{}", plain(&notes)))
         }
         Err(error) => cx.page_with_error(PAGE, values, error),
     }

@@ -34,6 +34,7 @@ impl Services {
             api_keys: accounts.portal.api_keys_server(),
             arrivals: partners.manifest_service.arrivals_server(),
             audit: core.audit.audit_server(),
+            audit_trail: core.audit.audit_trail_server(),
             backups: admin.backup_service.backups_server(),
             cases: cases.cases.cases_server(),
             catalog: accounts.portal.catalog_server(),

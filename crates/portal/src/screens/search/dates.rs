@@ -1,6 +1,8 @@
-//! Recognises dates of birth as people type them. A date that could mean two days is refused, never guessed.
+//! Recognises dates as people type them, in Search and at the lane.
+//! A date that could mean two days is never guessed.
 
 use model::base::date::{BirthDate, PartialDate};
+use model::identity::number_readings::with_ascii_digits;
 
 use crate::web::Error;
 
@@ -41,32 +43,96 @@ fn pieces(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// The date as the API takes it; `None` if the text does not look like one.
-pub fn read(field: &str, text: &str) -> Result<Option<String>, Error> {
-    if let Some(date) = text.parse::<BirthDate>().ok().filter(|date| year(&date.from.year().to_string()).is_some()) {
-        return Ok(Some(date.to_string()));
+/// What a text says as a date.
+#[derive(Debug, PartialEq)]
+pub enum Date {
+    /// As the API takes it.
+    Known(String),
+    /// Day and month could be either way round.
+    Either([PartialDate; 2]),
+    /// Its year has two digits.
+    ShortYear,
+    /// With the reason.
+    Impossible(String),
+    /// It does not look like a date.
+    Other,
+}
+
+impl Date {
+    fn checked(self, field: &str, text: &str) -> Result<Option<String>, Error> {
+        let why = match self {
+            Self::Known(date) => return Ok(Some(date)),
+            Self::Other => return Ok(None),
+            Self::Either([one, other]) => format!("could be two dates; write {one} or {other} (year, month, day)"),
+            Self::ShortYear => "needs a year of four digits; write it as YYYY-MM-DD".into(),
+            Self::Impossible(reason) => format!("is not a date: {reason}"),
+        };
+        Err(Error::invalid(field, format!("“{text}” {why}")))
     }
-    let refuse = |why: &str| Error::invalid(field, format!("“{text}” {why}"));
+}
+
+fn recognise(text: &str) -> Date {
+    if let Some(date) = text.parse::<BirthDate>().ok().filter(|date| year(&date.from.year().to_string()).is_some()) {
+        return Date::Known(date.to_string());
+    }
     let pieces = pieces(text);
-    let [a, b, c] = &pieces[..] else { return Ok(None) };
+    let [a, b, c] = &pieces[..] else { return Date::Other };
     let named = month(a).zip(small(b)).or(month(b).zip(small(a)));
     let numeric = small(a).zip(small(b));
+    let exact = |year: i16, (month, day): (u8, u8)| PartialDate::new(year, Some(month), Some(day));
     let date = match (year(a), year(c), numeric) {
-        (Some(year), ..) => small(b).or(month(b)).zip(small(c)).map(|day| (year, day)),
-        (_, Some(year), Some((a @ 1..=12, b @ 1..=12))) if a != b => {
-            return Err(refuse(&format!(
-                "could be two dates; write {year}-{a:02}-{b:02} or {year}-{b:02}-{a:02} (year, month, day)"
-            )));
-        }
-        (_, Some(year), Some((a, b))) => Some((year, (a.min(b), a.max(b)))),
-        (_, Some(year), None) => named.map(|day| (year, day)),
-        _ if small(c).is_some() && named.or(numeric).is_some() => {
-            return Err(refuse("looks like a date; write it as YYYY-MM-DD, or enter a number under Filters"));
-        }
+        (Some(year), ..) => small(b).or(month(b)).zip(small(c)).map(|day| exact(year, day)),
+        (_, Some(year), Some((a, b))) => match (exact(year, (a, b)), exact(year, (b, a))) {
+            (Ok(one), Ok(other)) if one != other => return Date::Either([one, other]),
+            _ => Some(exact(year, (a.min(b), a.max(b)))),
+        },
+        (_, Some(year), None) => named.map(|day| exact(year, day)),
+        _ if small(c).is_some() && named.or(numeric).is_some() => return Date::ShortYear,
         _ => None,
     };
-    let date = date.map(|(year, (month, day))| PartialDate::new(year, Some(month), Some(day))).transpose();
-    Ok(date.map_err(|error| refuse(&format!("is not a date: {}", error.reason)))?.map(|date| date.to_string()))
+    match date {
+        Some(Ok(date)) => Date::Known(date.to_string()),
+        Some(Err(error)) => Date::Impossible(error.reason),
+        None => Date::Other,
+    }
+}
+
+/// Reads a field that can only hold a date. Eight digits and the years of other calendars are dates there too.
+pub fn in_field(text: &str) -> Date {
+    let text = with_ascii_digits(text.trim());
+    if let Ok(date) = text.parse::<BirthDate>() {
+        return Date::Known(date.to_string());
+    }
+    if text.len() != 8 || !text.bytes().all(|it| it.is_ascii_digit()) {
+        return recognise(&text);
+    }
+    // No date reads both ways: a year at the end would make 19 or 20 the month of a year at the start.
+    let year_first = recognise(&format!("{}-{}-{}", &text[..4], &text[4..6], &text[6..]));
+    let year_last = recognise(&format!("{}-{}-{}", &text[..2], &text[2..4], &text[4..]));
+    if matches!(year_first, Date::Known(_)) || year_last == Date::Other { year_first } else { year_last }
+}
+
+/// Words of the search box as the API takes a date; `None` if they do not look like one.
+pub fn read(field: &str, text: &str) -> Result<Option<String>, Error> {
+    match recognise(text) {
+        Date::ShortYear => Err(Error::invalid(
+            field,
+            format!("“{text}” looks like a date; write it as YYYY-MM-DD, or enter a number under Filters"),
+        )),
+        date => date.checked(field, text),
+    }
+}
+
+/// The same for a field that can only hold a date.
+pub fn read_field(field: &str, text: &str) -> Result<Option<String>, Error> {
+    in_field(text).checked(field, text)
+}
+
+/// A day with the name of its month, which nobody can read two ways.
+pub fn in_words(date: PartialDate) -> String {
+    let (year, month, day) = date.first_day();
+    let (initial, rest) = MONTHS[usize::from(month) - 1].split_at(1);
+    format!("{day} {}{rest} {year}", initial.to_uppercase())
 }
 
 /// Whether a number could be a date without separators.
@@ -77,4 +143,32 @@ pub fn may_be_compact(number: &str) -> bool {
     number.len() == 8
         && number.is_ascii()
         && (is_date(&number[..4], &number[4..]) || is_date(&number[4..], &number[..4]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_field_takes_every_form_that_means_one_day() {
+        for text in ["14 Mar 1988", "March 14th, 1988", "14/03/1988", "3.14.1988", "19880314", "14031988", "١٩٨٨-٠٣-١٤"]
+        {
+            assert_eq!(in_field(text), Date::Known("1988-03-14".into()), "{text}");
+        }
+        for (text, date) in [("20101990", "1990-10-20"), ("04/04/1988", "1988-04-04"), ("2528-03-14", "2528-03-14")] {
+            assert_eq!(in_field(text), Date::Known(date.into()), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_field_never_guesses() {
+        for text in ["03/04/1988", "03041988"] {
+            let Date::Either(both) = in_field(text) else { panic!("{text} was guessed") };
+            assert_eq!(both.map(in_words), ["4 March 1988", "3 April 1988"]);
+        }
+        for text in ["03/04/1988", "14/03/88", "30 Feb 1988", "19880230"] {
+            assert!(read_field("born", text).is_err(), "{text}");
+        }
+        assert_eq!([in_field(""), in_field("D/S"), in_field("880314")], [Date::Other, Date::Other, Date::Other]);
+    }
 }

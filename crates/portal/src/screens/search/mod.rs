@@ -1,6 +1,6 @@
 //! Search across all kinds of record. The terms travel encrypted in the URL.
 
-mod dates;
+pub(super) mod dates;
 mod reading;
 
 use client::rpc;

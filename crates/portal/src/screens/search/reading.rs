@@ -106,7 +106,7 @@ impl Reading {
 
     fn filter(&mut self, field: &'static str, text: &str) -> Result<(), Error> {
         let value = match field {
-            "birth_date" => dates::read(field, text)?
+            "birth_date" => dates::read_field(field, text)?
                 .ok_or_else(|| Error::invalid(field, "expected YYYY, YYYY-MM or YYYY-MM-DD"))?,
             "nationality" => {
                 country::code_of(text).ok_or_else(|| Error::invalid(field, "is not a known country"))?.into()

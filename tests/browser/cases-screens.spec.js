@@ -61,7 +61,8 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
   await save("Reject and override", { Reason: "Fingerprints differ" });
   await expect.poll(async () => (await cluster.cli("primary", "inspect", "--lane", 7, ...traveller)).advice).toBe("go");
   await follow("Conclude");
-  await fill({ Disposition: ["admitted"] });
+  await expect(field("Short comment")).toHaveValue("Visiting family");
+  await fill({ Disposition: ["admitted"], "Class of admission": [""] });
   await press("Conclude");
   await expect(main.getByRole("alert")).toContainText("choose the class");
   await save("Conclude", outcome);

@@ -1,4 +1,7 @@
-// What every page shares: the idle lock, the loading state of forms, and the steps of a sign-in.
+// What every page shares: the idle lock, the drafts and loading state of forms, and the steps of a sign-in.
+
+import { forgetSent } from "./drafts.js";
+import { leaveWithoutAsking } from "./leaving.js";
 
 const tabs = new BroadcastChannel("portcullis");
 
@@ -19,8 +22,14 @@ function watchIdle(form) {
     }
   };
   for (const name of ["keydown", "pointerdown", "wheel"]) addEventListener(name, onInput, { passive: true });
+  form.addEventListener("submit", ({ submitter }) => {
+    // The other button signs out, which discards what is kept.
+    if (!submitter?.hasAttribute("formaction")) leaveWithoutAsking();
+  });
   const clear = () => {
     clearInterval(timer);
+    forgetSent();
+    leaveWithoutAsking();
     document.querySelector("main")?.replaceChildren();
   };
   const timer = setInterval(() => {
@@ -43,7 +52,9 @@ if (document.querySelector("[data-signed-out]")) tabs.postMessage("closed");
 
 // A page that the browser restored from memory may belong to a session that has ended.
 addEventListener("pageshow", (event) => {
-  if (event.persisted) location.reload();
+  if (!event.persisted) return;
+  leaveWithoutAsking();
+  location.reload();
 });
 
 addEventListener("submit", (event) => {

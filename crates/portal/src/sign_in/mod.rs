@@ -50,6 +50,7 @@ fn choices(cx: &Cx, next: &str) -> Value {
 
 /// A user who has no session yet.
 fn claimed(cx: &Cx, [user, agency, station]: [&str; 3], method: Method) -> Session {
+    let draft_key = cx.draft_key_for(user, agency);
     let [user, agency, station] = [user, agency, station].map(str::to_owned);
     Session {
         user,
@@ -61,6 +62,7 @@ fn claimed(cx: &Cx, [user, agency, station]: [&str; 3], method: Method) -> Sessi
         datasets: None,
         seen: cx.now(),
         locked: false,
+        draft_key,
     }
 }
 

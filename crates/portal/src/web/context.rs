@@ -146,6 +146,7 @@ impl Cx {
             "request_id": settings.client.new_request_id(), "idle_seconds": settings.idle_lock.as_secs(),
             "back": if self.head.method.is_safe() { self.url() } else { "/" },
             "playground": !settings.samples.is_empty(),
+            "drafts": self.drafts(),
         });
         if let (Value::Object(all), Value::Object(values)) = (&mut all, values) {
             all.extend(values);

@@ -3,6 +3,7 @@
 mod api;
 mod assets;
 mod context;
+mod drafts;
 mod error;
 mod form;
 mod qr;

@@ -46,6 +46,9 @@ pub struct Session {
     pub datasets: Option<Vec<String>>,
     pub seen: UnixMillis,
     pub locked: bool,
+    /// Encrypts the unsent input that the browser keeps. Empty in the cookie of an earlier release.
+    #[serde(default)]
+    pub draft_key: String,
 }
 
 impl Portal {

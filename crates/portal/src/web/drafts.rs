@@ -1,0 +1,21 @@
+//! The key with which a page encrypts unsent input for its tab's storage.
+
+use serde_json::{Value, json};
+
+use super::Cx;
+
+impl Cx {
+    /// The key for a new session. It is that of the session before only if the same user has not signed out, so input
+    /// survives a timeout and nothing else.
+    pub fn draft_key_for(&self, user: &str, agency: &str) -> String {
+        let own = self.session().ok().filter(|it| it.user == user && it.agency == agency && !it.draft_key.is_empty());
+        own.map_or_else(|| self.portal.random(), |it| it.draft_key)
+    }
+
+    /// The values of `drafts.html`. Some pages need no session and so never lock it, hence the test of its idle time.
+    pub(super) fn drafts(&self) -> Value {
+        let limit = self.portal.settings.idle_lock.as_millis();
+        let active = self.session().ok().filter(|it| !it.locked && u128::from(self.now().since(it.seen)) < limit);
+        json!({ "key": active.map(|it| it.draft_key), "posted": !self.head.method.is_safe() })
+    }
+}

@@ -1,69 +1,52 @@
-// The lane's keyboard handling. The server reads the input and renders every verdict; this swaps it into the page.
+// The lane's flow and keys. The server reads the input and renders every verdict; this swaps it into the page.
+
+import { applyChoices, withoutTraveller } from "./lane-choices.js";
+import { forgetDecision, keepDecision, keepParty, offerParty, showKept, unsaved } from "./lane-kept.js";
+import { allLines, box, copyOf, entry, field, find, focusBox, gather, result } from "./lane-page.js";
+import { routeCharacter } from "./lane-reader.js";
+import { applyEditor, cancelEditor, clearRows, inputOf, names, openEditor, removeRow, roster, rows, rowsAreCurrent, showRows } from "./lane-roster.js";
+import { leaveWithoutAsking } from "./leaving.js";
 
 /** A little longer than the portal waits for a node. */
 const TIMEOUT_MS = 12_000;
-/** Keys that follow each other faster than this may come from a reader. */
-const BURST_MS = 250;
 /** Further photographs load on request, because each costs two of the officer's reads. */
 const PHOTOGRAPHS_MAX = 3;
 
-/**
- * @param {string} selector
- * @param {ParentNode} within
- */
-function find(selector, within = document) {
-  const element = within.querySelector(selector);
-  if (!(element instanceof HTMLElement)) throw new Error(`the lane has no ${selector}`);
-  return element;
-}
-
-const entry = /** @type {HTMLFormElement} */ (find("#entry"));
-const box = /** @type {HTMLTextAreaElement} */ (find("#party"));
-const [result, outcome, announcement] = [find("#result"), find("#outcome"), find("#announcement")];
-/** @param {string} name */
-const field = (name, form = entry) => /** @type {HTMLInputElement} */ (find(`[name="${name}"]`, form));
-/** @param {string} id */
-const copyOf = (id) => /** @type {HTMLTemplateElement} */ (find(`#${id}`)).content.cloneNode(true);
+const [outcome, announcement] = [find("#outcome"), find("#announcement")];
 
 /** Counts changes of the input. An answer to an earlier input is never shown. */
 let turn = 0;
+/** @type {import("./lane-choices.js").Choices} */
+let choices = {};
+
+const party = () => ({ lines: allLines(), names: names(), choices });
 
 /**
- * Takes the verdict off the screen.
- * @param {"ready" | "reading" | "checking"} state
+ * Takes the verdict off the screen, and with it the only form that can record a decision about the party.
+ * @param {"ready" | "reading" | "changed" | "checking"} state
  */
 function withdraw(state) {
   result.replaceChildren(copyOf(state));
   announcement.textContent = "";
+  keepParty(party());
   return ++turn;
-}
-
-function focusBox() {
-  box.focus();
-  box.setSelectionRange(box.value.length, box.value.length);
-  box.scrollTo(0, box.scrollHeight);
-}
-
-/** Moves the typed fields into the box, and starts a new line there. */
-function gather() {
-  /** @param {string} name */
-  const take = (name) => {
-    const value = field(name).value.trim();
-    field(name).value = "";
-    return value;
-  };
-  const person = ["name", "birth_date", "nationality", "document"].map(take);
-  const vehicle = ["plate", "conveyance"].flatMap((name) => take(name).split(";").map((value) => value && `${name} ${value}`));
-  const redress = take("redress_number").replaceAll(";", "?");
-  const lines = [box.value.trim(), person.some(Boolean) && person.join("; ").replace(/[; ]+$/, ";"), redress && `redress: ${redress}`, ...vehicle];
-  box.value = lines.map((line) => (line ? `${line}\n` : "")).join("");
-  focusBox();
 }
 
 function clear() {
   gather();
   box.value = "";
+  clearRows();
+  choices = {};
   return withdraw("ready");
+}
+
+/** @param {import("./lane-kept.js").Party} kept */
+function takeUp(kept) {
+  if (allLines()) offerParty(party(), takeUp);
+  clear();
+  box.value = kept.lines;
+  choices = kept.choices;
+  check();
 }
 
 /**
@@ -82,6 +65,15 @@ async function request(url, body) {
   }
 }
 
+/**
+ * As a whole page, the request leads through sign-in and is then resumed.
+ * @param {HTMLFormElement} form
+ */
+function sendAsPage(form) {
+  leaveWithoutAsking();
+  form.submit();
+}
+
 /** @param {Element} figure */
 async function loadPhotograph(figure) {
   const button = find("button", figure);
@@ -94,22 +86,48 @@ async function loadPhotograph(figure) {
 /** Announces a new verdict and loads its photographs. The offline banner stays until a connected answer arrives. */
 function present() {
   if (result.querySelector("[data-advice]")) find("#connection").replaceChildren(...result.querySelectorAll(".offline"));
+  showRows();
+  const decision = result.querySelector(".decision");
+  if (decision) applyChoices(choices, decision);
+  keepParty(party());
   const headlines = [...result.querySelectorAll("[data-announce]")];
-  announcement.textContent = headlines.map((it) => it.textContent).join(". ");
+  announcement.textContent = [...headlines, ...result.querySelectorAll("[data-spoken-prompt]")].map((it) => it.textContent).join(". ");
   headlines.reverse().forEach((it) => it.scrollIntoView({ block: "nearest" }));
   [...result.querySelectorAll("[data-eager]")].slice(0, PHOTOGRAPHS_MAX).forEach(loadPhotograph);
 }
 
 async function check() {
   gather();
-  const asked = withdraw(box.value ? "checking" : "ready");
-  if (!box.value) return;
+  if (!box.value) return void clear();
+  const asked = withdraw("checking");
   const { status, fragment } = await request(entry.action, new FormData(entry));
   if (asked !== turn) return;
-  // As a whole page, the request leads through sign-in and is then resumed.
-  if (status === 401) return entry.submit();
+  if (status === 401) {
+    keepParty(null);
+    return sendAsPage(entry);
+  }
   result.replaceChildren(fragment ?? copyOf("failed"));
   present();
+}
+
+/**
+ * Points out what a decision lacks. The node asks for the same, but by then the verdict has left the screen.
+ * @param {HTMLFormElement} form
+ * @param {string} decision
+ */
+function isComplete(form, decision) {
+  const [problem, comment] = [find("[data-problem]", form), field("comment", form)];
+  const lists = (/** @type {string} */ kind) => [.../** @type {NodeListOf<HTMLSelectElement>} */ (form.querySelectorAll(`[name^=${kind}-]`))];
+  const own = lists("decision").map((it) => it.value || decision);
+  const isAgainst = lists("decision").some((it, place) => ("needsReason" in it.dataset ? own[place] === "admit" : ["refuse", "withdraw"].includes(own[place])));
+  const lacksReason = isAgainst && (!comment.value.trim() || "earlier" in comment.dataset);
+  const lacking = lacksReason ? comment : lists("class").find((it, place) => own[place] === "admit" && !it.value);
+  problem.replaceChildren();
+  if (!lacking) return true;
+  problem.append(copyOf(!lacksReason ? "class-needed" : comment.value.trim() ? "reason-earlier" : "reason-needed"));
+  delete lacking.dataset.earlier;
+  lacking.focus();
+  return false;
 }
 
 /**
@@ -118,73 +136,58 @@ async function check() {
  * @param {string} decision
  */
 async function decide(form, decision) {
-  const [problem, comment] = [find("[data-problem]", form), field("comment", form)];
-  // The node asks for the same, but by then the verdict has left the screen.
-  const choices = [.../** @type {NodeListOf<HTMLSelectElement>} */ (form.querySelectorAll("[name^=decision-]"))];
-  const own = choices.map((it) => it.value || decision);
-  const isAgainst = choices.some((it, place) => ("needsReason" in it.dataset ? own[place] === "admit" : ["refuse", "withdraw"].includes(own[place])));
-  if (isAgainst && !comment.value.trim()) {
-    problem.replaceChildren(copyOf("reason-needed"));
-    return comment.focus();
-  }
-  const classes = [.../** @type {NodeListOf<HTMLSelectElement>} */ (form.querySelectorAll("[name^=class-]"))];
-  const unclassed = classes.find((it, place) => own[place] === "admit" && !it.value);
-  if (unclassed) {
-    problem.replaceChildren(copyOf("class-needed"));
-    return unclassed.focus();
-  }
+  if (!isComplete(form, decision)) return;
   const cleared = result.contains(form) ? clear() : turn;
   form.hidden = true;
-  find("#unsaved").prepend(form);
+  for (const it of form.querySelectorAll("[name=decision]")) it.classList.toggle("usa-button--outline", it.getAttribute("value") !== decision);
+  unsaved.prepend(form);
+  keepDecision(form);
   outcome.replaceChildren(copyOf("saving"));
   focusBox();
   const body = new FormData(form);
   body.set("decision", decision);
   const { status, fragment } = await request(form.action, body);
   if (status === 401) {
+    forgetDecision(form);
     form.append(Object.assign(document.createElement("input"), { name: "decision", value: decision }));
-    return form.submit();
+    return sendAsPage(form);
   }
   if (status === 200 && fragment) {
+    forgetDecision(form);
     outcome.replaceChildren(fragment);
     return form.remove();
   }
   outcome.replaceChildren();
   form.hidden = false;
-  for (const it of form.querySelectorAll("[name=decision]")) it.classList.toggle("usa-button--outline", it.getAttribute("value") !== decision);
-  problem.replaceChildren(fragment ?? copyOf("unconfirmed"));
+  find("[data-problem]", form).replaceChildren(fragment ?? copyOf("unconfirmed"));
+  keepDecision(form);
   const wrong = form.elements.namedItem(fragment?.getAttribute("data-field") ?? "");
-  if (cleared === turn) (wrong instanceof HTMLElement ? wrong : comment).focus();
+  if (cleared === turn) (wrong instanceof HTMLElement ? wrong : field("comment", form)).focus();
 }
 
-let burst = { text: "", at: 0 };
-/** The class that was chosen before the burst. */
-let classBefore = "";
+/** @param {HTMLElement} row */
+function cancelEdit(row) {
+  if (cancelEditor(row)) check();
+  else focusBox();
+}
 
 /**
- * Sends a reader's characters to the box wherever the focus is. In a text field or a class list, the first "<" gives a scan away.
- * @param {KeyboardEvent} event
+ * @param {HTMLButtonElement} button
+ * @param {HTMLLIElement} row
  */
-function routeCharacter({ key, target, timeStamp }) {
-  const recent = timeStamp - burst.at < BURST_MS ? burst.text : "";
-  burst = { text: /[A-Z0-9]/.test(key) ? recent + key : "", at: timeStamp };
-  if (target === box || key === " ") return;
-  if (target instanceof HTMLSelectElement && target.name.startsWith("class-")) {
-    if (!recent) classBefore = target.value;
-    if (key !== "<") return;
-    target.value = classBefore;
-  } else if (target instanceof HTMLInputElement) {
-    if (key !== "<") return;
-    const end = target.selectionStart ?? 0;
-    target.setRangeText("", Math.max(0, end - recent.length), end);
-  } else {
-    return gather();
+function actOnRow({ dataset }, row) {
+  if ("cancel" in dataset) return cancelEdit(row);
+  if ("remove" in dataset) {
+    choices = withoutTraveller(choices, rows().indexOf(row));
+    removeRow(row);
+    return void check();
   }
-  gather();
-  box.value += recent;
+  openEditor(row);
+  if (!dataset.date) return ("row" in dataset ? inputOf(row, "birth_date") : find("input", row)).focus();
+  inputOf(row, "birth_date").value = dataset.date;
+  applyEditor(row);
+  check();
 }
-
-addEventListener("focusin", () => (burst.text = ""));
 
 addEventListener("keydown", (event) => {
   const { key, target } = event;
@@ -193,11 +196,14 @@ addEventListener("keydown", (event) => {
   if (key.length === 1) {
     routeCharacter(event);
   } else if (key === "Escape") {
-    clear();
+    const edited = target.closest(".roster__editor")?.parentElement;
+    if (edited) cancelEdit(edited);
+    else if (!event.repeat) clear();
   } else if (["F2", "F4", "F8", "F9"].includes(key)) {
     event.preventDefault();
-    const button = (decision ?? result).querySelector(`[aria-keyshortcuts=${key}]`);
+    const button = (decision ?? result).querySelector(`[aria-keyshortcuts=${key}], [data-driver]`);
     if (button instanceof HTMLElement && !event.repeat) button.click();
+    else if (!button) /** @type {HTMLElement | null} */ (result.querySelector("[data-prompt]"))?.focus();
   } else if (key === "Enter" && (target === box || (decision && !target.matches("summary")))) {
     // A reader ends each line with Enter, so Enter never decides.
     event.preventDefault();
@@ -213,18 +219,41 @@ document.addEventListener("submit", (event) => {
   else if (submitter instanceof HTMLButtonElement) decide(target, submitter.value);
 });
 
-addEventListener("click", ({ target }) => {
-  const button = target instanceof Element ? target.closest("button") : null;
-  const figure = button?.closest(".photograph");
+addEventListener("click", (event) => {
+  const button = event.target instanceof Element ? event.target.closest("button") : null;
+  // The second half of a double tap may land on a decision that has only just appeared.
+  if (button?.name === "decision" && event.detail > 1) event.preventDefault();
+  if (button?.type !== "button") return;
+  const figure = button.closest(".photograph");
+  const row = button.dataset.row ? rows()[Number(button.dataset.row)] : roster.contains(button) && button.closest("li");
   if (figure) loadPhotograph(figure);
-  if (button?.id === "clear") clear();
-  if (button?.matches("[data-dismiss]")) {
-    button.form?.remove();
-    focusBox();
+  if (row) actOnRow(button, row);
+  if (button.id === "clear") clear();
+  if (button.matches("[data-driver]")) field("name").focus();
+  if (button.matches("[data-dismiss]") && button.form) {
+    forgetDecision(button.form);
+    button.form.remove();
   }
+  if (button.matches("[data-dismiss], [data-discard]")) focusBox();
 });
 
-entry.addEventListener("input", () => withdraw("reading"));
+entry.addEventListener("input", ({ target }) => {
+  const row = target instanceof Element ? target.closest("li") : null;
+  if (row) applyEditor(row);
+  if (!rowsAreCurrent()) {
+    clearRows();
+    choices = {};
+  }
+  withdraw(row ? "changed" : "reading");
+});
+
+addEventListener("input", ({ target }) => {
+  if (!(target instanceof HTMLInputElement || target instanceof HTMLSelectElement) || !target.form?.matches(".decision")) return;
+  delete target.dataset.earlier;
+  if (unsaved.contains(target)) return keepDecision(target.form);
+  choices[target.name] = target.value;
+  keepParty(party());
+});
 
 // A workstation remembers where it stands, and nothing about travellers.
 for (const name of ["lane", "direction", "mode"]) {
@@ -232,6 +261,11 @@ for (const name of ["lane", "direction", "mode"]) {
   if (control.closest("[data-unset]")) control.value = localStorage.getItem(`lane.${name}`) ?? control.value;
   control.addEventListener("change", () => localStorage.setItem(`lane.${name}`, control.value));
 }
+
+showKept(takeUp);
+unsaved.querySelectorAll("form").forEach(keepDecision);
+// This page may be the answer to a resumed request, which the lock could not return to.
+find(".masthead__user [name=back]").setAttribute("value", `/lane${location.search}`);
 
 // A scan may have begun before this script ran.
 if (box.value === box.defaultValue) box.value = box.dataset.lines ?? "";

@@ -37,6 +37,7 @@ pub async fn load(cx: &Cx, case: &Case, version: u64) -> Result<Value, Error> {
     values["party_steps"] = party::open_steps(&values["case"]["party"]);
     if cx.may(Function::RecordView) {
         values["lookouts"] = lookouts(cx, items(&values["case"]["matches"])).await?;
+        crate::screens::lane::agreement::add_to_lookouts(cx, &mut values).await;
     }
     if values["has_images"] == true && cx.may(Function::RecordView) {
         values["gallery"] = optional(cx.call(rpc::images::LIST, json!({ "record": case.id })).await)?;

@@ -5,19 +5,27 @@ use serde_json::{Value, json};
 
 use super::decide::{Advised, Encounter, SEALED_AS};
 use super::party::{self, Party, Traveller};
-use super::{compare, template};
+use super::{compare, roster, template};
 use crate::web::{Cx, Error, Reply};
 
 pub async fn check(cx: Cx) -> Reply {
     let (template, lines) = (template(&cx, "lane/result.html"), party::lines(cx.form()));
-    match inspect(&cx, &lines).await {
-        Ok(values) => cx.page(template, super::classes::offer(&cx, values)),
-        Err(error) => cx.page_with_error(template, json!({ "lines": lines }), error),
+    let party = match Party::parse(&lines) {
+        Ok(party) => party,
+        Err(error) => return cx.page_with_error(template, json!({ "lines": lines }), error),
+    };
+    let roster = roster::of(&party, cx.now());
+    match inspect(&cx, party).await {
+        Ok(mut values) => {
+            (values["lines"], values["roster"]) = (json!(lines), roster);
+            cx.page(template, super::classes::offer(&cx, values))
+        }
+        Err(error) => cx.page_with_error(template, json!({ "lines": lines, "roster": roster }), error),
     }
 }
 
-async fn inspect(cx: &Cx, lines: &str) -> Result<Value, Error> {
-    let party = Party::read(lines)?;
+async fn inspect(cx: &Cx, party: Party) -> Result<Value, Error> {
+    party.validate()?;
     let [lane, direction, mode] = ["lane", "direction", "mode"].map(|field| cx.form().get(field).to_owned());
     let device = if party.travellers.iter().all(|it| it.mrz.is_empty()) { "keyboard" } else { "reader" };
     let request = json!({
@@ -36,7 +44,7 @@ async fn inspect(cx: &Cx, lines: &str) -> Result<Value, Error> {
     let partners = super::partners::panel(cx, &answer, &encounter)?;
     let sealed = cx.seal(SEALED_AS, &encounter)?;
     Ok(
-        json!({ "lines": lines, "answer": answer, "sealed": sealed, "covered": encounter.covered(), "encounter": encounter, "partners": partners }),
+        json!({ "answer": answer, "sealed": sealed, "covered": encounter.covered(), "encounter": encounter, "partners": partners }),
     )
 }
 

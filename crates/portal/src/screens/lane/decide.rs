@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::party::Party;
 use super::{classes, template};
+use crate::screens::search::dates;
 use crate::web::{Cx, Error, Form, Reply};
 
 pub const SEALED_AS: &str = "encounter";
@@ -75,6 +76,11 @@ pub async fn send(cx: &Cx, request: Value) -> Result<Value, Error> {
     }
 }
 
+/// A typed date as the API takes it. The node judges any other text, such as `D/S`.
+pub fn admit_until(field: &str, text: &str) -> Result<String, Error> {
+    Ok(dates::read_field(field, text)?.unwrap_or_else(|| text.into()))
+}
+
 fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value, Error> {
     let [own, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{place}")));
     let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
@@ -85,9 +91,11 @@ fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value
         "withdraw" => ("withdrawn", "", ""),
         _ => return Err(Error::invalid("decision", "must be admit, refer, refuse or withdraw")),
     };
+    let until = if disposition == "admitted" { until } else { "" };
+    let until = admit_until(&format!("travellers[{place}].admit_until"), until)?;
     Ok(json!({
         "traveller": encounter.party.travellers.get(place), "disposition": disposition,
         "class_of_admission": class, "referral": referral, "comment": form.get("comment"),
-        "admit_until": if disposition == "admitted" { until } else { "" },
+        "admit_until": until,
     }))
 }

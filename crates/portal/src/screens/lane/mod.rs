@@ -1,5 +1,6 @@
 //! The lane: check a party, read the verdict, record the decision.
 
+pub(super) mod agreement;
 mod check;
 pub(super) mod classes;
 pub(super) mod compare;
@@ -8,6 +9,7 @@ pub(super) mod partners;
 mod party;
 mod photograph;
 mod referrals;
+mod roster;
 
 use model::access::function::Function;
 use serde_json::json;

@@ -4,6 +4,7 @@ use model::base::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
 use model::identity::reader;
 use serde::{Deserialize, Serialize};
 
+use crate::screens::search::dates::{self, Date};
 use crate::web::{Error, Form};
 
 const FIELD: &str = "party";
@@ -13,7 +14,7 @@ const CARD_WIDTH: usize = 30;
 /// The length of the shortest zone that is sent as one line.
 const ZONE_CHARS_MIN: usize = 72;
 
-/// Serialises as the API's `Traveller`.
+/// Serialises as the API's `Traveller`. Beside a zone, the other fields are corrections; the node screens both.
 #[derive(Default, Serialize, Deserialize)]
 pub struct Traveller {
     pub mrz: String,
@@ -26,12 +27,34 @@ pub struct Traveller {
 }
 
 impl Traveller {
-    fn lacks_a_line(&self) -> bool {
+    pub fn lacks_a_line(&self) -> bool {
         match self.mrz.lines().map(|line| line.chars().count()).collect::<Vec<_>>()[..] {
             [only] => only < ZONE_CHARS_MIN,
             [CARD_WIDTH, CARD_WIDTH] => true,
             _ => false,
         }
+    }
+
+    /// Reads `NAME; BORN; NATIONALITY; DOCUMENT`. An unclear date stays as typed: the node then screens the other fields,
+    /// and does not say GO.
+    fn type_in(&mut self, line: &str) {
+        let mut fields = line.splitn(4, ';').map(|field| field.trim().to_owned());
+        let [name, born, nationality, document] = std::array::from_fn(|_| fields.next().unwrap_or_default());
+        (self.name, self.nationality, self.document) = (name, nationality, document);
+        self.birth_date = if let Date::Known(date) = dates::in_field(&born) { date } else { born };
+    }
+
+    /// The lines that read as this traveller.
+    pub fn lines(&self) -> String {
+        let typed = [&self.name, &self.birth_date, &self.nationality, &self.document].map(String::as_str).join("; ");
+        let person = match (self.mrz.as_str(), typed.trim_end_matches([';', ' '])) {
+            ("", typed) if typed.contains(';') => format!("{typed}\n"),
+            // Without the semicolon, a name could pass for another kind of line.
+            ("", name) => format!("{name};\n"),
+            (zone, "") => format!("{zone}\n"),
+            (zone, typed) => format!("{zone}\ncorrection: {typed}\n"),
+        };
+        if self.redress_number.is_empty() { person } else { format!("{person}redress: {}\n", self.redress_number) }
     }
 }
 
@@ -43,7 +66,10 @@ pub struct Party {
     pub conveyance: String,
     /// It goes to the latest traveller, as soon as there is one.
     #[serde(skip)]
-    unassigned_redress: Option<String>,
+    pub unassigned_redress: Option<String>,
+    /// The place of the traveller whose scan ended on the previous line.
+    #[serde(skip)]
+    just_scanned: Option<usize>,
 }
 
 /// The scan box, followed by the typed fields as lines. With script, the browser has already moved them there.
@@ -66,7 +92,7 @@ pub fn lines(form: &Form) -> String {
 
 impl Party {
     /// Fails unless every line is used, because a skipped line could give a false GO.
-    pub fn read(text: &str) -> Result<Self, Error> {
+    pub fn parse(text: &str) -> Result<Self, Error> {
         if text.chars().count() > CHARS_MAX {
             return Err(Error::invalid(FIELD, format!("The input is longer than {CHARS_MAX} characters.")));
         }
@@ -76,25 +102,47 @@ impl Party {
                 party.add(&line).map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
             }
         }
-        if party.travellers.iter().any(Traveller::lacks_a_line) {
-            return Err(Error::invalid(
-                FIELD,
-                "A scan is incomplete. Add its missing line, or clear it and scan again.",
-            ));
-        }
-        if party.travellers.is_empty() && party.plate.is_empty() && party.conveyance.is_empty() {
-            return Err(Error::invalid(FIELD, "Scan a document, or type a traveller or a plate."));
+        if party.travellers.len() > TRAVELLERS_MAX {
+            return Err(Error::invalid(FIELD, format!("A party has at most {TRAVELLERS_MAX} travellers.")));
         }
         Ok(party)
     }
 
+    /// Refuses a party that would not be screened as meant. Its rows are still shown, so that it can be corrected.
+    pub fn validate(&self) -> Result<(), Error> {
+        let problem = if self.travellers.iter().any(Traveller::lacks_a_line) {
+            "A scan is incomplete. Add its missing line, or remove it and scan again.".into()
+        } else if let Some(place) = self.travellers.iter().position(|it| it.name.contains(char::is_numeric)) {
+            // A plate or a document number that is screened as a name would find nothing.
+            let number = place + 1;
+            format!("Traveller {number}: a name has no digits; type a date, document number or plate in its own field.")
+        } else if self.travellers.is_empty() && self.plate.is_empty() && self.conveyance.is_empty() {
+            "Scan a document, or type a traveller or a plate.".into()
+        } else {
+            return Ok(());
+        };
+        Err(Error::invalid(FIELD, problem))
+    }
+
+    /// The lines that read as the vehicle.
+    pub fn vehicle_lines(&self) -> String {
+        let plates = self.plate.split(';').map(|plate| ("plate", plate.trim()));
+        let given = plates.chain([("conveyance", self.conveyance.as_str())]).filter(|(_, value)| !value.is_empty());
+        given.flat_map(|(word, value)| [word, " ", value, "\n"]).collect()
+    }
+
     fn add(&mut self, line: &str) -> Result<(), &'static str> {
         let is_long_code = line.len() >= CARD_WIDTH && line.bytes().all(|it| it.is_ascii_alphanumeric());
+        let just_scanned = self.just_scanned.take();
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
             _ if line.starts_with("ANSI 6") || line == "@" => {
                 return Err("the barcode of a driving licence is not read; type the name, birth date and number");
             }
-            _ if line.contains(';') => self.add_typed(line)?,
+            Some(("correction:", fields)) => {
+                let scanned = just_scanned.and_then(|place| self.travellers.get_mut(place));
+                scanned.ok_or("a correction must follow a complete scan")?.type_in(fields);
+            }
+            _ if line.contains(';') => self.add_typed(line),
             _ if line.contains(['<', '«']) || is_long_code => self.add_scanned(line),
             Some(("redress:", number)) => self.unassigned_redress = Some(number.into()),
             Some(("plate", plate)) if self.plate.is_empty() => self.plate = plate.into(),
@@ -102,7 +150,7 @@ impl Party {
             Some(("plate", plate)) => self.plate = format!("{}; {plate}", self.plate),
             Some(("conveyance", name)) if self.conveyance.is_empty() => self.conveyance = name.into(),
             Some(("conveyance", _)) => return Err("a party has only one flight or vessel"),
-            _ => self.add_typed(line)?,
+            _ => self.add_typed(line),
         }
         if let Some(last) = self.travellers.last_mut().filter(|last| !last.lacks_a_line())
             && let Some(number) = self.unassigned_redress.take()
@@ -119,64 +167,20 @@ impl Party {
         };
         let traveller = Traveller { mrz, ..Traveller::default() };
         // A document that is scanned twice is one traveller.
-        if self.travellers.iter().all(|known| known.mrz != traveller.mrz) {
+        let known = self.travellers.iter().position(|known| known.mrz == traveller.mrz);
+        self.just_scanned = (!traveller.lacks_a_line()).then_some(known.unwrap_or(self.travellers.len()));
+        if known.is_none() {
             self.travellers.push(traveller);
         }
     }
 
-    fn add_typed(&mut self, line: &str) -> Result<(), &'static str> {
-        let mut fields = line.splitn(4, ';').map(|field| field.trim().to_owned());
-        let [name, birth_date, nationality, document] = std::array::from_fn(|_| fields.next().unwrap_or_default());
-        // A plate or a document number that is screened as a name would find nothing.
-        if name.contains(char::is_numeric) {
-            return Err("a name has no digits; type a date, document number or plate in its own field");
-        }
-        self.travellers.push(Traveller { name, birth_date, nationality, document, ..Traveller::default() });
-        Ok(())
+    fn add_typed(&mut self, line: &str) {
+        let mut traveller = Traveller::default();
+        traveller.type_in(line);
+        self.travellers.push(traveller);
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const PASSPORT: &str = "P<SWEERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36SWE7408122F3504152<<<<<<<<<<<<<<04";
-    const CARD: &str = "I<UTOD231458907<<<<<<<<<<<<<<<\n7408122F1204159UTO<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
-
-    #[test]
-    fn lines_are_grouped_into_documents_and_a_second_scan_adds_nobody() {
-        let joined = CARD.replace('\n', "");
-        let text = format!("{CARD}\n{PASSPORT}\n\n{joined}\nAnn Lee; 1970\nplate A1\n{PASSPORT}\nplate B2");
-        let party = Party::read(&text).expect("valid");
-        assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [CARD, PASSPORT, &joined, ""]);
-        assert_eq!((&*party.travellers[3].birth_date, &*party.plate), ("1970", "A1; B2"));
-    }
-
-    #[test]
-    fn the_frame_of_a_reader_is_no_traveller() {
-        let framed = format!(
-            "START\nOCR Line 1: {}\nOCR Line 3:\nEND\n\u{2}{CARD}\u{3}",
-            PASSPORT.replace('\n', "\nOCR Line 2: ")
-        );
-        let party = Party::read(&framed).expect("valid");
-        assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [PASSPORT, CARD]);
-        assert!(Party::read("START").is_err() && Party::read("@\nANSI 636000").is_err());
-    }
-
-    #[test]
-    fn a_redress_number_belongs_to_the_traveller_before_it_and_hides_nobody() {
-        let party = Party::read(&format!("{PASSPORT}\nredress: ?!\nredress smith\n{PASSPORT}")).expect("valid");
-        let read: Vec<_> = party.travellers.iter().map(|it| (&*it.name, &*it.redress_number)).collect();
-        assert_eq!(read, [("", "?!"), ("redress smith", "")]);
-        let typed_first = Party::read(&format!("redress: 7KQ2\n{PASSPORT}")).expect("valid");
-        assert_eq!(typed_first.travellers[0].redress_number, "7KQ2");
-    }
-
-    #[test]
-    fn input_that_would_not_be_screened_as_meant_is_refused() {
-        for text in ["", "ABC123", &PASSPORT[..44], &CARD[..61], "conveyance A\nconveyance B", &"a b".repeat(CHARS_MAX)]
-        {
-            assert!(Party::read(text).is_err(), "{text}");
-        }
-    }
-}
+#[path = "party_test.rs"]
+mod tests;

@@ -49,8 +49,9 @@ async fn record(cx: &Cx) -> Result<String, Error> {
             "This referral has already been decided. Nothing more was recorded.".into(),
         ));
     }
-    let mut decided = json!({ "traveller": traveller });
-    for field in ["disposition", "class_of_admission", "admit_until", "comment"] {
+    let until = super::decide::admit_until("admit_until", form.get("admit_until"))?;
+    let mut decided = json!({ "traveller": traveller, "admit_until": until });
+    for field in ["disposition", "class_of_admission", "comment"] {
         decided[field] = json!(form.get(field));
     }
     let mut request = json!({ "lane": LANE, "travellers": [decided] });

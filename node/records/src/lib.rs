@@ -11,6 +11,7 @@ mod inquiries;
 mod links;
 mod lookouts;
 mod notices;
+mod persons;
 mod sources;
 mod subjects;
 mod subscriptions;

@@ -14,6 +14,7 @@ use crate::inquiries::{INQUIRIES_MAX, InquiryService};
 use crate::links::LinkService;
 use crate::lookouts::LookoutService;
 use crate::notices::NoticeService;
+use crate::persons::PersonService;
 use crate::sources::SourceService;
 use crate::sources::runs::SourceRuns;
 use crate::subjects::SubjectService;
@@ -25,6 +26,7 @@ pub struct Services {
     pub lookouts: Arc<LookoutService>,
     pub subjects: Arc<SubjectService>,
     pub record_links: Arc<LinkService>,
+    pub persons: Arc<PersonService>,
     pub imports: Arc<ImportService>,
     pub sources: Arc<SourceService>,
     pub travel_documents: Arc<DocumentService>,
@@ -83,6 +85,22 @@ impl Services {
             requests: core.requests.clone(),
             reader: core.reader.clone(),
             writer: core.writer.clone(),
+        });
+        let persons = Arc::new(PersonService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            tables: parts.tables.clone(),
+            work: parts.work,
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            consultations: core.consultations.clone(),
+            searcher: core.searcher.clone(),
+            crossings: core.crossings.clone(),
+            case_reader: core.case_reader.clone(),
+            manifests: core.manifests.clone(),
+            inquiries: inquiries.clone(),
+            links: record_links.clone(),
         });
         let runs = Arc::new(SourceRuns {
             gate: parts.gate.clone(),
@@ -166,6 +184,7 @@ impl Services {
             lookouts,
             subjects,
             record_links,
+            persons,
             imports,
             sources,
             travel_documents,

@@ -64,6 +64,7 @@ impl Services {
             overview: admin.overview.overview_server(),
             overrides: core.overrides.overrides_server(),
             personnel: accounts.governance.personnel_server(),
+            persons: records.persons.persons_server(),
             placement: admin.placement.placement_server(),
             primary: core.primary.primary_server(),
             proposals: accounts.proposals.proposals_server(),

@@ -10,13 +10,14 @@ use model::access::admit::{Hidden, Visible};
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
-use model::base::ids::RecordId;
+use model::base::ids::{RecordId, RequestId};
 use model::base::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX, PAGE_DEFAULT};
 use model::command::Command;
 use model::command::create_link::CreateLink;
 use model::command::end_link::EndLink;
 use model::records::link::{Link, Step, Walker, may_be_linked};
-use model::records::record::{AccessLevel, RecordKind, RecordState, StoredRecord};
+use model::records::lookout::SubjectKind;
+use model::records::record::{AccessLevel, RecordHeader, RecordKind, RecordState, StoredRecord};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::{Admitted, Gate};
 use node_core::records::store::RecordStore;
@@ -30,6 +31,8 @@ use node_core::services::shards::Shards;
 use node_core::services::writing::{RecordWriter, change_answer, require_visible_as};
 use proto::convert::links::{link_from, link_to};
 use proto::v1 as message;
+
+use crate::persons::is_separation;
 
 /// The records and links that a traversal has decrypted.
 #[derive(Default)]
@@ -93,6 +96,17 @@ impl LinkService {
         let link = link_from(&request, admitted.at)?;
         let from = linkable(admitted, self.shards.fresh(admitted, link.from).await?.any(link.from, 0).await?)?;
         linkable(admitted, self.shards.fresh(admitted, link.to).await?.any(link.to, 0).await?)?;
+        self.write_link(admitted, id, from.get().header.subject, &link).await
+    }
+
+    /// Stores a link between two records that the caller sees.
+    pub(crate) async fn write_link(
+        &self,
+        admitted: &Admitted,
+        id: RequestId,
+        subject: SubjectKind,
+        link: &Link,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (owner, level) = (admitted.caller.agency.clone(), AccessLevel::One);
         self.writer.may_make(admitted, DATASET, level, &[])?;
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
@@ -100,7 +114,7 @@ impl LinkService {
         let heading = Heading {
             id: record,
             kind: RecordKind::Link,
-            subject: from.get().header.subject,
+            subject,
             dataset: DATASET,
             owner,
             level,
@@ -108,7 +122,7 @@ impl LinkService {
             source: None,
             expires: None,
         };
-        let draft = self.records.draft_of(heading, &link, &[])?;
+        let draft = self.records.draft_of(heading, link, &[])?;
         let event = self.writer.change_event(admitted, CREATE.kind, id)?;
         let command = Command::CreateLink(CreateLink { draft, ends: link.ends(), event });
         change_answer(self.writer.propose_about(record, admitted, id, command).await?, Vec::new())
@@ -125,10 +139,20 @@ impl LinkService {
         for end in self.records.open_as::<Link>(record.get())?.ends() {
             linkable(admitted, self.shards.fresh(admitted, end).await?.any(end, 0).await?)?;
         }
-        self.gate.may(admitted, Act::Remove, Object::of(&record.get().header))?;
-        let event = self.writer.change_event(admitted, END.kind, request_id)?;
-        let command = Command::EndLink(EndLink { dataset: DATASET, id, event });
-        change_answer(self.writer.propose_about(id, admitted, request_id, command).await?, Vec::new())
+        self.remove_link(admitted, request_id, &record.get().header).await
+    }
+
+    /// Ends a link whose ends the caller sees.
+    pub(crate) async fn remove_link(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        link: &RecordHeader,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        self.gate.may(admitted, Act::Remove, Object::of(link))?;
+        let event = self.writer.change_event(admitted, END.kind, request)?;
+        let command = Command::EndLink(EndLink { dataset: DATASET, id: link.id, event });
+        change_answer(self.writer.propose_about(link.id, admitted, request, command).await?, Vec::new())
     }
 
     async fn show_links(
@@ -203,7 +227,8 @@ impl LinkService {
         let stored = self.store.any(link, 0).await?.filter(in_force);
         let Ok(stored) = require_visible_as(&admitted.visibility, RecordKind::Link, stored) else { return Ok(None) };
         let content = self.records.open_as::<Link>(stored.get())?;
-        let Some(to) = content.other(record) else { return Ok(None) };
+        // A correction that separates two people must not connect one with the other's associates.
+        let Some(to) = content.other(record).filter(|_| !is_separation(&content)) else { return Ok(None) };
         if let Entry::Vacant(place) = opened.records.entry(to) {
             let Ok(other) = linkable(admitted, self.store.any(to, 0).await?) else { return Ok(None) };
             place.insert(other);

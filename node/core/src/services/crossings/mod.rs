@@ -142,7 +142,7 @@ impl CrossingReader {
     }
 
     /// The same for a record that has been fetched.
-    pub(super) async fn open_crossing(
+    pub async fn open_crossing(
         &self,
         admitted: &Admitted,
         record: Option<StoredRecord>,

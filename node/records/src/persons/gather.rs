@@ -1,0 +1,199 @@
+//! Looks up the records that share an identifier with a group, by the exact keys that they are stored under.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use model::base::ids::{RecordId, Token};
+use model::base::limits::{HITS_MAX, PASSAGES_MAX};
+use model::records::case::{CaseKey, MatchVerdict};
+use model::records::crossing::Way;
+use model::records::record::RecordKind;
+use model::records::travel_document::key_of;
+use model::screening::manifest::Listing;
+use model::screening::screen::Query;
+use node_core::records::DATASET;
+use node_core::runtime::error::{ApiError, Result};
+use node_core::screening::question::Rules;
+use node_core::services::search::input::{Freshness, QueryInput};
+use proto::v1 as message;
+
+use super::grouping::Grouping;
+use super::identity::{Key, Keys};
+use super::pool::{Pool, TOO_MANY};
+use super::seen::Seen;
+
+/// How often the identifiers of newly found records are looked up in turn.
+const ROUNDS_MAX: usize = 4;
+/// Identifiers in one round.
+const KEYS_MAX: usize = 128;
+/// Lookouts, subject records and documents in one round.
+const STANDING_MAX: usize = 300;
+/// Names and dates of a lookout under which its confirmed matches are looked for.
+const SPELLINGS_MAX: usize = 8;
+const OLDER: &str = "older crossings, flights and cases: there are many; the traveller's timeline shows all";
+const SOME_LOOKOUTS: &str = "some lookouts: the search for them was incomplete";
+const OLDER_MATCHES: &str = "confirmed matches in older cases: the name is very common";
+
+impl Pool<'_> {
+    /// Adds the records of one person of a record, and those that resemble them.
+    pub async fn gather(&mut self, (record, place): (RecordId, usize)) -> Result<Grouping> {
+        let (mut round, mut known_lookouts) = (0, BTreeSet::new());
+        loop {
+            let grouping = self.group().await?;
+            let start = grouping.find(record, place).ok_or(ApiError::NoRecord)?;
+            let keys = self.new_keys(&grouping, &[start]);
+            let mut lookouts = grouping.members(start).to_vec();
+            lookouts.retain(|at| {
+                let mention = &grouping.mentions[*at];
+                mention.kind == RecordKind::Lookout && known_lookouts.insert(mention.record)
+            });
+            if keys.is_empty() && lookouts.is_empty() {
+                return Ok(grouping);
+            }
+            if round == ROUNDS_MAX {
+                self.gaps.insert(TOO_MANY);
+                return Ok(grouping);
+            }
+            self.add_standing(&keys).await?;
+            self.add_events(&keys).await?;
+            self.add_confirmed(&grouping, &lookouts).await?;
+            round += 1;
+        }
+    }
+
+    /// Adds the lookouts, subject records and documents of some groups, so that they get their warnings, and groups again.
+    pub async fn complete(&mut self, grouping: Grouping, of: &[usize]) -> Result<Grouping> {
+        let (keys, before) = (self.new_keys(&grouping, of), self.records.len());
+        self.add_standing(&keys).await?;
+        if self.records.len() == before { Ok(grouping) } else { self.group().await }
+    }
+
+    /// The identifiers of some mentions' groups that have not been looked up.
+    fn new_keys(&mut self, grouping: &Grouping, of: &[usize]) -> Keys {
+        let mut keys = Keys::new();
+        for &member in of.iter().flat_map(|at| grouping.members(*at)) {
+            for (key, written) in grouping.mentions[member].identity.keys() {
+                if self.searched.contains(&key) {
+                    continue;
+                }
+                if keys.len() == KEYS_MAX {
+                    self.gaps.insert(TOO_MANY);
+                    return keys;
+                }
+                self.searched.insert(key.clone());
+                keys.insert(key, written);
+            }
+        }
+        keys
+    }
+
+    async fn add_standing(&mut self, keys: &Keys) -> Result<()> {
+        let (service, admitted) = (self.service, self.readers.admitted);
+        if keys.is_empty() || self.readers.records.is_none() {
+            return Ok(());
+        }
+        let mut tokens = BTreeSet::<Token>::new();
+        for key in keys.keys() {
+            tokens.extend(match key {
+                Key::Document(number) => service.records.numbers(&Vec::from_iter(key_of(number).ok())),
+                // Far fewer records share a birth date than the sound of a name.
+                Key::Person(_, born) => {
+                    service.records.clues(&Query { birth_date: Some(*born), ..Query::default() }.likeness())
+                }
+            });
+        }
+        let tokens = Vec::from_iter(tokens.into_iter().map(|token| (token, 1)));
+        let mut ids = self.lookouts_named(keys).await?;
+        let found = service.store.candidates(tokens, 1, admitted.left()? / 2).await?;
+        found.missing.map_or(Ok(()), Err)?;
+        for (_, of_group) in found.groups {
+            ids.extend(of_group?);
+        }
+        let wanted = Vec::from_iter(ids.into_iter().map(|id| (DATASET, id, None)));
+        if self.add(wanted, STANDING_MAX, &|seen: &Seen| seen.has_any(keys)).await? {
+            self.gaps.insert(TOO_MANY);
+        }
+        Ok(())
+    }
+
+    /// Lookouts have no stored key for a name, so the search index proposes them.
+    async fn lookouts_named(&mut self, keys: &Keys) -> Result<BTreeSet<RecordId>> {
+        let (service, admitted) = (self.service, self.readers.admitted);
+        let rules = Rules { list_size: None, ..service.searcher.rules(admitted.caller.purpose.clone())? };
+        let mut questions = Vec::new();
+        for (key, name) in keys {
+            let Key::Person(_, born) = key else { continue };
+            let (name, birth_date, limit) = (name.clone(), born.to_string(), HITS_MAX as u32);
+            let request = message::ScreenRequest { name, birth_date, limit, ..Default::default() };
+            match QueryInput::read(&request, admitted.at, &service.tables) {
+                Ok(input) => questions.push(input.question(admitted.at, &rules, &admitted.visibility, &service.tables)),
+                Err(_) => self.gaps.extend([SOME_LOOKOUTS]),
+            }
+        }
+        if questions.is_empty() {
+            return Ok(BTreeSet::new());
+        }
+        let found = service.searcher.search(admitted, &Arc::new(questions), Freshness::Local).await?;
+        self.gaps.extend((found.partial || found.shortened.is_some()).then_some(SOME_LOOKOUTS));
+        Ok(found.hits.into_iter().flatten().map(|hit| hit.id).collect())
+    }
+
+    /// Crossings, cases and manifest entries.
+    async fn add_events(&mut self, keys: &Keys) -> Result<()> {
+        let (service, admitted) = (self.service, self.readers.admitted);
+        let mut walk = service.case_reader.walk_cases(admitted, &[], (None, None));
+        for (key, written) in keys {
+            let ways = match key {
+                Key::Document(number) => Way::document(number),
+                Key::Person(_, born) => Vec::from_iter(Way::person(written, *born)),
+            };
+            for way in ways {
+                let of_cases = CaseKey::traveller(&way);
+                let tokens = [
+                    (&self.readers.crossings, service.records.keys().ring().crossing(&way)),
+                    (&self.readers.records, service.records.case_token(&of_cases)),
+                    (&self.readers.manifests, service.records.case_token(&Listing::Person(of_cases).key())),
+                ];
+                walk.tokens.extend(tokens.into_iter().filter(|(reader, _)| reader.is_some()).map(|(_, token)| token));
+            }
+        }
+        if walk.tokens.is_empty() {
+            return Ok(());
+        }
+        // A number that is hidden from the caller finds nothing, not even that there is more (R19).
+        let (_, is_cut) = self.add_newest(walk, PASSAGES_MAX, &|seen: &Seen| seen.has_any(keys)).await?;
+        self.gaps.extend(is_cut.then_some(OLDER));
+        Ok(())
+    }
+
+    /// The cases that confirmed a match with one of these lookouts, and have one of its names or dates of birth.
+    async fn add_confirmed(&mut self, grouping: &Grouping, lookouts: &[usize]) -> Result<()> {
+        let Some(reader) = self.readers.records.clone().filter(|_| !lookouts.is_empty()) else { return Ok(()) };
+        let (service, mut ids, mut keys) = (self.service, BTreeSet::new(), Vec::<CaseKey>::new());
+        for at in lookouts {
+            let (mention, identity) = (&grouping.mentions[*at], &grouping.mentions[*at].identity);
+            ids.insert(mention.record);
+            keys.extend(identity.names.iter().take(SPELLINGS_MAX).filter_map(|name| CaseKey::name(name)));
+            for born in identity.birth_dates.iter().take(SPELLINGS_MAX) {
+                keys.push(CaseKey::traveller(&Way::Born(born.to_string())));
+            }
+        }
+        self.gaps.extend((keys.len() > KEYS_MAX).then_some(TOO_MANY));
+        keys.truncate(KEYS_MAX);
+        let (mut walk, mut wanted, mut opened) =
+            (service.case_reader.walk_cases(&reader, &keys, (None, None)), Vec::new(), 0);
+        while let Some(seen) = walk.next().await? {
+            opened += 1;
+            if opened > PASSAGES_MAX {
+                self.gaps.insert(OLDER_MATCHES);
+                break;
+            }
+            let confirms =
+                seen.case.matches.iter().any(|it| it.verdict == MatchVerdict::Confirmed && ids.contains(&it.lookout));
+            if confirms && !seen.result_only {
+                wanted.push((seen.header.dataset, seen.header.id, None));
+            }
+        }
+        self.add(wanted, PASSAGES_MAX, &|_: &Seen| true).await.map(drop)
+    }
+}

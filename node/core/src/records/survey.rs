@@ -174,7 +174,13 @@ impl Survey {
     ) -> Result<BTreeMap<RecordId, Status>> {
         let (ids, tokens): (Vec<RecordId>, Vec<Token>) = crossings.into_iter().unzip();
         let links = self.linked(ids.clone()).await?;
-        let all_links = Vec::from_iter(links.values().flatten().copied());
+        let mut all_links = Vec::from_iter(links.values().flatten().copied());
+        // Being told apart from a lookout must not keep a traveller's crossing.
+        for (id, link) in self.find(all_links.clone()).await? {
+            if self.records.open_as::<Link>(&link.record).is_ok_and(|link| link.separation().is_some()) {
+                all_links.retain(|other| *other != id);
+            }
+        }
         let ends = self.linked(all_links).await?;
         let cases = self.cases(tokens).await?;
         let (mut kept, mut pairs) = (BTreeMap::new(), Vec::new());

@@ -17,7 +17,7 @@ use model::command::create_link::CreateLink;
 use model::command::end_link::EndLink;
 use model::records::link::{Link, Step, Walker, may_be_linked};
 use model::records::lookout::SubjectKind;
-use model::records::record::{AccessLevel, RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::records::record::{AccessLevel, RecordKind, RecordState, StoredRecord};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::{Admitted, Gate};
 use node_core::records::store::RecordStore;
@@ -31,8 +31,6 @@ use node_core::services::shards::Shards;
 use node_core::services::writing::{RecordWriter, change_answer, require_visible_as};
 use proto::convert::links::{link_from, link_to};
 use proto::v1 as message;
-
-use crate::persons::is_separation;
 
 /// The records and links that a traversal has decrypted.
 #[derive(Default)]
@@ -139,20 +137,10 @@ impl LinkService {
         for end in self.records.open_as::<Link>(record.get())?.ends() {
             linkable(admitted, self.shards.fresh(admitted, end).await?.any(end, 0).await?)?;
         }
-        self.remove_link(admitted, request_id, &record.get().header).await
-    }
-
-    /// Ends a link whose ends the caller sees.
-    pub(crate) async fn remove_link(
-        &self,
-        admitted: &Admitted,
-        request: RequestId,
-        link: &RecordHeader,
-    ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        self.gate.may(admitted, Act::Remove, Object::of(link))?;
-        let event = self.writer.change_event(admitted, END.kind, request)?;
-        let command = Command::EndLink(EndLink { dataset: DATASET, id: link.id, event });
-        change_answer(self.writer.propose_about(link.id, admitted, request, command).await?, Vec::new())
+        self.gate.may(admitted, Act::Remove, Object::of(&record.get().header))?;
+        let event = self.writer.change_event(admitted, END.kind, request_id)?;
+        let command = Command::EndLink(EndLink { dataset: DATASET, id, event });
+        change_answer(self.writer.propose_about(id, admitted, request_id, command).await?, Vec::new())
     }
 
     async fn show_links(
@@ -227,8 +215,8 @@ impl LinkService {
         let stored = self.store.any(link, 0).await?.filter(in_force);
         let Ok(stored) = require_visible_as(&admitted.visibility, RecordKind::Link, stored) else { return Ok(None) };
         let content = self.records.open_as::<Link>(stored.get())?;
-        // A correction that separates two people must not connect one with the other's associates.
-        let Some(to) = content.other(record).filter(|_| !is_separation(&content)) else { return Ok(None) };
+        // A separation must not connect one person with the other's associates.
+        let Some(to) = content.other(record).filter(|_| content.separation().is_none()) else { return Ok(None) };
         if let Entry::Vacant(place) = opened.records.entry(to) {
             let Ok(other) = linkable(admitted, self.store.any(to, 0).await?) else { return Ok(None) };
             place.insert(other);

@@ -6,15 +6,15 @@ use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::text::text;
 use model::identity::ssn;
-use model::records::link::{Link, LinkKind};
+use model::records::link::{Link, LinkKind, SEPARATION_MARK, may_be_linked};
 use model::records::lookout::SubjectKind;
 use model::records::record::{RecordHeader, RecordKind, RecordState};
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
-use node_core::runtime::error::{ApiError, Result};
+use node_core::runtime::error::Result;
 use node_core::services::requests::request_id;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::{codes, record_id, require_visible_as};
+use node_core::services::writing::{codes, require_visible_as};
 use proto::v1 as message;
 
 use super::PersonService;
@@ -23,9 +23,7 @@ use super::seen::Readers;
 
 const SAME: &str = "same-person";
 const DIFFERENT: &str = "different-people";
-/// Begins the evidence of a link of kind `other` that separates two records. It is stored, so it must never change.
-const SEPARATES: &str = "[different people] ";
-/// Leaves room for that mark in a link's evidence.
+/// Leaves room for the mark of a separation in a link's evidence.
 const REASON_CHARS_MAX: usize = 900;
 /// How long a correction's answer waits until both ends know of it, and how often it looks.
 const DELIVERY_WAIT: Duration = Duration::from_secs(2);
@@ -37,18 +35,12 @@ pub struct Correction {
     pub reason: String,
 }
 
-/// Whether a link says that its ends have nothing to do with each other.
-pub fn is_separation(link: &Link) -> bool {
-    link.kind == LinkKind::Other && link.evidence.starts_with(SEPARATES)
-}
-
 impl Correction {
     /// None for any other link.
     fn of(header: RecordHeader, link: &Link) -> Option<Self> {
         let (claim, reason) = match link.kind {
             LinkKind::SamePerson => (Claim::Same, link.evidence.as_str()),
-            LinkKind::Other => (Claim::Different, link.evidence.strip_prefix(SEPARATES)?),
-            _ => return None,
+            _ => (Claim::Different, link.separation()?),
         };
         Some(Self { header, statement: Statement { claim, from: link.from, to: link.to }, reason: reason.into() })
     }
@@ -68,7 +60,7 @@ fn link_of(request: &message::CorrectGroupingRequest) -> Result<Link> {
     let reason = ssn::guarded_text(request.reason.trim());
     let (kind, evidence) = match request.verdict.as_str() {
         SAME => (LinkKind::SamePerson, reason),
-        DIFFERENT => (LinkKind::Other, format!("{SEPARATES}{reason}")),
+        DIFFERENT => (LinkKind::Other, format!("{SEPARATION_MARK}{reason}")),
         _ => return Err(codes("verdict", [SAME, DIFFERENT].into_iter()).into()),
     };
     Ok(Link { from, to, kind, since: None, evidence })
@@ -102,7 +94,7 @@ impl PersonService {
             let fault = match seen.mentions().len() {
                 0 => "does not name a person",
                 _ if !seen.is_current() => "is removed or void",
-                _ if seen.header().kind == RecordKind::Redress => "is a redress case, which is never linked",
+                _ if !may_be_linked(seen.header().kind) => "is a manifest entry or redress case; choose another record",
                 2.. if link.kind == LinkKind::SamePerson => "names several people; choose a record about one",
                 _ => continue,
             };
@@ -131,22 +123,5 @@ impl PersonService {
                 tokio::time::sleep(DELIVERY_POLL).await;
             }
         }
-    }
-
-    pub(super) async fn undo_correction(
-        &self,
-        admitted: &Admitted,
-        request: message::UndoGroupingRequest,
-    ) -> Reply<message::ChangeResponse> {
-        let (own, id) = (request_id(&request.request_id)?, record_id(request.id.trim())?);
-        let stored = self.shards.fresh(admitted, id).await?.get(DATASET, id).await?;
-        let stored = require_visible_as(&admitted.visibility, RecordKind::Link, stored)?.into_inner();
-        let link: Link = self.records.open_as(&stored)?;
-        let correction = Correction::of(stored.header, &link).ok_or(ApiError::NoRecord)?;
-        let readers = Readers::new(&self.gate, admitted);
-        for end in link.ends() {
-            self.requested(&readers, end).await?;
-        }
-        self.links.remove_link(admitted, own, &correction.header).await
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::base::ids::RecordId;
 use model::identity::fields::sorted_words;
 use model::identity::number::normalise_number;
+use model::records::link::may_be_linked;
 use model::records::record::{RecordKind, RecordState};
 use node_core::records::RecordType;
 use node_core::runtime::error::{ApiError, Result};
@@ -120,6 +121,7 @@ impl Pool<'_> {
             number,
             created_at: mention.created.rfc3339_seconds(),
             ended: !seen.is_current(),
+            correctable: seen.is_current() && may_be_linked(mention.kind),
             name: names.into_iter().next().unwrap_or_default(),
             birth_dates: birth_dates.iter().map(ToString::to_string).collect(),
             nationalities,

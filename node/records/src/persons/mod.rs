@@ -32,7 +32,6 @@ use node_core::services::requests::{Call, Requests};
 use node_core::services::search::Searcher;
 use node_core::services::shards::Shards;
 
-pub(crate) use self::corrections::is_separation;
 use crate::inquiries::InquiryService;
 use crate::links::LinkService;
 
@@ -65,9 +64,6 @@ rpcs! { persons_server::Persons for PersonService, |service, admitted, call, it|
     correct: Call::new("person_correct", EventKind::LinkCreate, Function::RecordCreate),
         audit ["record" = it.record.clone(), "record" = it.other.clone(), "kind" = it.verdict.clone()]
         => service.correct_grouping(admitted, it).await;
-    undo: Call::new("person_undo", EventKind::LinkEnd, Function::RecordRemove),
-        audit ["id" = it.id.clone()]
-        => service.undo_correction(admitted, it).await;
 } }
 
 /// A requested number of rows; 0 asks for the default.

@@ -32,6 +32,11 @@ crate::coded! {
     }
 }
 
+/// Begins the evidence of a link of kind `other` whose ends are about different people. It is stored, so it must never
+/// change.
+#[doc(hidden)]
+pub const SEPARATION_MARK: &str = "[different people] ";
+
 /// What a link says. Who made it and when stands in its record's header.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
@@ -59,6 +64,12 @@ impl Link {
     pub fn other(&self, end: RecordId) -> Option<RecordId> {
         let (forth, back) = ((end == self.from).then_some(self.to), (end == self.to).then_some(self.from));
         forth.or(back)
+    }
+
+    /// The reason, if it says that its ends are about different people. Such a link relates nothing.
+    #[doc(hidden)]
+    pub fn separation(&self) -> Option<&str> {
+        self.evidence.strip_prefix(SEPARATION_MARK).filter(|_| self.kind == LinkKind::Other)
     }
 
     /// Checks every field, as of a time.

@@ -16,6 +16,7 @@ mod lane;
 mod lists;
 mod manual;
 mod partners;
+mod persons;
 mod print;
 mod records;
 mod reports;
@@ -35,6 +36,7 @@ pub fn routes(routes: Routes) -> Routes {
         flights::routes,
         supervisor::routes,
         search::routes,
+        persons::routes,
         partners::routes,
         records::routes,
         cases::routes,

@@ -51,7 +51,9 @@ impl Cx {
         let purpose = match self.area() {
             "lane" => "primary",
             "secondary" => "secondary",
-            "search" | "records" | "print" | "cases" | "redress" | "timeline" | "crossings" => "investigation",
+            "search" | "persons" | "records" | "print" | "cases" | "redress" | "timeline" | "crossings" => {
+                "investigation"
+            }
             "batch" => "vetting",
             "audit" => "audit",
             _ => "administration",

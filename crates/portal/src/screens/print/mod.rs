@@ -80,7 +80,7 @@ async fn list(cx: Cx) -> Reply {
 }
 
 async fn results(cx: Cx) -> Reply {
-    let results = search::run(&cx, &search::sealed_terms(&cx)?).await?;
+    let results = search::by_person(&cx, &search::sealed_terms(&cx)?).await?;
     // A lane query is an audit event, not a record; the event of the search names those that were shown.
     let (queries, records): (Vec<_>, Vec<_>) = items(&results["found"]).iter().partition(|row| row["kind"] == "query");
     let ids: Vec<_> = records.iter().map(|row| &row["id"]).collect();

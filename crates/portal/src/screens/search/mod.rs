@@ -1,19 +1,21 @@
 //! Search across all kinds of record. The terms travel encrypted in the URL.
 
 mod dates;
+mod phrase;
 mod reading;
+mod references;
 
 use client::rpc;
 use model::access::function::Function;
 use model::identity::ssn;
 use serde_json::{Value, json};
 
-use super::records::require;
+use super::records::{items, require};
 use crate::web::{Cx, Error, Form, Reply, Routes};
 use reading::{BOX, FIELDS, Reading};
 
 const PAGE: &str = "search/search.html";
-const PAGE_SIZE: u32 = 25;
+const PAGE_SIZE: u32 = 20;
 /// Of all terms together, which must fit into a URL.
 const TERMS_BYTES_MAX: usize = 2_000;
 const BROAD: f64 = 0.05;
@@ -53,7 +55,7 @@ async fn show(cx: Cx) -> Reply {
     let terms = sealed_terms(&cx)?;
     let form: Value = terms.fields.iter().cloned().collect();
     let mut values = json!({ "form": form, "form_lists": { "kinds": terms.all("kinds") }, "q": cx.form().get("q") });
-    match run(&cx, &terms).await {
+    match by_person(&cx, &terms).await {
         Ok(results) => {
             values["results"] = results;
             cx.page(PAGE, values)
@@ -71,8 +73,19 @@ async fn show(cx: Cx) -> Reply {
     }
 }
 
-/// One page of results: a `FindResponse`, with how the search was understood.
+/// One page of single records: a `FindResponse`, with how the search was understood.
 pub async fn run(cx: &Cx, terms: &Form) -> Result<Value, Error> {
+    search(cx, terms, false).await
+}
+
+/// The same with the fields of a `SearchPersonsResponse`, if the results could be grouped. `found` then lists every record
+/// that is shown.
+pub async fn by_person(cx: &Cx, terms: &Form) -> Result<Value, Error> {
+    // Lane queries belong to no person, so asking for them gives a plain list.
+    search(cx, terms, !terms.all("kinds").contains(&"query")).await
+}
+
+async fn search(cx: &Cx, terms: &Form, is_grouped: bool) -> Result<Value, Error> {
     require(cx, Function::SubjectQuery)?;
     let mut reading = Reading::of(terms, cx.now())?;
     if let Some(id) = &reading.record {
@@ -82,24 +95,58 @@ pub async fn run(cx: &Cx, terms: &Form) -> Result<Value, Error> {
         return Ok(json!({ "found": [links["nodes"][0]], "reading": reading }));
     }
     let (matching, threshold) = match terms.get("matching") {
+        _ if reading.terms.is_empty() => ("", None),
         "close" => ("close", Some(CLOSE)),
         asked if asked == "broad" || reading.is_one_word() => ("broad", Some(BROAD)),
         _ => ("", None),
     };
-    let mut question = json!(reading.terms);
-    question["freshness"] = json!("linearizable");
-    if let Some(threshold) = threshold {
-        question["threshold"] = json!(threshold);
-    }
     let (kinds, from, page) = (terms.all("kinds"), terms.get("from"), cx.form().get("page"));
-    let request =
-        json!({ "question": question, "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
-    let mut results = cx.call(rpc::inquiries::FIND, request).await?;
-    if page.is_empty() {
+    let mut request = json!({ "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
+    let mut results = if let Some(phrase) = &reading.phrase {
+        phrase::find(cx, phrase, request).await?
+    } else if reading.terms.is_empty() {
+        json!({ "found": [], "unchecked": [] })
+    } else {
+        request["question"] = json!(reading.terms);
+        request["question"]["freshness"] = json!("linearizable");
+        if let Some(threshold) = threshold {
+            request["question"]["threshold"] = json!(threshold);
+        }
+        query(cx, request, is_grouped).await?
+    };
+    if page.is_empty() && !reading.terms.is_empty() {
         results["partner_panel"] = super::partners::beside_search(cx, &results["partners"], &json!(reading.terms))?;
     }
+    // A plain list is for choosing a record, so a number is taken for a case or flight only if it is announced as one.
+    if !is_grouped && !reading.terms.is_empty() {
+        (reading.case_number, reading.flight) = (None, None);
+    }
+    if page.is_empty() {
+        references::add(cx, &reading, &mut results).await?;
+    }
+    let others = [&mut reading.phrase, &mut reading.case_number].into_iter().flatten();
+    others.for_each(|text| *text = ssn::guarded_text(text));
     reading.terms.values_mut().for_each(|term| *term = ssn::guarded(term));
     results["reading"] = json!(reading);
     results["scope"] = json!({ "kinds": kinds, "from": from, "matching": matching, "page": page });
     Ok(results)
+}
+
+async fn query(cx: &Cx, request: Value, is_grouped: bool) -> Result<Value, Error> {
+    if is_grouped {
+        match cx.call(rpc::persons::SEARCH, request.clone()).await {
+            Err(Error::Api(error)) if error.is_unknown_call() => {}
+            answer => return answer.map(with_all_shown),
+        }
+    }
+    cx.call(rpc::inquiries::FIND, request).await
+}
+
+/// A printout must be marked and audited for the records behind a person's warnings too.
+fn with_all_shown(mut results: Value) -> Value {
+    let of_persons = items(&results["persons"]).iter().flat_map(|it| items(&it["person"]["records"]));
+    let mut found = Vec::from_iter(of_persons.map(|id| json!({ "id": id })));
+    found.extend(items(&results["others"]).iter().chain(items(&results["queries"])).cloned());
+    results["found"] = json!(found);
+    results
 }

@@ -10,7 +10,7 @@ use model::identity::ssn;
 use model::identity::written;
 use serde::Serialize;
 
-use super::dates;
+use super::{dates, phrase, references};
 use crate::web::{Error, Form};
 
 /// The name of the search box.
@@ -29,6 +29,10 @@ pub struct Reading {
     /// By the names of `ScreenRequest`.
     pub terms: BTreeMap<&'static str, String>,
     pub record: Option<String>,
+    pub phrase: Option<String>,
+    /// The text, if it could be one. The same goes for a flight's number.
+    pub case_number: Option<String>,
+    pub flight: Option<String>,
     /// Reasons why finding nothing would prove nothing.
     pub doubts: Vec<String>,
 }
@@ -56,6 +60,14 @@ fn announced(word: &str) -> Option<&'static str> {
 impl Reading {
     pub fn of(form: &Form, now: UnixMillis) -> Result<Self, Error> {
         let (mut reading, text) = (Self::default(), form.get(BOX));
+        if let Some(alone) = Self::alone(text).filter(|_| form.get("read_as").is_empty()) {
+            return match FIELDS.into_iter().find(|field| !form.get(field).is_empty()) {
+                Some(field) => {
+                    Err(Error::invalid(field, "cannot be combined with a phrase, a case number or a flight"))
+                }
+                None => Ok(alone),
+            };
+        }
         if let Some(field) = FIELDS.into_iter().chain([BOX]).find(|field| form.get(field).contains(['*', '?', '%'])) {
             return Err(Error::invalid(field, "wildcards are not supported; similar spellings are found without them"));
         }
@@ -65,7 +77,11 @@ impl Reading {
             "number" => reading.number(text)?,
             _ if text.parse::<RecordId>().is_ok() => reading.record = Some(text.into()),
             _ if looks_like_zone(text) => reading.zone(text, now)?,
-            _ => reading.words(text)?,
+            _ => {
+                reading.words(text)?;
+                reading.case_number = references::is_case_number(text).then(|| text.into());
+                reading.flight = references::is_flight_number(text).then(|| text.into());
+            }
         }
         for field in FIELDS.into_iter().filter(|field| !form.get(field).is_empty()) {
             reading.filter(field, form.get(field))?;
@@ -77,6 +93,21 @@ impl Reading {
             }
             (None, false) => Err(Error::invalid(BOX, "enter a name or a number; a date or a country is not enough")),
             _ => Ok(reading),
+        }
+    }
+
+    /// A phrase in quotation marks, or a number that is announced as that of a case or a flight.
+    fn alone(text: &str) -> Option<Self> {
+        if let Some(phrase) = phrase::quoted(text) {
+            return Some(Self { phrase: Some(phrase.into()), ..Self::default() });
+        }
+        let (word, number) = text.split_once(' ').map(|(word, number)| (word.to_lowercase(), number.trim()))?;
+        match word.trim_end_matches(':') {
+            "case" if references::is_case_number(&number.replace(' ', "")) => {
+                Some(Self { case_number: Some(number.into()), ..Self::default() })
+            }
+            "flight" if has_digit(number) => Some(Self { flight: Some(number.into()), ..Self::default() }),
+            _ => None,
         }
     }
 
@@ -266,6 +297,27 @@ mod tests {
             let terms: Vec<_> =
                 read(text).expect(text).terms.iter().map(|(field, value)| format!("{field}={value}")).collect();
             assert_eq!(terms.join(" "), expected);
+        }
+    }
+
+    #[test]
+    fn phrases_case_numbers_and_flights_are_recognised() {
+        for (text, expected, has_terms) in [
+            ("\"100% sure?\"", [Some("100% sure?"), None, None], false),
+            ("“false floor”", [Some("false floor"), None, None], false),
+            ("7K2M9QXR4TB", [None, Some("7K2M9QXR4TB"), None], true),
+            ("case 7k2m-9qxr-4tb", [None, Some("7k2m-9qxr-4tb"), None], false),
+            ("QZ 481", [None, None, Some("QZ 481")], true),
+            ("Flight Coach 402", [None, None, Some("Coach 402")], false),
+            ("Goncharenko", [None; 3], true),
+            ("Case Johnson", [None; 3], true),
+            ("\"Jack\" Smith \"Junior\"", [None; 3], true),
+            ("Ana Lima 1970", [None; 3], true),
+            ("ABC1234", [None; 3], true),
+        ] {
+            let reading = read(text).expect(text);
+            let found = [&reading.phrase, &reading.case_number, &reading.flight].map(|it| it.as_deref());
+            assert_eq!((found, !reading.terms.is_empty()), (expected, has_terms), "{text}");
         }
     }
 

@@ -1,0 +1,79 @@
+//! Explains why a person's records are together, and takes an analyst's corrections.
+
+use axum::http::StatusCode;
+use client::rpc;
+use serde_json::{Value, json};
+
+use super::{Target, get};
+use crate::screens::search;
+use crate::web::{Cx, Error, Reply};
+
+const PAGE: &str = "persons/grouping.html";
+const FORM: &str = "persons/correct.html";
+const SAME: &str = "same-person";
+const DIFFERENT: &str = "different-people";
+
+pub async fn show(cx: Cx) -> Reply {
+    let values = Target::of(&cx)?.load(&cx).await?;
+    cx.page(PAGE, values)
+}
+
+async fn candidates(cx: &Cx) -> Result<Value, Error> {
+    search::by_person(cx, &search::posted_terms(cx)?).await
+}
+
+/// Looks for further records of the person.
+pub async fn find(cx: Cx) -> Reply {
+    let mut values = Target::of(&cx)?.load(&cx).await?;
+    match candidates(&cx).await {
+        Ok(results) => values["results"] = results,
+        Err(error) => return cx.page_with_error(PAGE, values, error),
+    }
+    cx.page(PAGE, values)
+}
+
+/// The two records that a correction is about, each by itself.
+async fn sides(cx: &Cx, target: &Target) -> Result<Value, Error> {
+    let (form, mut sides) = (cx.form(), Vec::new());
+    if ![SAME, DIFFERENT].contains(&form.get("verdict")) {
+        return Err(Error::not_found());
+    }
+    for (id, place) in [("record", "record_place"), ("other", "other_place")] {
+        let request = json!({ "id": form.get(id), "place": form.number(place)?, "alone": true });
+        sides.push(get(cx, request).await?);
+    }
+    Ok(target.locate(json!({ "sides": sides })))
+}
+
+pub async fn confirm(cx: Cx) -> Reply {
+    let values = sides(&cx, &Target::of(&cx)?).await?;
+    cx.page(FORM, values)
+}
+
+pub async fn correct(cx: Cx) -> Reply {
+    let target = Target::of(&cx)?;
+    let [verdict, record, other, reason] = ["verdict", "record", "other", "reason"].map(|field| cx.form().get(field));
+    let request = json!({ "verdict": verdict, "record": record, "other": other, "reason": reason });
+    match cx.call(rpc::persons::CORRECT, request).await {
+        Ok(_) if verdict == SAME => cx.done(&target.grouping_url(), "The records were marked as the same person."),
+        Ok(_) => cx.done(&target.grouping_url(), "The records were marked as different people."),
+        // Reading a missing record again would count as a second attempt.
+        Err(error) if error.interrupts() || error.status() == StatusCode::NOT_FOUND => Err(error),
+        Err(error) => {
+            let values = sides(&cx, &target).await?;
+            cx.page_with_error(FORM, values, error)
+        }
+    }
+}
+
+pub async fn undo(cx: Cx) -> Reply {
+    let target = Target::of(&cx)?;
+    match cx.call(rpc::links::END, json!({ "id": cx.param("link") })).await {
+        Ok(_) => cx.done(&target.grouping_url(), "The correction was undone."),
+        Err(error) if error.interrupts() || error.status() == StatusCode::NOT_FOUND => Err(error),
+        Err(error) => {
+            let values = target.load(&cx).await?;
+            cx.page_with_error(PAGE, values, error)
+        }
+    }
+}

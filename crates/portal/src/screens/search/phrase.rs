@@ -1,0 +1,59 @@
+//! Searches the text of narratives and cases for a phrase in quotation marks.
+
+use client::rpc;
+use model::access::function::Function;
+use model::records::record::RecordKind;
+use serde_json::{Value, json};
+
+use super::reading::BOX;
+use crate::screens::records::{items, text};
+use crate::web::{Cx, Error};
+
+const MARKS: [char; 4] = ['"', '“', '”', '„'];
+
+/// The words between the marks, if the whole text is one quotation.
+pub fn quoted(typed: &str) -> Option<&str> {
+    Some(typed.strip_prefix(MARKS)?.strip_suffix(MARKS)?.trim()).filter(|words| !words.contains(MARKS))
+}
+
+/// What comes before the phrase in a passage, the phrase, and the rest. One that is written differently is not marked.
+fn split<'a>(passage: &'a str, phrase: &str) -> [&'a str; 3] {
+    match passage.to_ascii_lowercase().find(&phrase.to_ascii_lowercase()) {
+        Some(at) => [&passage[..at], &passage[at..at + phrase.len()], &passage[at + phrase.len()..]],
+        None => [passage, "", ""],
+    }
+}
+
+/// A `FindResponse` whose rows also have their `passage`. `request` has the filters and the page.
+pub async fn find(cx: &Cx, phrase: &str, mut request: Value) -> Result<Value, Error> {
+    if !cx.may(Function::RecordView) {
+        return Err(Error::invalid(BOX, "your account may not read narratives; leave out the quotation marks"));
+    }
+    let has_text =
+        |code: &Value| RecordKind::from_code(text(code)).is_some_and(|it| it == RecordKind::Subject || it.is_case());
+    if !items(&request["kinds"]).iter().all(has_text) {
+        return Err(Error::invalid(BOX, "only subject records and cases have narratives; untick the other kinds"));
+    }
+    request["phrase"] = json!(phrase);
+    let mut results = match cx.call(rpc::narratives::FIND, request).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => {
+            return Err(Error::invalid(BOX, "phrases can be searched once the cluster has been upgraded"));
+        }
+        answer => answer?,
+    };
+    for row in results["found"].as_array_mut().into_iter().flatten() {
+        row["passage"] = json!(split(text(&row["sentence"]), phrase));
+    }
+    Ok(results)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_phrase_is_marked_where_the_passage_writes_it_alike() {
+        assert_eq!(split("…ä FALSE floor ö", "false Floor"), ["…ä ", "FALSE floor", " ö"]);
+        assert_eq!(split("a false-floor", "false floor"), ["a false-floor", "", ""]);
+    }
+}

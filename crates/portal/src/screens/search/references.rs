@@ -1,0 +1,97 @@
+//! Finds cases and flights by their numbers, beside a search for people.
+
+use client::rpc;
+use model::access::function::Function;
+use serde_json::{Value, json};
+
+use super::reading::Reading;
+use crate::screens::records::{items, text};
+use crate::web::{Cx, Error};
+
+const CASE_NUMBER_CHARS: usize = 11;
+/// A flight number is used again every day.
+const ROWS: u32 = 7;
+
+/// Whether a text could be a case number. One without digits must be written exactly, or it is taken for a name.
+pub fn is_case_number(typed: &str) -> bool {
+    let number = typed.replace('-', "");
+    let is_exact = typed.bytes().all(|it| it.is_ascii_uppercase() && !b"ILOU".contains(&it));
+    number.len() == CASE_NUMBER_CHARS
+        && number.bytes().all(|it| it.is_ascii_alphanumeric())
+        && (is_exact || number.contains(char::is_numeric))
+}
+
+/// Whether a text is a carrier's two characters and up to four digits, such as `QZ 481`.
+pub fn is_flight_number(typed: &str) -> bool {
+    let Some((carrier, number)) = typed.split_at_checked(2) else { return false };
+    let number = number.trim_start();
+    carrier.bytes().all(|it| it.is_ascii_alphanumeric())
+        && carrier.contains(char::is_alphabetic)
+        && (1..=4).contains(&number.len())
+        && number.bytes().all(|it| it.is_ascii_digit())
+}
+
+fn case_row(case: &Value) -> Value {
+    let sentence = format!("Its number is {}.", text(&case["number"]));
+    json!({
+        "id": case["id"], "kind": case["kind"], "name": case["people"][0]["name"], "at": case["created_at"],
+        "port": case["port"], "sentence": sentence,
+    })
+}
+
+fn flight_row(flight: &Value) -> Value {
+    let field = |name: &str| text(&flight["journey"][name]);
+    let places = Vec::from_iter([field("origin"), field("destination")].into_iter().filter(|it| !it.is_empty()));
+    let route = if places.is_empty() { String::new() } else { format!(", {}", places.join(" to ")) };
+    let sentence = format!("Departure {} (local){route}.", field("departure").replace('T', " "));
+    json!({ "id": flight["id"], "kind": "flight", "name": field("number"), "sentence": sentence })
+}
+
+/// None if the list could not be read, which must not cost the other results.
+fn optional(answer: Result<Value, Error>) -> Result<Option<Value>, Error> {
+    match answer {
+        Err(error) if !error.interrupts() => Ok(None),
+        answer => answer.map(Some),
+    }
+}
+
+/// Puts the cases and flights first among the results, and says if they were not searched.
+pub async fn add(cx: &Cx, reading: &Reading, results: &mut Value) -> Result<(), Error> {
+    let (mut rows, mut gaps) = (Vec::<Value>::new(), Vec::<&str>::new());
+    if let Some(number) = &reading.case_number {
+        if cx.may(Function::RecordList) {
+            match optional(cx.call(rpc::cases::LIST, json!({ "number": number, "page_size": ROWS })).await)? {
+                Some(list) => rows.extend(items(&list["cases"]).iter().map(case_row)),
+                None => gaps.push("case numbers: the list of cases could not be read"),
+            }
+        } else {
+            gaps.push("case numbers: your account may not list cases");
+        }
+    }
+    if let Some(number) = &reading.flight {
+        let has_dataset = cx.session()?.datasets.is_some_and(|all| all.iter().any(|it| it == "apis"));
+        if cx.may(Function::ManifestView) && has_dataset {
+            match optional(cx.call(rpc::flights::LIST, json!({ "number": number, "page_size": ROWS })).await)? {
+                Some(list) => {
+                    rows.extend(items(&list["flights"]).iter().map(flight_row));
+                    gaps.extend(
+                        (list["next_page_token"] != "").then_some("older flights: look for them by day under Flights"),
+                    );
+                }
+                None => gaps.push("flights: the list of flights could not be read"),
+            }
+        } else {
+            gaps.push("flights: your account may not view them");
+        }
+    }
+    for list in ["found", "others"] {
+        if let Some(list) = results.get_mut(list).and_then(Value::as_array_mut) {
+            let later = std::mem::replace(list, rows.clone());
+            list.extend(later);
+        }
+    }
+    if let Some(unchecked) = results["unchecked"].as_array_mut() {
+        unchecked.extend(gaps.into_iter().map(Value::from));
+    }
+    Ok(())
+}

@@ -225,7 +225,7 @@ test("a party's money is summed, then seized, photographed, linked and disposed 
   await page.goto("/search");
   await page.locator("#search").fill("Ottilie Marchbanks 1968-02-03");
   await press("Search");
-  await expect(row("Seizure").getByRole("link")).toHaveAttribute("href", path);
+  await expect(main.getByRole("article").getByRole("link", { name: "Seizure" })).toHaveAttribute("href", path);
   await check("cases-search");
 });
 

@@ -68,7 +68,7 @@ test("an analyst enters a lookout, finds it, edits it through a conflict and pri
   await shows(page, /Nothing was searched.*could be two dates/s);
   await search(page, `${ARABIC} 20 Feb 1971`);
   await expect(page.getByRole("group", { name: "Understood as" })).toContainText("Born 1971-02-20");
-  await follow(page, MARKUP);
+  await page.getByRole("article").filter({ hasText: MARKUP }).getByRole("link", { name: "Lookout", exact: true }).click();
   await press(page, "Print");
   await shows(page, /For official use only.*Access level 1 · Owned by CBP.*Printed by officer/s);
   await check("print-record");
@@ -91,7 +91,7 @@ test("a level 4 record stays hidden in search, list, graph and by URL", async ({
   await signIn("officer");
   await page.goto("/search");
   await search(page, "Quorndale");
-  await shows(page, /Not fully searched.*Ilsabet Quorndale/s);
+  await shows(page, "Ilsabet Quorndale");
   await hides();
   await check("search-results");
 
@@ -210,7 +210,8 @@ test("subject records keep their narratives, and documents, results and lists pr
   await search(page, ZONE);
   await shows(page, /machine readable zone.*Born 1974-08-12.*Document L898902C3/s);
   await search(page, "Nobodie Xylphrast 1970");
-  await shows(page, /full date of birth.*Inconclusive/s);
+  await expect(main(page)).not.toContainText("by a name alone");
+  await expect(page.getByRole("article")).toHaveCount(0);
   await search(page, "Nobodie Xylphrast 19700102");
   await shows(page, /read as a number.*Inconclusive/s);
   await page.locator("main summary").click();
@@ -228,7 +229,7 @@ test("subject records keep their narratives, and documents, results and lists pr
   await cluster.cli("document", "add", "--number", "WK5520917", "--country", "SWE", "--name", "Yrsa Wennerkvist", "--expires", "2039-04-15");
   await page.goto("/search");
   await search(page, "passport WK5520917");
-  await follow(page, "Yrsa Wennerkvist");
+  await page.getByRole("article").filter({ hasText: "Yrsa Wennerkvist" }).getByRole("link", { name: "Travel document" }).click();
   await follow(page, "Edit");
   await input(page, "status").selectOption("stolen");
   await send(page, { status_since: "2025-03-01", reported_by: "Port police" }, "Save changes");

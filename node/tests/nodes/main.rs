@@ -21,6 +21,7 @@ mod lost_disks;
 mod manifests;
 mod misuse;
 mod people;
+mod persons;
 mod pipes;
 mod power_loss;
 mod quorum_waits;

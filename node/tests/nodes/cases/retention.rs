@@ -164,7 +164,11 @@ fn crossings_are_purged_whole_the_day_after_their_term_and_held_ones_outlive_the
     ann.call("Images/Detach", json!({"record": citizen, "image": detached}));
     let iris = json!({"crossing": citizen, "modality": "iris", "system": "IDENT", "reference": "E-17"});
     let (iris, link) = (ann.call("Primary/AddBiometric", iris)["id"].take(), ann.links(&citizen, &unknown));
-    ann.links(&linked, &ann.lookout("Ivo Brandt", "refer", "1"));
+    let lookout = ann.lookout("Ivo Brandt", "refer", "1");
+    ann.links(&linked, &lookout);
+    // Being told apart from a lookout keeps no crossing.
+    let apart = json!({"verdict": "different-people", "record": citizen, "other": lookout, "reason": "Photograph"});
+    ann.call("Persons/Correct", apart);
     assert_eq!(ann.call("Retention/ChangeHold", hold(&evidence, false))["id"], held);
 
     let due =

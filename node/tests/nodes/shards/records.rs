@@ -78,6 +78,8 @@ fn a_port_reads_lists_searches_and_counts_the_records_of_all_groups() {
     desk.call("Manifests/Submit", manifest("1"));
     let found = desk.call("Inquiries/Find", json!({"question": {"document": "X7711111"}, "kinds": ["manifest"]}));
     assert_eq!(ids(&found["found"]).len(), 1);
+    let person = desk.call("Persons/Get", json!({"id": found["found"][0]["id"]}));
+    assert_eq!((ids(&person["records"]), &person["unchecked"]), (ids(&found["found"]), &json!([])));
 
     let decision = json!({"traveller": {"name": NAME, "birth_date": "1981-06-14"}, "disposition": "admitted"});
     let encounter = new_id().to_string();
@@ -141,6 +143,9 @@ fn searches_lists_reports_and_look_backs_report_a_lost_group() {
     for what in ["travel documents", "crossings", "cases"] {
         assert!(found["unchecked"].to_string().contains(&format!("{what}: {missing}")), "{found}");
     }
+    let is_ungrouped = |it: &Value| it["unchecked"].to_string().contains("listed singly");
+    let singly = eventually(|| desk.try_call("Persons/Search", find.clone()).ok().filter(is_ungrouped));
+    assert_eq!((ids(&singly["others"]), &singly["persons"]), (ids(&found["found"]), &json!([])));
     for (call, request) in [("Subjects/List", json!({})), ("Reports/Generate", json!({"report": "traffic"}))] {
         let error = desk.try_call(call, request).unwrap_err();
         assert!(error.contains("unavailable") && error.contains(&missing), "{error}");

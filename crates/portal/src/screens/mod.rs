@@ -16,6 +16,7 @@ mod lane;
 mod lists;
 mod manual;
 mod partners;
+mod persons;
 mod print;
 mod records;
 mod reports;
@@ -36,6 +37,7 @@ pub fn routes(routes: Routes) -> Routes {
         flights::routes,
         supervisor::routes,
         search::routes,
+        persons::routes,
         partners::routes,
         records::routes,
         cases::routes,

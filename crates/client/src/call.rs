@@ -189,6 +189,9 @@ impl Client {
         if self.follows_partners {
             fields.insert(metadata::PARTNERS, MetadataValue::from_static(metadata::FOLLOW));
         }
+        if self.is_background {
+            fields.insert(metadata::BACKGROUND, MetadataValue::from_static("1"));
+        }
         if let Some(session) = self.shared.keeper.current() {
             fields.insert(metadata::SESSION, session);
         }

@@ -53,7 +53,8 @@ impl Client {
             loop {
                 sleep(LEARN_EVERY).await;
                 let Some(shared) = shared.upgrade() else { return };
-                let client = Self { shared, gives_way: false, follows_partners: false, receipts: None };
+                let client =
+                    Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None };
                 if client.shared.endpoints.wants_members()
                     && let Err(error) = client.banner().await
                 {

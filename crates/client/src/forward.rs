@@ -61,7 +61,7 @@ impl Client {
         let keeper = Arc::new(Keeper::new(Arc::new(InMemory::default())));
         let (endpoints, clock, entropy) = (endpoints.clone(), clock.clone(), entropy.clone());
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
-        Ok(Self { shared, gives_way: false, follows_partners: false, receipts: None })
+        Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
     }
 
     /// Makes a unary call with an encoded message, with retries and failover. `write` is the request id in the message; a

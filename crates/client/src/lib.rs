@@ -62,6 +62,7 @@ mod subjects;
 mod subscriptions;
 mod team;
 mod turns;
+mod work;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -98,6 +99,7 @@ pub struct Client {
     shared: Arc<Shared>,
     gives_way: bool,
     follows_partners: bool,
+    is_background: bool,
     /// None: nobody keeps them.
     receipts: Option<Arc<dyn Receipts>>,
 }
@@ -137,7 +139,7 @@ impl Client {
         let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
         let keeper = Arc::new(session::Keeper::new(sessions));
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
-        Ok(Self { shared, gives_way: false, follows_partners: false, receipts: None })
+        Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
     }
 
     /// A client of each configured endpoint alone, over the same connections and with its own deadline: what one replica says is then

@@ -162,6 +162,7 @@ impl NoRecordDataHere for v1::ApplyRecoveryResponse {}
 impl NoRecordDataHere for v1::ReportResponse {}
 impl NoRecordDataHere for v1::OverviewResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
+impl NoRecordDataHere for v1::WorkState {}
 
 impl<T> Released<T> {
     fn of(body: T) -> Self {

@@ -191,7 +191,7 @@ impl Authority {
     pub async fn authorise(
         &self,
         caller: &Caller,
-        (proof, handle, on_island): (&Proof, Option<&Handle>, bool),
+        (proof, handle, on_island, is_background): (&Proof, Option<&Handle>, bool, bool),
         need: Need,
         (now, left): (UnixMillis, Duration),
         circumstances: &mut Option<Circumstances>,
@@ -223,10 +223,10 @@ impl Authority {
                 if session.station != caller.port {
                     return Err(self.denied(vec![Denial::Station]));
                 }
-                if on_island {
+                if on_island && !is_background {
                     self.alone.seen(session.handle, now);
                 }
-                if session.is_stale(now) {
+                if session.is_stale(now) && !is_background {
                     self.seen.tell(session.handle, now);
                 }
                 (known, Some(session))

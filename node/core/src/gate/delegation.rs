@@ -57,6 +57,7 @@ impl Gate {
             gives_way: true,
             connected_only: true,
             follows_partners: false,
+            is_background: false,
             on_island: false,
             circumstances,
             remote: None,

@@ -111,6 +111,8 @@ pub struct Admitted {
     connected_only: bool,
     /// The caller fetches partners' answers in later calls.
     follows_partners: bool,
+    /// A program sent it without its user, so it is no activity in the session.
+    pub(crate) is_background: bool,
     /// The request is authorised from a replica of any staleness, and its event is spooled.
     pub on_island: bool,
     /// The caller's visibility filter.
@@ -232,6 +234,7 @@ impl Gate {
             gives_way: metadata.get(metadata::PRIORITY).is_some_and(|value| value == metadata::BATCH),
             connected_only: metadata.get(metadata::MODE).is_some_and(|value| value == metadata::CONNECTED),
             follows_partners: metadata.get(metadata::PARTNERS).is_some_and(|value| value == metadata::FOLLOW),
+            is_background: metadata.contains_key(metadata::BACKGROUND),
             on_island: false,
             circumstances: None,
             remote: remote.cloned(),
@@ -316,7 +319,7 @@ impl Gate {
         }
         let Some(authority) = &self.authority else { return Ok(()) };
         let (at, left) = (admitted.at, admitted.left()?);
-        let who = (&admitted.proof, admitted.handle.as_ref(), admitted.on_island);
+        let who = (&admitted.proof, admitted.handle.as_ref(), admitted.on_island, admitted.is_background);
         let mut circumstances = None;
         let authorised = authority.authorise(&admitted.caller, who, need, (at, left), &mut circumstances).await;
         admitted.circumstances = circumstances;
@@ -482,8 +485,10 @@ impl Admitted {
 
     /// The payload of this request's event, so far as it is known before the answer.
     pub fn payload(&self) -> EventPayload {
+        let mut terms = self.terms.clone();
+        terms.extend(self.is_background.then(|| Term { field: "background".into(), value: "yes".into() }));
         EventPayload {
-            terms: self.terms.clone(),
+            terms,
             address: self.remote.as_ref().map(|Remote { address, .. }| {
                 self.forwarded.map_or_else(|| address.clone(), |client| format!("{client} via {address}"))
             }),

@@ -59,6 +59,8 @@ const KNOWN_MAX: usize = 1_024;
 const GUEST_WAIT: Duration = Duration::from_secs(1);
 /// Large pages leave one part in this many of a quota for other work.
 const RESERVED_SHARE: u32 = 5;
+/// Background reads end when one part in this many of a quota is used.
+const BACKGROUND_SHARE: u32 = 2;
 
 #[derive(Clone)]
 pub struct SpendingMetrics {
@@ -226,6 +228,12 @@ impl Spending {
     /// Vetting users and systems are delayed for their excess instead.
     pub fn before(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(charged) = Charged::of(admitted) else { return Ok(()) };
+        if admitted.is_background && charged.way != Way::Lane {
+            let QuotaUsage { allowance, own, .. } = self.stands(&charged, admitted.at)?;
+            if own >= allowance.own / BACKGROUND_SHARE {
+                return Err(ApiError::QuotaReserved { left: allowance.own.saturating_sub(own) });
+            }
+        }
         match charged.way {
             Way::Lane => Ok(()),
             Way::Vetting => match lock(&self.0.beyond).wait(&charged.holder, self.now()) {

@@ -1,5 +1,7 @@
 //! Stores a deferred decision in its audit event, and finds it again until it is delivered (decision 77).
 
+pub mod late_hits;
+
 use std::sync::Arc;
 
 use futures_util::future::join_all;

@@ -60,9 +60,9 @@ use crate::services::requests::shown::Fetched;
 
 /// The event of a refusal may take this long beyond the request's deadline.
 pub(super) const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
-/// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, and the banner. They hold no
-/// personal data, and monitors poll them every second. Refusals are still audited.
-const WITHOUT_EVENT: [&str; 14] = [
+/// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, counts of work, and the
+/// banner. They hold no personal data, and are polled. Refusals are still audited.
+const WITHOUT_EVENT: [&str; 15] = [
     "audit_checkpoint",
     "audit_published",
     "backup_status",
@@ -77,6 +77,7 @@ const WITHOUT_EVENT: [&str; 14] = [
     "watch_report",
     "watch_events",
     "session_banner",
+    "work_wait",
 ];
 /// A stream that is idle for this long is closed.
 const STREAM_IDLE_MAX: Duration = Duration::from_secs(60);
@@ -169,6 +170,29 @@ impl Requests {
             }
         };
         let_in.await.map_err(|error| self.count(call).failed(error).into())
+    }
+
+    /// Admits a call that only waits. It takes no permit, is not charged to a rate limit and is no activity in its
+    /// session, so its service must limit it. A refusal is limited and audited like any other.
+    pub async fn admit_wait<Q>(&self, call: Call, request: &Request<Q>) -> Result<Admitted, ApiError> {
+        let counted = self.count(call);
+        let mut admitted = match self.admit(request) {
+            Ok(admitted) => admitted,
+            Err(error) => return Err(counted.failed(error)),
+        };
+        admitted.is_background = true;
+        let error = match self.authorise(call, &mut admitted).await {
+            Ok(()) => {
+                counted.succeeded();
+                return Ok(admitted);
+            }
+            Err(error) if error.is_refusal() => match self.admission.enter(call.need, &admitted).await {
+                Ok(_permit) => self.refused(call, &admitted, error).await,
+                Err(limited) => limited,
+            },
+            Err(error) => error,
+        };
+        Err(counted.failed(error))
     }
 
     /// Batch and import streams use the most memory, and can wait or go to another node.

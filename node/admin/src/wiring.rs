@@ -95,6 +95,7 @@ impl Services {
             island: parts.island.clone(),
             records: parts.records.clone(),
             store: parts.store.clone(),
+            entries: parts.entries.clone(),
             metrics: parts.metrics.clone(),
             tables: parts.tables.clone(),
             work: parts.work,

@@ -1,9 +1,10 @@
-//! The services of a node for cases, secondary inspections and redress. Internal to `portcullis-node`.
+//! The services of a node for cases, secondary inspections, redress and pending work. Internal to `portcullis-node`.
 
 #![doc(hidden)]
 // The future of a call holds those of its steps, each within its span.
 #![recursion_limit = "256"]
 
+mod alerts;
 mod change;
 mod create;
 mod hits;
@@ -19,5 +20,7 @@ mod service;
 mod timeline;
 mod view;
 mod wiring;
+mod work;
 
 pub use wiring::Services;
+pub use work::lookouts::QUERIES;

@@ -4,11 +4,15 @@ use std::sync::Arc;
 
 use node_core::services::{Core, Parts};
 
+use crate::alerts::AlertService;
 use crate::service::CaseService;
+use crate::work::{Scanner, Waiters, Watcher, WorkService};
 
 /// The services that the node serves.
 pub struct Services {
     pub cases: Arc<CaseService>,
+    pub alerts: Arc<AlertService>,
+    pub work: Arc<WorkService>,
 }
 
 impl Services {
@@ -28,6 +32,27 @@ impl Services {
             overrides: core.overrides.clone(),
             inspector: core.inspector.clone(),
         });
-        Self { cases }
+        let alerts = Arc::new(AlertService {
+            entries: parts.entries.clone(),
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            writer: core.writer.clone(),
+            case_reader: core.case_reader.clone(),
+        });
+        let scanner = Scanner {
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            entries: parts.entries.clone(),
+            shards: core.shards.clone(),
+            colleagues: parts.colleagues.clone(),
+        };
+        let work = Arc::new(WorkService {
+            gate: parts.gate.clone(),
+            requests: core.requests.clone(),
+            watcher: Arc::new(Watcher::new(scanner, parts.stopping.clone(), parts.keepers.clone())),
+            waiters: Waiters::new(),
+        });
+        Self { cases, alerts, work }
     }
 }

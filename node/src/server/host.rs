@@ -33,6 +33,7 @@ const QUERIES: &[&[Handler]] = &[
     node_core::cluster::retention::orders::QUERIES,
     node_core::records::survey_reads::QUERIES,
     node_retention::QUERIES,
+    node_cases::QUERIES,
     node_core::records::batches::QUERIES,
     node_core::records::changes::QUERIES,
     node_core::records::entries::QUERIES,

@@ -53,6 +53,7 @@ impl Services {
             islands: admin.islands.islands_server(),
             jobs: accounts.portal.jobs_server(),
             joining: admin.joining.joining_server(),
+            late_hit_reviews: admin.islands.late_hit_reviews_server(),
             links: records.record_links.links_server(),
             loads: records.imports.loads_server(),
             lookout_edits: records.lookouts.lookout_edits_server(),
@@ -76,6 +77,7 @@ impl Services {
             reports: retention.report_service.reports_server(),
             retention: retention.retention.retention_server(),
             roles: accounts.users.roles_server(),
+            safety_alerts: cases.alerts.safety_alerts_server(),
             screening: core.screening.screening_server(),
             secondary: cases.cases.secondary_server(),
             sessions: accounts.sessions.sessions_server(),
@@ -89,6 +91,7 @@ impl Services {
             upgrades: admin.cluster.upgrades_server(),
             users: accounts.users.users_server(),
             watch: admin.watch.watch_server(),
+            work: cases.work.work_server(),
         });
         let groups = parts.groups.clone();
         let service = tower::service_fn(move |request: axum::extract::Request| {

@@ -13,6 +13,7 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::audit_log::reads::Order;
 use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::offline::late_hits::token;
 use node_core::services::requests::page_size;
 use node_core::services::shards::logs::{Logs, MergedLeaf};
 use node_core::services::shards::reach::is_up;
@@ -26,6 +27,20 @@ const READ_TOGETHER: usize = 32;
 
 type Event = (EventHeader, EventPayload);
 
+/// A late hit, with the id and time of its event.
+pub(super) struct Found {
+    pub id: String,
+    pub at: UnixMillis,
+    pub answer: message::LateAnswer,
+}
+
+/// A page of late hits, and the lookouts that it shows.
+pub(super) struct LatePage {
+    pub found: Vec<Found>,
+    pub next_page_token: String,
+    pub results: Vec<ResultRef>,
+}
+
 impl IslandService {
     /// The event of a late hit and that of its answer. None once its payload is gone.
     async fn with_answer(&self, met: &MergedLeaf) -> Result<Option<[Event; 2]>, ApiError> {
@@ -37,8 +52,7 @@ impl IslandService {
 
     /// The token that lists a port's late hits.
     pub(super) fn late_at(&self, port: &PortId) -> Token {
-        let port = if model::base::known_bugs::injected("late-hits-of-every-port") { "" } else { port.as_str() };
-        self.records.keys().ring().position(format!("late hits of {port}").as_bytes())
+        token(&self.records, port)
     }
 
     pub(super) async fn list_late_hits(
@@ -46,6 +60,18 @@ impl IslandService {
         admitted: &Admitted,
         request: message::LateHitsRequest,
     ) -> Result<Released<message::LateHitsResponse>, ApiError> {
+        let LatePage { found, next_page_token, results } = self.late_hits_page(admitted, &request).await?;
+        let answers = found.into_iter().map(|it| it.answer).collect();
+        let body = message::LateHitsResponse { answers, next_page_token, audit: None };
+        let payload = EventPayload { results, ..admitted.payload() };
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LATE_HITS.kind), payload)).await
+    }
+
+    pub(super) async fn late_hits_page(
+        &self,
+        admitted: &Admitted,
+        request: &message::LateHitsRequest,
+    ) -> Result<LatePage, ApiError> {
         let size = page_size(request.page_size)?;
         // The token holds the index to continue before in each log.
         let cursors: Result<Vec<u64>, _> = request.page_token.split_terminator('.').map(str::parse).collect();
@@ -85,7 +111,7 @@ impl IslandService {
                 hits.extend(self.late_hit(result, whom(question))?);
             }
             results.extend(payload.results);
-            answers.push(message::LateAnswer {
+            let answer = message::LateAnswer {
                 encounter: to_hex(&asked.id),
                 at: UnixMillis(asked.at_ms).rfc3339_seconds(),
                 officer: asked.user,
@@ -99,11 +125,10 @@ impl IslandService {
                 more_hits: payload.shortened.is_some(),
                 documents: late.documents.into_iter().map(document).collect(),
                 revoked: header.code.as_deref() == Some(REVOKED),
-            });
+            };
+            answers.push(Found { id: to_hex(&header.id), at: UnixMillis(header.at_ms), answer });
         }
-        let body = message::LateHitsResponse { answers, next_page_token, audit: None };
-        let payload = EventPayload { results, ..admitted.payload() };
-        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LATE_HITS.kind), payload)).await
+        Ok(LatePage { found: answers, next_page_token, results })
     }
 
     /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).

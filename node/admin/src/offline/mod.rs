@@ -3,6 +3,7 @@
 
 pub(crate) mod delivery;
 pub(crate) mod judge;
+mod late_hit_reviews;
 pub(crate) mod late_hits;
 mod removed;
 mod restored;
@@ -28,6 +29,7 @@ use node_core::cluster::placement::Survey;
 use node_core::cluster::scale::Replicas;
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::records::Records;
+use node_core::records::entries::Entries;
 use node_core::records::lane_queries::IslandBacklog;
 use node_core::records::store::RecordStore;
 use node_core::rpcs;
@@ -67,6 +69,7 @@ pub struct IslandService {
     pub(crate) island: Option<Island>,
     pub(crate) records: Records,
     pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) entries: Entries,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) tables: Arc<search::Tables>,
     pub(crate) work: Work,

@@ -6,6 +6,7 @@ mod corrections;
 mod crossings;
 mod entries;
 mod follow_ups;
+mod live;
 mod offline;
 mod partners;
 mod party;

@@ -286,6 +286,21 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
         });
         assert_eq!(found, expected, "each is reported once");
     }
+    let reviews = || chief.call("LateHitReviews/List", json!({}))["reviews"].take();
+    let mark = |outcome: &str| json!({"id": reviews()[1]["id"], "outcome": outcome});
+    chief.fails("LateHitReviews/Mark", mark("forgotten"), "outcome");
+    chief.fails("LateHitReviews/Mark", json!({"id": new_id().to_string(), "outcome": "located"}), "not a late hit");
+    chief.call("LateHitReviews/Mark", mark("located"));
+    assert_eq!(
+        [each(&reviews(), "outcome"), each(&reviews(), "handled_by")],
+        [json!(["", "located"]), json!(["", "chief"])]
+    );
+    retention::eventually(|| {
+        let work = chief.try_call("Work/Wait", json!({"topics": [{"name": "late-hits"}]})).ok()?;
+        (work["topics"][0]["count"] == 1).then_some(())
+    });
+    chief.call("LateHitReviews/Mark", mark("open"));
+    assert_eq!(each(&reviews(), "outcome"), json!(["", ""]));
 
     // A second restore loses all that was uploaded. The gap is reported and does not hold back the next decision.
     cluster.cut_off(restored);

@@ -1,0 +1,91 @@
+//! Records what a port's supervisors did about its late hits.
+
+use model::access::function::Function;
+use model::audit::event::{EventKind, EventPayload};
+use model::base::error::Invalid;
+use node_core::audit::{Released, Unreleased};
+use node_core::gate::Admitted;
+use node_core::records::entries::{Batch, Expect};
+use node_core::rpcs;
+use node_core::runtime::error::ApiError;
+use node_core::services::offline::late_hits::{TRACKED_MS, marks, tracked};
+use node_core::services::requests::{Call, request_id};
+use node_core::services::writing::codes;
+use proto::v1 as message;
+use serde::{Deserialize, Serialize};
+
+use crate::offline::IslandService;
+
+/// Codes, because free text about a traveller would outlive a purge.
+const OUTCOMES: [&str; 4] = ["located", "passed-on", "not-a-match", "no-action"];
+/// Takes a mark back.
+const OPEN: &str = "open";
+/// Longer than a late hit is tracked, so that a handled one never opens again by itself.
+const MARK_KEPT_MS: u64 = 4 * TRACKED_MS;
+
+#[derive(Default, Serialize, Deserialize)]
+struct Mark {
+    outcome: String,
+    by: String,
+    at: String,
+}
+
+rpcs! { late_hit_reviews_server::LateHitReviews for IslandService, |service, admitted, call, it| {
+    list as LIST: Call::new("late_hit_list", EventKind::LateHitList, Function::IslandAuthorise),
+        audit ["page_token" = it.page_token.clone()]
+        => service.list_reviews(admitted, it).await;
+    mark as MARK: Call::new("late_hit_mark", EventKind::NoticeRead, Function::IslandAuthorise),
+        audit ["late_hit" = it.id.clone(), "outcome" = it.outcome.clone()]
+        => service.mark_late_hit(admitted, it).await;
+} }
+
+impl IslandService {
+    async fn list_reviews(
+        &self,
+        admitted: &Admitted,
+        request: message::LateHitsRequest,
+    ) -> Result<Released<message::LateHitReviewsResponse>, ApiError> {
+        let page = self.late_hits_page(admitted, &request).await?;
+        let (collection, mut reviews) = (marks(&admitted.caller.port), Vec::new());
+        for found in page.found {
+            let entry = self.entries.get(collection, &found.id).await?;
+            let mark: Mark = entry.map(|entry| entry.json()).transpose()?.unwrap_or_default();
+            reviews.push(message::LateHitReview {
+                id: found.id,
+                answer: Some(found.answer),
+                tracked: admitted.at.since(found.at) < TRACKED_MS,
+                outcome: mark.outcome,
+                handled_by: mark.by,
+                handled_at: mark.at,
+            });
+        }
+        let body = message::LateHitReviewsResponse { reviews, next_page_token: page.next_page_token, audit: None };
+        let payload = EventPayload { results: page.results, ..admitted.payload() };
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LIST.kind), payload)).await
+    }
+
+    async fn mark_late_hit(
+        &self,
+        admitted: &Admitted,
+        request: message::MarkLateHitRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let (own, port) = (request_id(&request.request_id)?, &admitted.caller.port);
+        let (id, outcome) = (request.id, request.outcome);
+        if outcome != OPEN && !OUTCOMES.contains(&outcome.as_str()) {
+            return Err(codes("outcome", OUTCOMES.into_iter().chain([OPEN])).into());
+        }
+        let logs = self.shards.current_logs(admitted).await?;
+        if !tracked(&logs, self.late_at(port), admitted.at).await?.contains(&id) {
+            return Err(Invalid::new("id", "is not a late hit of your port from the last 90 days".into()).into());
+        }
+        let (asked, mut batch) = (format!("{id} {outcome}"), Batch::default());
+        if outcome == OPEN {
+            batch.delete(marks(port), &id, Expect::Any);
+        } else {
+            let mark = Mark { outcome, by: admitted.caller.user.to_string(), at: admitted.at.rfc3339_seconds() };
+            batch.put_json(marks(port), &id, Expect::Any, &mark, Some(admitted.at.after(MARK_KEPT_MS)))?;
+        }
+        let changed = self.writer.write_entries_audited(admitted, MARK.kind, (own, asked.as_bytes()), batch).await?;
+        Ok(Released::by_outbox(&changed, Vec::new()))
+    }
+}

@@ -1,0 +1,107 @@
+//! Reads the sources about lookouts. No index lists a queue of lookouts, and there can be millions, so their deadlines,
+//! pending edits and latest changes stand in for one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::base::ids::{GroupId, RecordId, UserId};
+use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::records::life::{Due, NoticeKind};
+use node_core::records::notices::Mailboxes;
+use node_core::runtime::error::ApiError;
+use node_core::runtime::queries::queries;
+
+use super::Scanner;
+use super::scan::Memory;
+use super::snapshot::{CHANGED_MS, Facts, Item, LAPSING_MS, MARGIN_MS};
+
+/// Mailboxes in one query: full ones must fit a message.
+const MAILBOXES_AT_A_TIME: usize = 32;
+/// Lookouts that are read between two pauses for other tasks.
+const READ_AT_A_TIME: usize = 256;
+/// Of each group, the log entries and the lookouts that one scan for changes reads.
+const ENTRIES_MAX: u64 = 4_096;
+const CHANGED_MAX: usize = 1_024;
+
+queries! {
+    heavy DueLookouts { by: UnixMillis } -> Vec<Due> = |state, _| state.due(*by, LIST_LOOKED_AT_MAX);
+}
+
+impl Scanner {
+    pub(super) async fn due_lookouts(&self) -> Result<Vec<Item>, ApiError> {
+        let (routing, query) = (self.groups.routing()?, DueLookouts { by: self.now().after(LAPSING_MS + MARGIN_MS) });
+        let due = routing.query_all(&query).await?.concat();
+        let holds_edits = routing.shares().all(|share| share.group().machine().level() >= Level::VERDICT);
+        let edited = if holds_edits { self.store.pending_edits(None, LIST_LOOKED_AT_MAX).await? } else { Vec::new() };
+        let edited = BTreeSet::from_iter(edited);
+        let ids: BTreeSet<RecordId> = due.iter().map(|it| it.id).chain(edited.iter().copied()).collect();
+        let mut items = Vec::new();
+        for (at, id) in ids.into_iter().enumerate() {
+            if at.is_multiple_of(READ_AT_A_TIME) {
+                tokio::task::yield_now().await;
+            }
+            let Some(record) = self.store.watched(id, None)? else { continue };
+            let header = &record.header;
+            let Some(place) = &header.life.primary else { continue };
+            let writers = [header.created.by.clone(), header.life.written.by.clone()];
+            let editor = edited.contains(&id).then(|| header.updated.by.clone());
+            items.push(Item::new(header, Facts::Lookout { stage: place.stage, until: place.until, writers, editor }));
+        }
+        Ok(items)
+    }
+
+    /// The lookouts that changed lately while this source was watched, except for what imports wrote.
+    pub(super) fn changed_lookouts(&self, memory: &mut Memory) -> Result<Vec<Item>, ApiError> {
+        let since = self.now().before(CHANGED_MS + MARGIN_MS);
+        let is_recent = |item: &&Item| matches!(item.facts, Facts::Changed { at } if at >= since);
+        let mut items: BTreeMap<RecordId, Item> =
+            memory.last.items.iter().filter(is_recent).map(|item| (item.id, item.clone())).collect();
+        let (routing, mut reached) = (self.groups.routing()?, BTreeMap::new());
+        for share in routing.shares() {
+            let applied = share.group().machine().progress_now().applied;
+            let read = memory.applied.get(&share.id()).copied().unwrap_or(applied);
+            reached.insert(share.id(), applied);
+            if read >= applied {
+                continue;
+            }
+            let above = read.max(applied.saturating_sub(ENTRIES_MAX));
+            for id in share.read_watch(|state| state.lookout_changes(above, applied))?.into_keys().take(CHANGED_MAX) {
+                let Some(record) = self.store.watched(id, None)? else { continue };
+                let header = &record.header;
+                if (header.source.is_none() || header.life.proposes_removal()) && items.len() < LIST_LOOKED_AT_MAX {
+                    items.insert(id, Item::new(header, Facts::Changed { at: header.updated.at }));
+                }
+            }
+        }
+        memory.applied = reached;
+        Ok(items.into_values().collect())
+    }
+
+    /// A user's unread notices, then the notices of those whom they supervise.
+    pub(super) async fn notices(&self, user: &UserId) -> Result<Vec<Item>, ApiError> {
+        let mut owners = self.colleagues.supervised_by(user, self.groups.get(GroupId::Directory)?, self.now())?;
+        owners.insert(0, user.clone());
+        let (routing, mut items) = (self.groups.routing()?, Vec::new());
+        for owners in owners.chunks(MAILBOXES_AT_A_TIME) {
+            let query = Mailboxes { owners: owners.to_vec() };
+            let mut mailboxes = routing.query_all(&query).await?.concat();
+            mailboxes.retain(|mailbox| !mailbox.notices.is_empty());
+            mailboxes.sort_by_key(|mailbox| mailbox.owner != *user);
+            for mailbox in mailboxes {
+                if items.len() >= LIST_LOOKED_AT_MAX {
+                    return Ok(items);
+                }
+                let is_own = mailbox.owner == *user;
+                for notice in mailbox.notices.iter().filter(|notice| !(is_own && notice.read)) {
+                    let Some(record) = self.store.watched(notice.record, None)? else { continue };
+                    let needs_history = matches!(notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete);
+                    let facts = Facts::Notice { number: notice.number, is_own, is_read: notice.read, needs_history };
+                    items.push(Item::new(&record.header, facts));
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(items)
+    }
+}

@@ -1,0 +1,135 @@
+//! The sources that a node watches, and what it keeps of them: enough to filter and count, and no names.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use model::base::ids::{AgencyId, PortId, RecordId, RequestId, Token, UserId};
+use model::base::time::UnixMillis;
+use model::records::case::CaseState;
+use model::records::labels::Labels;
+use model::records::life::Stage;
+use model::records::record::RecordHeader;
+
+pub(super) const MINUTE_MS: u64 = 60_000;
+/// The periods that topics cover. A snapshot covers more, so that the time of a scan never shows in a topic.
+pub(super) const LANES_MS: u64 = 60 * MINUTE_MS;
+pub(super) const LAPSING_MS: u64 = 24 * 60 * MINUTE_MS;
+pub(super) const CHANGED_MS: u64 = 10 * MINUTE_MS;
+pub(super) const MARGIN_MS: u64 = 5 * MINUTE_MS;
+
+/// Something that is read once for all who wait for it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Source {
+    Inspections(PortId),
+    Acknowledgements(PortId),
+    Escalations,
+    Moirs(PortId),
+    Redress,
+    /// Lookouts with a pending edit or a near deadline.
+    DueLookouts,
+    ChangedLookouts,
+    HeldImports(AgencyId),
+    Notices(UserId),
+    LateHits(PortId),
+    HandledLateHits(PortId),
+    Flights,
+    Crossings(PortId),
+}
+
+impl Source {
+    /// Whether it is read again at once, however long that takes.
+    pub fn is_urgent(&self) -> bool {
+        matches!(self, Self::Inspections(_) | Self::Acknowledgements(_))
+    }
+
+    /// The shortest time between two scans.
+    pub fn pause(&self, has_replica: bool) -> Duration {
+        match self {
+            _ if self.is_urgent() => Duration::from_millis(if has_replica { 300 } else { 500 }),
+            Self::Notices(_) | Self::Crossings(_) => Duration::from_secs(5),
+            _ => Duration::from_secs(if has_replica { 1 } else { 5 }),
+        }
+    }
+
+    /// The longest time between two scans. It is short for sources whose changes no records group shows.
+    pub fn age_max(&self) -> Duration {
+        match self {
+            Self::HeldImports(_) => Duration::from_secs(3),
+            Self::LateHits(_) => Duration::from_secs(15),
+            _ => Duration::from_secs(120),
+        }
+    }
+}
+
+/// A source at one time, under no access rule.
+#[derive(Default, PartialEq)]
+pub(super) struct Snapshot {
+    pub items: Vec<Item>,
+    /// What is not a record, by key.
+    pub marks: BTreeMap<String, u32>,
+}
+
+/// A record in a snapshot.
+#[derive(Clone, PartialEq)]
+pub(super) struct Item {
+    pub id: RecordId,
+    pub version: u64,
+    pub labels: Labels,
+    pub facts: Facts,
+}
+
+impl Item {
+    pub fn new(header: &RecordHeader, facts: Facts) -> Self {
+        Self { id: header.id, version: header.version, labels: Labels::of(header), facts }
+    }
+}
+
+/// What topics need to know of a record.
+#[derive(Clone, PartialEq)]
+pub(super) enum Facts {
+    Inspection {
+        state: CaseState,
+        party: Option<RequestId>,
+        warnings: u32,
+    },
+    Escalation {
+        lookouts: Vec<Labels>,
+        has_partner_hit: bool,
+    },
+    Moir {
+        state: CaseState,
+        author: UserId,
+    },
+    Redress {
+        due: UnixMillis,
+    },
+    Lookout {
+        stage: Stage,
+        until: Option<UnixMillis>,
+        writers: [UserId; 2],
+        editor: Option<UserId>,
+    },
+    Changed {
+        at: UnixMillis,
+    },
+    /// The item is the lookout that the notice is about.
+    Notice {
+        number: u64,
+        is_own: bool,
+        is_read: bool,
+        needs_history: bool,
+    },
+    /// `digest` covers all that the board shows except the open hits.
+    Flight {
+        digest: Token,
+        not_cleared: u32,
+        open_hits: u32,
+        is_expected: bool,
+    },
+    Crossing {
+        at: UnixMillis,
+        lane: String,
+        officer: UserId,
+        is_referred: bool,
+    },
+}

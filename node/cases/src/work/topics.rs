@@ -1,0 +1,265 @@
+//! The topics of work: who may follow each, and what it counts. Only records that the caller sees enter a tally.
+
+use std::collections::BTreeSet;
+
+use model::access::admit::{Hidden, Labelled};
+use model::access::function::Function;
+use model::base::time::UnixMillis;
+use model::command::envelope::Caller;
+use model::records::case::CaseState;
+use model::records::labels::Labels;
+use model::records::life::Stage;
+use node_core::gate::cut::Visibility;
+use node_core::gate::{Admitted, Gate};
+use node_core::services::manifests::is_operator;
+
+use super::snapshot::{CHANGED_MS, Facts, Item, LANES_MS, LAPSING_MS, MINUTE_MS, Snapshot, Source};
+
+/// A redress case is due if it must be decided within this time.
+const REDRESS_DUE_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Topic {
+    Secondary,
+    SignOffs,
+    Escalations,
+    Alerts,
+    Drafts,
+    Reviews,
+    Approvals,
+    Lapsing,
+    Expiring,
+    Lookouts,
+    Imports,
+    Notices,
+    LateHits,
+    Redress,
+    RedressDue,
+    Flights,
+    Lanes,
+}
+
+/// Each topic with its name, and the functions of which a caller needs one.
+const TOPICS: [(Topic, &str, &[Function]); 17] = [
+    (Topic::Secondary, "secondary", &[Function::SecondaryInspect, Function::CaseApprove]),
+    (Topic::SignOffs, "sign-offs", &[Function::CaseApprove]),
+    (Topic::Escalations, "escalations", &[Function::SecondaryInspect, Function::CaseApprove]),
+    (Topic::Alerts, "alerts", &[Function::SecondaryInspect, Function::CaseApprove]),
+    (Topic::Drafts, "drafts", &[Function::CaseWrite]),
+    (Topic::Reviews, "reviews", &[Function::CaseApprove]),
+    (Topic::Approvals, "approvals", &[Function::RecordList]),
+    (Topic::Lapsing, "lapsing", &[Function::RecordList]),
+    (Topic::Expiring, "expiring", &[Function::RecordList]),
+    (Topic::Lookouts, "lookouts", &[Function::RecordList]),
+    (Topic::Imports, "imports", &[Function::LookoutApprove]),
+    (Topic::Notices, "notices", &[Function::RecordList]),
+    (Topic::LateHits, "late-hits", &[Function::IslandAuthorise]),
+    (Topic::Redress, "redress", &[Function::RedressCase]),
+    (Topic::RedressDue, "redress-due", &[Function::RedressCase]),
+    (Topic::Flights, "flights", &[Function::ManifestView]),
+    (Topic::Lanes, "lanes", &[Function::QueryHistory]),
+];
+
+impl Topic {
+    /// The topics with these names. Unknown ones are left out, so that a newer portal can use this node.
+    pub fn named(names: BTreeSet<&str>) -> Vec<Self> {
+        TOPICS.iter().filter(|(_, name, _)| names.contains(name)).map(|(topic, ..)| *topic).collect()
+    }
+
+    /// A function that shows more of the topic.
+    fn further_function(self) -> Option<Function> {
+        match self {
+            Self::Escalations => Some(Function::NcicQuery),
+            Self::Approvals | Self::Lapsing | Self::Expiring => Some(Function::LookoutApprove),
+            Self::Notices => Some(Function::QueryHistory),
+            Self::Flights => Some(Function::PrimaryQuery),
+            _ => None,
+        }
+    }
+}
+
+struct Guarded<'a>(&'a Labels);
+
+impl Labelled for Guarded<'_> {
+    fn labels(&self) -> Labels {
+        self.0.clone()
+    }
+}
+
+fn sees(visibility: &Visibility, labels: &Labels) -> bool {
+    visibility.admit(Hidden::new(Guarded(labels))).is_ok()
+}
+
+/// What a caller sees of a topic.
+#[derive(Default)]
+pub(super) struct Tally {
+    /// Changes whenever the topic's page would.
+    pub content: Vec<u8>,
+    pub count: u32,
+    pub due: Option<UnixMillis>,
+}
+
+impl Tally {
+    fn add(&mut self, parts: &[&[u8]], counts: bool) {
+        self.content.extend(parts.concat());
+        self.count += u32::from(counts);
+    }
+
+    fn add_item(&mut self, item: &Item, counts: bool) {
+        self.add(&[&item.id.0, &item.version.to_be_bytes()], counts);
+    }
+
+    fn add_deadline(&mut self, item: &Item, at: UnixMillis) {
+        self.add_item(item, true);
+        self.due = Some(self.due.map_or(at, |due| due.min(at)));
+    }
+}
+
+/// A caller who may follow a topic.
+pub(super) struct Viewer {
+    pub topic: Topic,
+    pub name: &'static str,
+    caller: Caller,
+    /// In whole minutes, so that periods do not move with every call.
+    now: UnixMillis,
+    visibility: Visibility,
+    has_further_function: bool,
+    /// For the lookouts behind escalations.
+    lookouts: Option<Visibility>,
+}
+
+impl Viewer {
+    /// None if the caller may not follow the topic. That is no denial.
+    pub fn new(gate: &Gate, admitted: &Admitted, topic: Topic) -> Option<Self> {
+        let &(_, name, functions) = TOPICS.iter().find(|(it, ..)| *it == topic)?;
+        // Boarding results can betray a hidden lookout to other agencies.
+        if topic == Topic::Flights && !is_operator(admitted) {
+            return None;
+        }
+        let visibility_of = |function: Function| gate.also_as(admitted, function).map(|it| it.visibility);
+        Some(Self {
+            topic,
+            name,
+            visibility: functions.iter().copied().find_map(visibility_of)?,
+            caller: admitted.caller.clone(),
+            now: admitted.at.before(admitted.at.0 % MINUTE_MS),
+            has_further_function: topic.further_function().and_then(visibility_of).is_some(),
+            lookouts: (topic == Topic::Escalations).then_some(Function::RecordView).and_then(visibility_of),
+        })
+    }
+
+    /// The topic's main source, and the one that qualifies it.
+    pub fn sources(&self) -> (Source, Option<Source>) {
+        let port = self.caller.port.clone();
+        match self.topic {
+            Topic::Secondary | Topic::SignOffs => (Source::Inspections(port), None),
+            Topic::Alerts => (Source::Inspections(port.clone()), Some(Source::Acknowledgements(port))),
+            Topic::Escalations => (Source::Escalations, None),
+            Topic::Drafts | Topic::Reviews => (Source::Moirs(port), None),
+            Topic::Approvals | Topic::Lapsing | Topic::Expiring => (Source::DueLookouts, None),
+            Topic::Lookouts => (Source::ChangedLookouts, None),
+            Topic::Imports => (Source::HeldImports(self.caller.agency.clone()), None),
+            Topic::Notices => (Source::Notices(self.caller.user.clone()), None),
+            Topic::LateHits => (Source::LateHits(port.clone()), Some(Source::HandledLateHits(port))),
+            Topic::Redress | Topic::RedressDue => (Source::Redress, None),
+            Topic::Flights => (Source::Flights, None),
+            Topic::Lanes => (Source::Crossings(port), None),
+        }
+    }
+
+    /// The visible items of a snapshot. As for any read, other agencies see nothing of the work on a case.
+    pub fn visible<'a>(&'a self, snapshot: &'a Snapshot) -> impl Iterator<Item = &'a Item> {
+        snapshot.items.iter().filter(move |item| {
+            let is_in_scope = match item.facts {
+                Facts::Inspection { .. } | Facts::Escalation { .. } | Facts::Moir { .. } | Facts::Redress { .. } => {
+                    item.labels.owner == self.caller.agency
+                }
+                Facts::Crossing { at, .. } => self.now.since(at) < LANES_MS,
+                Facts::Changed { at } => self.now.since(at) < CHANGED_MS,
+                _ => true,
+            };
+            is_in_scope && sees(&self.visibility, &item.labels)
+        })
+    }
+
+    pub fn tally(&self, main: &Snapshot, beside: &Snapshot) -> Tally {
+        let (mut tally, mut alerted) = (Tally::default(), BTreeSet::new());
+        for item in self.visible(main) {
+            match (self.topic, &item.facts) {
+                (Topic::Alerts, Facts::Inspection { party, warnings, .. }) if *warnings > 0 => {
+                    let is_open = beside.marks.get(&item.id.to_string()).is_none_or(|covered| covered < warnings);
+                    let is_new_party = is_open && alerted.insert(party.map_or(item.id.0, |party| party.0));
+                    tally.add(&[&item.id.0, &warnings.to_be_bytes(), &[u8::from(is_open)]], is_new_party);
+                }
+                (_, Facts::Lookout { .. }) => self.tally_lookout(item, &mut tally),
+                _ => self.tally_other(item, &mut tally),
+            }
+        }
+        for (key, value) in &main.marks {
+            let (value, counts) = match self.topic {
+                Topic::LateHits => beside.marks.get(key).map_or((0, true), |version| (*version, false)),
+                _ => (*value, *value > 0),
+            };
+            tally.add(&[key.as_bytes(), &value.to_be_bytes()], counts);
+        }
+        tally
+    }
+
+    /// Deadlines are those of the caller's own lookouts or, for an approver, of the agency's.
+    fn tally_lookout(&self, item: &Item, tally: &mut Tally) {
+        let Facts::Lookout { stage, until, writers, editor } = &item.facts else { return };
+        let (user, is_ours) = (&self.caller.user, item.labels.owner == self.caller.agency);
+        let (approves, wrote) = (is_ours && self.has_further_function, writers.contains(user));
+        let editor = editor.as_ref().filter(|_| is_ours);
+        match (self.topic, *stage, *until) {
+            (Topic::Approvals, stage, _) if stage == Stage::Provisional || editor.is_some() => {
+                tally.add_item(item, approves && !wrote && editor != Some(user));
+            }
+            (Topic::Lapsing, Stage::Provisional, Some(until)) if approves || wrote => tally.add_deadline(item, until),
+            (Topic::Expiring, Stage::Approved, Some(until))
+                if (approves || wrote) && until.since(self.now) <= LAPSING_MS =>
+            {
+                tally.add_deadline(item, until);
+            }
+            _ => {}
+        }
+    }
+
+    fn tally_other(&self, item: &Item, tally: &mut Tally) {
+        let has_more = self.has_further_function;
+        match (self.topic, &item.facts) {
+            (Topic::Secondary, Facts::Inspection { state, .. }) => tally.add_item(item, *state == CaseState::Waiting),
+            (Topic::SignOffs, Facts::Inspection { state: CaseState::Submitted, .. })
+            | (Topic::Reviews, Facts::Moir { state: CaseState::Submitted, .. })
+            | (Topic::Lanes, Facts::Crossing { .. }) => tally.add_item(item, true),
+            (Topic::Escalations, Facts::Escalation { lookouts, has_partner_hit })
+                if (*has_partner_hit && has_more) || self.sees_any(lookouts) =>
+            {
+                tally.add_item(item, true);
+            }
+            (Topic::Drafts, Facts::Moir { state: CaseState::Draft, author }) if *author == self.caller.user => {
+                tally.add_item(item, true);
+            }
+            (Topic::Redress, Facts::Redress { due }) => tally.add_deadline(item, *due),
+            (Topic::RedressDue, Facts::Redress { due }) if due.since(self.now) <= REDRESS_DUE_MS => {
+                tally.add_deadline(item, *due);
+            }
+            (Topic::Lookouts, Facts::Changed { .. }) => tally.add_item(item, false),
+            (Topic::Notices, Facts::Notice { number, is_own, is_read, needs_history })
+                if has_more || !needs_history =>
+            {
+                tally.add(&[&item.id.0, &number.to_be_bytes(), &[u8::from(*is_read)]], *is_own);
+            }
+            (Topic::Flights, Facts::Flight { digest, not_cleared, open_hits, is_expected }) => {
+                // The version rises with every finding, which only a lane officer may see.
+                let (version, open_hits) = if has_more { (item.version, *open_hits) } else { (0, 0) };
+                tally.add(&[&digest.0, &version.to_be_bytes()], *is_expected && not_cleared + open_hits > 0);
+            }
+            _ => {}
+        }
+    }
+
+    fn sees_any(&self, lookouts: &[Labels]) -> bool {
+        self.lookouts.as_ref().is_some_and(|visibility| lookouts.iter().any(|labels| sees(visibility, labels)))
+    }
+}

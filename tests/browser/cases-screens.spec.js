@@ -333,7 +333,9 @@ test("the navigation fits on one line, and the fact sheet prints on one page @fu
   await signIn("supervisor");
   const navigation = page.getByRole("navigation", { name: "Main" });
   await navigation.getByText("More").click();
-  await expect(navigation.getByRole("link")).toHaveText(await page.locator(".tile strong").allTextContents());
+  const titles = async (links) => (await links.allTextContents()).sort();
+  expect(await titles(navigation.getByRole("link"))).toEqual(await titles(page.locator(".tile strong")));
+  await expect(navigation.locator("> a", { hasText: "Queues" })).toBeVisible();
   await check("cases-home");
   await navigation.getByRole("link", { name: "Timeline" }).click();
   await expect(navigation.locator("[aria-current]")).toBeVisible();

@@ -79,6 +79,7 @@ pub struct Portal {
     pub(crate) readers: Arc<Semaphore>,
     pub(crate) classes: crate::screens::Classes,
     pub(crate) accepted_keys: gateway::AcceptedKeys,
+    pub(crate) streams: screens::Streams,
 }
 
 /// Whether `HOST[:PORT]` is this machine.
@@ -104,6 +105,7 @@ impl Portal {
             readers: Arc::new(Semaphore::new(READERS_MAX)),
             classes: Default::default(),
             accepted_keys: Default::default(),
+            streams: Default::default(),
             settings,
         })
     }
@@ -152,6 +154,7 @@ impl Portal {
             () = stop => {}
         }
         stopping.cancel();
+        portal.streams.close_all();
         drop(tokio::time::timeout(DRAIN, permits.acquire_many(CONNECTIONS_MAX)).await);
         Ok(())
     }

@@ -1,17 +1,124 @@
-//! The start page.
+//! The start page: the user's work, and the state of the port as far as the user may see it.
 
-use serde_json::json;
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use client::rpc::{flights, secondary, work};
+use model::access::function::Function::{
+    self, CaseApprove, CaseWrite, IslandAuthorise, LookoutApprove, ManifestView, QueryHistory, RecordList, RedressCase,
+    SecondaryInspect,
+};
+use serde_json::{Value, json};
 
 use super::approvals::count_waiting;
+use super::records::{items, text};
 use crate::sign_in::refresh;
-use crate::web::{Cx, Reply, Routes};
+use crate::web::{Cx, Error, Reply, Routes};
+
+/// The live sections of `home.html`, with their topics.
+const SECTIONS: [(&str, &str); 5] = [
+    ("my-work", "secondary sign-offs escalations drafts reviews approvals imports late-hits notices redress"),
+    ("waits", "secondary"),
+    ("deadlines", "lapsing expiring redress-due"),
+    ("arriving", "flights"),
+    ("lanes", "lanes"),
+];
+/// The functions that open any of these topics.
+const WORKERS: [Function; 9] = [
+    SecondaryInspect,
+    CaseApprove,
+    CaseWrite,
+    RecordList,
+    LookoutApprove,
+    IslandAuthorise,
+    RedressCase,
+    ManifestView,
+    QueryHistory,
+];
+/// The page loads even if a section does not.
+const SECTION_WAIT: Duration = Duration::from_secs(4);
+const INSPECTIONS_MAX: u32 = 200;
+const FLIGHTS_PER_CALL: u32 = 50;
+const FLIGHT_CALLS_MAX: usize = 4;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.get("/", &[], home)
 }
 
 async fn home(cx: Cx) -> Reply {
-    let account = refresh(&cx).await?;
-    let approvals = if account.is_some() { count_waiting(&cx).await } else { None };
-    cx.page("home.html", json!({ "account": account, "approvals": approvals }))
+    if cx.is_background() {
+        return cx.page("home.html", json!({ "desk": desk(&cx).await? }));
+    }
+    let Some(account) = refresh(&cx).await? else { return cx.page("home.html", json!({ "offline": true })) };
+    let (approvals, found) = tokio::join!(count_waiting(&cx), desk(&cx));
+    cx.page("home.html", json!({ "account": account, "approvals": approvals, "desk": found? }))
+}
+
+/// A section's answer. On a page that is already shown, a failure keeps the section as it is.
+async fn section(cx: &Cx, read: impl Future<Output = Result<Value, Error>>) -> Result<Value, Error> {
+    let late = || Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster is not answering.".into());
+    match tokio::time::timeout(SECTION_WAIT, read).await.unwrap_or_else(|_| Err(late())) {
+        Err(Error::Api(error)) if error.is_unknown_call() && !cx.is_background() => Ok(json!({})),
+        Err(Error::Api(_) | Error::Http(..) | Error::StepUp) if !cx.is_background() => Ok(json!({ "failed": true })),
+        answer => answer,
+    }
+}
+
+/// The summary names the topics that the user may follow, so no later call is refused.
+async fn desk(cx: &Cx) -> Result<Value, Error> {
+    if !WORKERS.iter().any(|function| cx.may(*function)) {
+        return Ok(json!({}));
+    }
+    let topics = Vec::from_iter(SECTIONS.iter().filter(|(id, _)| cx.wants(id)).flat_map(|(_, all)| all.split(' ')));
+    let mut desk = section(cx, cx.call(work::SUMMARY, json!({ "topics": topics }))).await?;
+    let mut counts = json!({});
+    for count in items(&desk["counts"]) {
+        counts[text(&count["topic"])] = count.clone();
+    }
+    let inspects = counts["secondary"].is_object() && cx.may(SecondaryInspect);
+    let with_hits = counts["flights"]["count"].as_u64().unwrap_or(0);
+    let (open, expected) = tokio::join!(section(cx, queue(cx, inspects)), section(cx, arriving(cx, with_hits)));
+    (desk["queue"], desk["arriving"]) = (open?, expected?);
+    desk["counts"] = counts;
+    desk["topics"] = SECTIONS.into_iter().collect();
+    Ok(desk)
+}
+
+/// The open inspections, longest wait first.
+async fn queue(cx: &Cx, inspects: bool) -> Result<Value, Error> {
+    if !inspects {
+        return Ok(json!({}));
+    }
+    let page = cx.call(secondary::PARTIES, json!({ "page_size": INSPECTIONS_MAX })).await?;
+    let members = Vec::from_iter(items(&page["parties"]).iter().flat_map(|party| items(&party["members"])));
+    Ok(json!({ "members": members, "is_cut": page["next_page_token"] != "" }))
+}
+
+/// The expected flights with hits, of which there are `count`, by their arrival.
+async fn arriving(cx: &Cx, count: u64) -> Result<Value, Error> {
+    let (mut found, mut token, now) = (Vec::<Value>::new(), String::new(), cx.now().rfc3339_seconds());
+    for _ in 0..FLIGHT_CALLS_MAX {
+        if found.len() as u64 >= count {
+            break;
+        }
+        let page = cx.call(flights::LIST, json!({ "page_size": FLIGHTS_PER_CALL, "page_token": token })).await?;
+        found.extend(items(&page["flights"]).iter().filter(|flight| has_hits(flight, &now)).cloned());
+        token = text(&page["next_page_token"]).into();
+        if token.is_empty() {
+            break;
+        }
+    }
+    found.sort_by_cached_key(|flight| {
+        let [arrival, departure] = ["arrival", "departure"].map(|field| text(&flight["journey"][field]));
+        arrival.max(departure).to_owned()
+    });
+    Ok(json!({ "flights": found }))
+}
+
+/// As the topic `flights` counts.
+fn has_hits(flight: &Value, now: &str) -> bool {
+    let is_set = |name: &str| flight["counts"][name].as_u64().is_some_and(|count| count > 0);
+    flight["state"] != "cancelled"
+        && text(&flight["watched_until"]) > now
+        && (is_set("open_hits") || is_set("do_not_board") || is_set("review"))
 }

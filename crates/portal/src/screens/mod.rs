@@ -14,6 +14,7 @@ mod home;
 mod interfaces;
 mod lane;
 mod lists;
+mod live;
 mod manual;
 mod partners;
 mod print;
@@ -25,11 +26,13 @@ mod signing_key;
 mod supervisor;
 
 pub use self::lane::classes::Classes;
+pub use self::live::{EVENTS, Streams};
 use crate::web::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
     let areas = [
         home::routes,
+        live::routes,
         lane::routes,
         crossings::routes,
         flights::routes,

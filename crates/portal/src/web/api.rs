@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use client::rpc::Rpc;
 use client::{Client, Credentials};
 use futures_util::future::BoxFuture;
+use model::access::function::Function;
 use model::base::ids::{AgencyId, RequestId, UserId};
 use model::command::signed::{Act, Signature, Statement};
 use prost::Message;
@@ -54,14 +55,16 @@ impl Cx {
             "search" | "records" | "print" | "cases" | "redress" | "timeline" | "crossings" => "investigation",
             "batch" => "vetting",
             "audit" => "audit",
+            "" if self.may(Function::SecondaryInspect) => "secondary",
             _ => "administration",
         };
         let session = Some(handle.as_str()).filter(|handle| !handle.is_empty());
         let Peer(from) =
             self.head.extensions.get().ok_or_else(|| Error::internal("the client's address is unknown"))?;
-        Ok(base
+        let client = base
             .acting_for(Credentials::User { user, agency, port: station, purpose, session }, *from)?
-            .following_partners())
+            .following_partners();
+        Ok(if self.is_background() { client.in_background() } else { client })
     }
 
     /// Makes a call. The first write takes the form's request id, so a form that is sent twice is applied once. If the call

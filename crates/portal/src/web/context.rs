@@ -18,6 +18,9 @@ use serde_json::{Value, json};
 use super::visitor::Visitor;
 use super::{Error, Form, Reply, Session};
 use crate::Portal;
+use crate::screens::EVENTS;
+
+const LIVE: &str = "x-live";
 
 #[derive(Clone)]
 pub struct Cx(Arc<Request>);
@@ -77,6 +80,16 @@ impl Cx {
     /// The first segment of the path.
     pub fn area(&self) -> &str {
         self.head.uri.path().split('/').nth(1).unwrap_or_default()
+    }
+
+    /// Whether a page asks by itself, to stay current. That is no activity of its user.
+    pub fn is_background(&self) -> bool {
+        self.head.method.is_safe() && (!self.header(LIVE).is_empty() || self.head.uri.path() == EVENTS)
+    }
+
+    /// Whether the element with this id is needed. A background request names the live elements that it will use.
+    pub fn wants(&self, id: &str) -> bool {
+        !self.is_background() || self.header(LIVE).split(' ').any(|wanted| wanted == id)
     }
 
     pub fn now(&self) -> UnixMillis {

@@ -98,6 +98,11 @@ async fn serve(portal: Arc<Portal>, route: Route, request: Request) -> Response 
     let params = Path::from_request_parts(&mut head, &()).await.map(|Path(params)| params).unwrap_or_default();
     let before: Option<Visitor> = portal.read_cookie(&head.headers, COOKIE);
     let cx = Cx::new(portal.clone(), head, params, before.clone().unwrap_or_else(|| portal.new_visitor(None)));
+    if cx.is_background() {
+        // It changes no cookie, and its script needs no page for an error.
+        let reply = handle(&cx, &route, body).await;
+        return reply.unwrap_or_else(|error| (error.status(), error.to_string()).into_response());
+    }
     // A link from another site arrives without the cookie, which a new one would replace.
     let keeps_cookie = before.is_none() && cx.header("sec-fetch-site") == "cross-site";
     let reply = match keeps_cookie && cx.head.method == Method::GET && cx.head.uri.path() != sign_in::CALLBACK {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::draft;
 use super::page::optional;
+use crate::screens::live::alerts;
 use crate::screens::records::{items, require, text};
 use crate::web::{Cx, Error, Reply};
 
@@ -26,6 +27,7 @@ pub async fn queue(cx: Cx) -> Reply {
     if let Ok(values) = &mut found {
         values["members"] = items(&values["parties"]).iter().flat_map(|it| items(&it["members"])).cloned().collect();
         values["escalated"] = optional(cx.call(rpc::secondary::ESCALATIONS, json!({ "page_size": 1 })).await)?;
+        values["alerts"] = alerts::by_inspection(&cx, items(&values["parties"])).await?;
     }
     show(&cx, "cases/queue.html", found)
 }

@@ -1,10 +1,10 @@
-//! What the port missed while it was offline, and its authorisation to work offline.
+//! What the port missed while it was offline, what was done about it, and its authorisation to work offline.
 
-use client::rpc::islands;
+use client::rpc::{islands, late_hit_reviews};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
-use super::queue::{ROWS, finish};
+use super::queue::{ROWS, finish, take};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "supervisor/late_hits.html";
@@ -19,8 +19,11 @@ pub async fn show(cx: Cx) -> Reply {
 
 async fn load(cx: &Cx) -> Result<Value, Error> {
     let request = json!({ "page_size": ROWS, "page_token": cx.form().get("page") });
-    let mut values = cx.call(islands::LATE_HITS, request).await?;
-    if cx.may(Function::ClusterStatus) {
+    let mut values = match cx.call(late_hit_reviews::LIST, request.clone()).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => unmarked(cx.call(islands::LATE_HITS, request).await?),
+        found => found?,
+    };
+    if cx.may(Function::ClusterStatus) && cx.wants("authorisation") {
         values["status"] = cx.call(islands::STATUS, json!({})).await?;
     }
     // The form sends the end of the term, so that the request is the same before and after it is signed.
@@ -29,7 +32,30 @@ async fn load(cx: &Cx) -> Result<Value, Error> {
     Ok(values)
 }
 
-pub async fn authorise(cx: Cx) -> Reply {
+/// The late hits of a node that is not upgraded yet.
+fn unmarked(mut page: Value) -> Value {
+    page["reviews"] = take(&mut page["answers"]).into_iter().map(|answer| json!({ "answer": answer })).collect();
+    page
+}
+
+pub async fn submit(cx: Cx) -> Reply {
+    if cx.form().get("id").is_empty() {
+        authorise(cx).await
+    } else {
+        finish(&cx, mark(&cx).await, PAGE, load(&cx)).await
+    }
+}
+
+async fn mark(cx: &Cx) -> Result<&'static str, Error> {
+    let (id, outcome) = (cx.form().get("id"), cx.form().get("outcome"));
+    if outcome.is_empty() {
+        return Err(Error::invalid("outcome", "choose what was done about the late hit"));
+    }
+    cx.call(late_hit_reviews::MARK, json!({ "id": id, "outcome": outcome })).await?;
+    Ok(if outcome == "open" { "The late hit is open again." } else { "The late hit is marked as handled." })
+}
+
+async fn authorise(cx: Cx) -> Reply {
     let port = cx.session()?.station;
     let (until, message) = match (cx.form().get("step"), cx.form().get("until")) {
         ("withdraw", _) => ("", format!("Port {port} may no longer work offline.")),

@@ -26,7 +26,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/queues/imports", &[LookoutApprove], imports::show)
         .post("/queues/imports", &[LookoutApprove], imports::review)
         .get("/queues/late-hits", &[IslandAuthorise], late_hits::show)
-        .post("/queues/late-hits", &[IslandAuthorise], late_hits::authorise)
+        .post("/queues/late-hits", &[IslandAuthorise], late_hits::submit)
         .get("/queues/notices", &[RecordList], notices::show)
         .post("/queues/notices", &[RecordList], notices::mark_read)
 }

@@ -1,0 +1,81 @@
+// The banner of safety alerts. Acknowledging one leaves the page and its input alone.
+
+import { read, swap } from "./live-swap.js";
+
+/** How long the banner says who acknowledged its alert. */
+const DONE_MS = 12_000;
+const RETRY_MS = 5_000;
+
+/**
+ * Returns the function that takes each state of the topic `alerts`.
+ * @param {HTMLElement} banner
+ */
+export function watchAlerts(banner) {
+  const title = document.title;
+  let [wanted, shown, count] = ["", "", 0];
+  let [isBusy, timer] = [false, 0];
+  const openAlert = () => banner.querySelector("[data-open]")?.getAttribute("data-key") ?? "";
+
+  async function update() {
+    document.title = count && document.hidden ? `Safety alert · ${title}` : title;
+    if (isBusy || document.hidden || shown === wanted) return;
+    const token = wanted;
+    if (count || openAlert()) {
+      clearTimeout(timer);
+      isBusy = true;
+      const page = await read(`/secondary/alerts/banner?shown=${openAlert()}`, [banner.id]);
+      isBusy = false;
+      const fresh = typeof page === "number" ? null : page.getElementById(banner.id);
+      if (!fresh) {
+        // An alert that cannot be read must still be seen.
+        if (count && !openAlert()) banner.replaceChildren(unreadable());
+        // A refusal is not repeated: it could count towards a suspension.
+        if (typeof page === "number" && page >= 400 && page < 500) shown = token;
+        else timer = setTimeout(update, RETRY_MS);
+        return;
+      }
+      swap(banner, fresh);
+    }
+    if (!openAlert() && banner.firstElementChild) {
+      clearTimeout(timer);
+      timer = setTimeout(() => banner.replaceChildren(), DONE_MS);
+    }
+    banner.classList.toggle("safety-alerts--open", Boolean(openAlert()));
+    shown = token;
+    update();
+  }
+
+  function unreadable() {
+    const link = Object.assign(document.createElement("a"), { href: "/secondary/alerts", textContent: "Open the safety alerts" });
+    const heading = Object.assign(document.createElement("strong"), { textContent: "Safety alert" });
+    const alert = Object.assign(document.createElement("div"), { className: "safety-alert" });
+    alert.append(heading, link);
+    return alert;
+  }
+
+  banner.addEventListener("submit", async (event) => {
+    const form = event.target;
+    if (!(form instanceof HTMLFormElement)) return;
+    event.preventDefault();
+    const [button, problem] = [form.querySelector("button"), banner.querySelector("[data-problem]")];
+    if (button?.hasAttribute("aria-busy")) return;
+    button?.setAttribute("aria-busy", "true");
+    const options = { method: "POST", headers: { "x-fragment": "yes" }, body: new FormData(form) };
+    const response = await fetch("/secondary/alerts", options).catch(() => undefined);
+    button?.removeAttribute("aria-busy");
+    problem?.toggleAttribute("hidden", response?.status === 204);
+    if (response?.status !== 204) return;
+    // The stream may be down.
+    shown = "";
+    update();
+  });
+  document.addEventListener("visibilitychange", update);
+
+  return (/** @type {import("./live-stream.js").Topic} */ topic) => {
+    if (topic.unavailable) return;
+    [wanted, count] = [topic.token, topic.count];
+    // It takes its room at once, so that the page does not move when its text arrives.
+    if (count && shown !== wanted) banner.classList.add("safety-alerts--open");
+    update();
+  };
+}

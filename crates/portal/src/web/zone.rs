@@ -3,7 +3,9 @@
 
 use std::time::Duration;
 
-use client::rpc::{audit, audit_trail, cases, disclosures, flights, inquiries, overrides, reference};
+use client::rpc::{
+    audit, audit_trail, cases, disclosures, flights, inquiries, narratives, overrides, persons, reference,
+};
 use model::access::reference::{TIME_ZONE, TableName, built_in};
 use serde_json::{Value, json};
 
@@ -12,7 +14,7 @@ use super::{Cx, LocalTime};
 const LOOK_UP_WAIT: Duration = Duration::from_secs(2);
 
 /// The fields of requests in which a typed date or time is local. Nodes would read it as UTC.
-const LOCAL_FIELDS: [(&str, &[&str]); 8] = [
+const LOCAL_FIELDS: [(&str, &[&str]); 10] = [
     (audit::FINDINGS.path, &["since", "until"]),
     (audit_trail::LIST.path, &["since", "until"]),
     (cases::LIST.path, &["from", "to"]),
@@ -20,7 +22,9 @@ const LOCAL_FIELDS: [(&str, &[&str]); 8] = [
     (disclosures::LIST.path, &["since", "until"]),
     (flights::QUALITY.path, &["from", "to"]),
     (inquiries::FIND.path, &["from"]),
+    (narratives::FIND.path, &["from"]),
     (overrides::RECORD.path, &["expires"]),
+    (persons::SEARCH.path, &["from"]),
 ];
 
 impl Cx {

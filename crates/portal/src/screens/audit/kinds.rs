@@ -46,15 +46,12 @@ impl Topic {
 pub struct Deed {
     pub topic: Topic,
     /// It starts with a verb in the infinitive, or is a statement that starts with a capital.
-    phrase: &'static str,
+    pub(super) phrase: &'static str,
     /// The word that leads to a name or number; None if the deed has no such object.
     pub link: Option<&'static str>,
 }
 
 impl Deed {
-    /// It shares its kind with the cluster's operations.
-    pub const READ_TABLE: Self = Self { topic: Topic::System, phrase: "read a reference table", link: None };
-
     /// In the past tense, or as an attempt.
     pub fn text(&self, is_done: bool) -> String {
         let (verb, rest) = self.phrase.split_at(self.phrase.find(' ').unwrap_or(self.phrase.len()));

@@ -10,6 +10,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::kinds::{Deed, Topic};
+use super::shared_kinds::deed_of;
 use super::terms::{Fact, facts, flags, values};
 use crate::screens::accounts::input::{items, text};
 use crate::web::LocalTime;
@@ -46,8 +47,7 @@ pub struct Summary {
 impl Summary {
     pub fn of(event: &Value, time: &LocalTime) -> Self {
         let (kind, verdict) = (EventKind::from_code(text(&event["kind"])), Verdict::from_code(text(&event["verdict"])));
-        let reads_table = kind == Some(EventKind::Administration) && !values(event, "table").is_empty();
-        let (deed, facts) = (if reads_table { Some(Deed::READ_TABLE) } else { kind.map(Deed::of) }, facts(event, time));
+        let (deed, facts) = (kind.map(|kind| deed_of(kind, event)), facts(event, time));
         let is_done = !matches!(verdict, Some(Verdict::Refused | Verdict::Failed));
         let named = deed.as_ref().map(|deed| subjects(deed, &facts)).unwrap_or_default();
         let action = match &deed {

@@ -58,6 +58,19 @@ fn a_decision_names_its_travellers_and_reads_their_scans() {
 }
 
 #[test]
+fn calls_that_share_a_kind_are_told_apart() {
+    for (kind, term, action) in [
+        ("boarding-decision", ("result", "board"), "Decided on boarding"),
+        ("boarding-decision", ("step", "assign"), "Assigned a hit"),
+        ("case-write", ("steps", "acknowledge-alert"), "Acknowledged a safety alert"),
+        ("subject-query", ("searched", "narratives"), "Searched narratives"),
+        ("notice-read", ("outcome", "located"), "Marked a late hit as handled"),
+    ] {
+        assert_eq!(summary(&event(kind, "changed", &[term])).action, action);
+    }
+}
+
+#[test]
 fn a_query_counts_its_hits() {
     let mut query = event("query", "answered", &[("name", "Ann Lee")]);
     assert_eq!(line(&query), "Screened Ann Lee: No lookout hit");

@@ -17,13 +17,13 @@ use crate::web::wording::{capitalised, plain, replace_words};
 
 /// Shown exactly as they were typed.
 const TYPED: &str = "name document documents number plate registration rfid redress_number reason comment caption \
-    matter user users supervisors control_officer field on_record seen";
+    matter user users supervisors control_officer officer field on_record seen";
 /// Codes, or lists of codes.
 const CODED: &str = "by change corrected decision direction disposition document_kind inquiry kind kinds list modality \
-    mode only operation referral report result stage state status step steps table verdicts";
+    mode only operation order outcome referral report result stage state status step steps table verdicts";
 /// They mean nothing to a reader. The event's page lists them among its technical details.
 const TECHNICAL: &str = "before before_version expected_version freshness group index issuer_check limit missing \
-    page_size page_token prefix version";
+    page_size page_token prefix searched version";
 /// A shorter run of hexadecimal digits may be a word or a number.
 const ID_DIGITS_MIN: usize = 16;
 
@@ -69,6 +69,8 @@ fn fact(field: &str, value: String) -> Fact {
     let label = match field {
         GROUND | "flag" => "Finding".into(),
         UNCHECKED | "partner_unchecked" => "Not checked".into(),
+        "background" => "Automatic refresh".into(),
+        "lookout_level" => "Access level of the lookout".into(),
         "conveyance" => "Flight or vessel".into(),
         "saved_as" => "Downloaded as".into(),
         "kinds" => "Only".into(),

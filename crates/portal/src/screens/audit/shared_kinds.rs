@@ -1,0 +1,41 @@
+//! Tells apart the calls that share a kind of event, by their terms and function.
+
+use model::audit::event::EventKind as Kind;
+use serde_json::Value;
+
+use super::kinds::Deed;
+use super::terms::values;
+
+pub fn deed_of(kind: Kind, event: &Value) -> Deed {
+    let has = |field: &str| !values(event, field).is_empty();
+    let says = |field: &str, value: &str| values(event, field).contains(&value);
+    let (phrase, link) = match kind {
+        Kind::Administration if has("table") => ("read a reference table", None),
+        Kind::BoardingDecision if says("step", "assign") => ("assign a hit", None),
+        Kind::BoardingDecision if says("step", "release") => ("release an assigned hit", None),
+        Kind::BoardingDecision if says("step", "meet-on-arrival") => ("arrange a meeting on arrival", None),
+        Kind::BoardingDecision if says("step", "end-meeting") => ("end a meeting on arrival", None),
+        Kind::ManifestView if says("list", "arrivals") => ("view the arrivals board", None),
+        Kind::ManifestView if says("list", "booking") => ("view a passenger and their booking", None),
+        Kind::ManifestView if says("list", "meetings") => ("view meetings on arrival", None),
+        Kind::ManifestView if says("list", "hits") || says("list", "mine") || says("list", "unassigned") => {
+            ("view hits on flights", None)
+        }
+        Kind::LinkShow if event["function"] == "subject-query" => ("view a person’s page", None),
+        Kind::LinkCreate if says("kind", "same-person") => ("mark two records as the same person", None),
+        Kind::LinkCreate if says("kind", "different-people") => ("mark two records as different people", None),
+        Kind::SubjectQuery if says("searched", "narratives") => ("search narratives", Some("for")),
+        Kind::SubjectQuery if has("lookout_level") => ("check for duplicate lookouts", Some("of")),
+        Kind::QueryHistory | Kind::LookBack if has("lookout_level") => ("run a trial of a lookout", Some("for")),
+        Kind::LookBack if event["function"] == "record-view" => ("view a lookout’s encounters", None),
+        Kind::CaseView if says("list", "safety-alerts") => ("view safety alerts", None),
+        Kind::CaseView if has("report") => ("list the cases behind a report", None),
+        Kind::CaseWrite if says("steps", "acknowledge-alert") => ("acknowledge a safety alert", None),
+        Kind::CaseWrite if says("steps", "review_records") => ("review records for an access request", None),
+        Kind::Report if says("report", "pending-work") => ("view their pending work", None),
+        Kind::NoticeRead if says("outcome", "open") => ("reopen a late hit", None),
+        Kind::NoticeRead if has("outcome") => ("mark a late hit as handled", None),
+        _ => return Deed::of(kind),
+    };
+    Deed { topic: Deed::of(kind).topic, phrase, link }
+}

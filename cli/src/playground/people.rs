@@ -106,7 +106,7 @@ const KEEPING: &[Function] =
 const CASE_WORK: &[Function] = &[SecondaryInspect, CaseWrite];
 const CASE_REVIEW: &[Function] = &[CaseApprove, ManagementReport, LegalHold];
 const REDRESS: &[&[Function]] = &[
-    &[RedressCase, RecordView, RecordList, RecordHistory, SubjectQuery, QueryHistory],
+    &[RedressCase, RecordView, RecordList, RecordHistory, SubjectQuery, QueryHistory, ManifestView],
     &[OverrideRecord, OverrideList, LookoutUpdate, RecordUpdate, ManagementReport, Print],
 ];
 const RETENTION: &[&[Function]] = &[&[RetentionManage, LegalHold, RecordView, RecordList]];

@@ -117,7 +117,7 @@ test("names stay text, hidden lookouts stay hidden, and no failure reads GO", as
   expect(await page.content()).not.toMatch(new RegExp(`Nightjar|${hidden}|<img src="x"`));
   await check("lane-names");
 
-  for (const [line, why] of [["Perpetua Oddleigh; 31st of never", "birth date"], ["LNE482", "no digits"]]) {
+  for (const [line, why] of [["Perpetua Oddleigh; 31st of never", "date of birth"], ["LNE482", "no digits"]]) {
     await page.keyboard.press("Escape");
     await enter(page, line);
     await expect(verdict(page)).toHaveText("NOT CHECKED");

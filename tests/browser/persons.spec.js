@@ -93,6 +93,14 @@ test("a search finds one person, whose page gathers the records and can be corre
     await expect(main.locator(".person-head")).toContainText("Piet Ondermolen");
   });
 
+  await test.step("a name alone finds a traveller who has only crossed", async () => {
+    await expect(async () => {
+      await search("Dunavolgyi");
+      expect(await card("1971-10-23").allTextContents()).toEqual([expect.stringContaining("Crossing")]);
+    }).toPass({ timeout: 20_000 });
+    await expect(main).not.toContainText("by a name alone");
+  });
+
   await test.step("case numbers, flights and phrases are found", async () => {
     await search(`case ${number.toLowerCase()}`);
     await expect(row("I-94").getByRole("link")).toHaveAttribute("href", /^\/cases\//);

@@ -210,6 +210,7 @@ test("subject records keep their narratives, and documents, results and lists pr
   await search(page, ZONE);
   await shows(page, /machine readable zone.*Born 1974-08-12.*Document L898902C3/s);
   await search(page, "Nobodie Xylphrast 1970");
+  await shows(page, /No (local )?matches/);
   await expect(main(page)).not.toContainText("by a name alone");
   await expect(page.getByRole("article")).toHaveCount(0);
   await search(page, "Nobodie Xylphrast 19700102");

@@ -26,7 +26,7 @@ test("a supervisor reads, saves and prints a management report", async ({ page, 
   const reports = await page.locator("a.tile").evaluateAll((links) => links.map((link) => link.href));
   expect(reports).toHaveLength(8);
   for (const url of reports) expect((await page.goto(url)).status(), url).toBe(200);
-  await expect(page.getByRole("status")).toContainText("lacks the function redress-case");
+  await expect(page.getByRole("status")).toContainText("lacks the function “Handle redress”");
 
   await page.goto("/reports/traffic");
   await page.getByLabel("Last day").fill("2019-06-30");

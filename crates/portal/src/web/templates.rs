@@ -83,6 +83,23 @@ mod tests {
     }
 
     #[test]
+    fn a_form_can_be_sent_again_after_an_outage_unless_it_has_a_password() {
+        let page = |status: u16, password: &str| {
+            let values = serde_json::json!({
+                "me": { "name": "ann", "locked": true, "functions": [] }, "drafts": { "posted": true },
+                "error": { "status": status, "text": "no answer" }, "request_id": "new", "idle_seconds": 600,
+                "form": { "password": password }, "form_lists": { "request_id": ["first"], "text": ["<b>"] },
+            });
+            Templates::new(None).render("error.html", &values).expect("renders")
+        };
+        let shown = page(503, "");
+        for part in ["Send again", r#"name="request_id" value="first""#, r#"name="text" value="&lt;b&gt;""#] {
+            assert!(shown.contains(part), "{part}");
+        }
+        assert!(!page(422, "").contains("Send again") && !page(503, "secret").contains("Send again"));
+    }
+
+    #[test]
     fn every_template_compiles_and_has_no_inline_script_or_style() {
         let (templates, mut folders) = (Templates::new(None), vec![&EMBEDDED]);
         while let Some(folder) = folders.pop() {

@@ -44,7 +44,7 @@ pub async fn submit(cx: Cx) -> Reply {
             Some(reply) => reply,
             None => Case::with_id(text(&answer["id"]))?.saved(&cx, &answer, "The case was created."),
         },
-        Ok(answer) => cx.done("/", format!("The case was created with the ID {}.", text(&answer["id"]))),
+        Ok(_) => cx.done("/", "The case was created. Your account cannot open it."),
         Err(error) => cx.page_with_error(PAGE, values, error),
     }
 }

@@ -60,9 +60,7 @@ async fn authorise(cx: Cx) -> Reply {
     let (until, message) = match (cx.form().get("step"), cx.form().get("until")) {
         ("withdraw", _) => ("", format!("Port {port} may no longer work offline.")),
         (_, "") => return Err(Error::invalid("until", "is missing")),
-        (_, until) => {
-            (until, format!("Port {port} may work offline until {}.", until.replace('T', " ").replace('Z', " UTC")))
-        }
+        (_, until) => (until, format!("Port {port} may work offline until {}.", cx.local_time().show(until))),
     };
     let outcome = cx.call(islands::AUTHORISE, json!({ "port": port, "until": until })).await;
     finish(&cx, outcome.map(|_| message), PAGE, load(&cx)).await

@@ -77,10 +77,11 @@ impl InquiryService {
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
         // A passage is content of its record.
-        self.gate.also_as(admitted, Function::RecordView).ok_or_else(|| admitted.also_needs(Function::RecordView))?;
+        let viewer = self.gate.also_as(admitted, Function::RecordView);
+        let viewer = viewer.ok_or_else(|| admitted.also_needs(Function::RecordView))?;
         let mut findings = Findings::default();
         findings.unless_missing("the newest narratives", self.shards.current(admitted).await)?;
-        let scopes = self.text_scopes(admitted, &kinds, from);
+        let scopes = self.text_scopes(&viewer, &kinds, from);
         let (search, begun) = (Search { required: words.len(), words, scopes, ..Search::default() }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {
             let rights = Rights::default();
@@ -89,7 +90,9 @@ impl InquiryService {
                 findings.unchecked.extend(list.is_cut.then_some(OLDER_TEXTS));
                 for chunk in list.ranked.chunks(CHUNK) {
                     for record in service.read_candidates(&admitted, chunk).await? {
-                        findings.rows.extend(service.passage_row(&admitted, &rights, &phrase, record)?);
+                        // Disclosures are accounted for by the call's own visibility, so that must admit the record too.
+                        let Ok(record) = admitted.visibility.admit(Hidden::new(record)) else { continue };
+                        findings.rows.extend(service.passage_row(&viewer, &rights, &phrase, record.into_inner())?);
                     }
                 }
             }
@@ -102,38 +105,35 @@ impl InquiryService {
     }
 
     /// The text of an inspection or a redress case is only for those of its agency who work on such cases.
-    fn text_scopes(&self, admitted: &Admitted, kinds: &[RecordKind], from: UnixMillis) -> Vec<Scope> {
-        let can_use = |function| self.case_reader.can_use(admitted, function);
+    fn text_scopes(&self, viewer: &Admitted, kinds: &[RecordKind], from: UnixMillis) -> Vec<Scope> {
+        let can_use = |function| self.case_reader.can_use(viewer, function);
         let (mut own, shared): (Vec<RecordKind>, Vec<RecordKind>) =
             kinds.iter().partition(|kind| matches!(kind, RecordKind::Secondary | RecordKind::Redress));
         own.retain(|kind| match kind {
             RecordKind::Redress => can_use(Function::RedressCase),
             _ => can_use(Function::SecondaryInspect) || can_use(Function::CaseApprove),
         });
-        let owner = Some(admitted.caller.agency.clone());
-        vec![
-            scope(admitted, shared, from, CANDIDATES_MAX),
-            Scope { owner, ..scope(admitted, own, from, CANDIDATES_MAX) },
-        ]
+        let owner = Some(viewer.caller.agency.clone());
+        vec![scope(viewer, shared, from, CANDIDATES_MAX), Scope { owner, ..scope(viewer, own, from, CANDIDATES_MAX) }]
     }
 
     fn passage_row(
         &self,
-        admitted: &Admitted,
+        viewer: &Admitted,
         rights: &Rights,
         phrase: &Phrase,
         record: StoredRecord,
     ) -> Result<Option<Row>, ApiError> {
         let header = record.header.clone();
-        if header.state != RecordState::Active || !self.gate.would_open(admitted, Object::of(&header)) {
+        if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
             return Ok(None);
         }
         let (name, texts, stood) = if header.kind == RecordKind::Subject {
-            let Ok(seen) = admitted.visibility.admit(Hidden::new(record)) else { return Ok(None) };
+            let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
             let subject: SubjectRecord = self.records.open_as(seen.get())?;
             (subject.display_name().to_string(), subject_texts(&subject), None)
         } else {
-            let SeenCase { case, result_only, .. } = match self.case_reader.see_case(admitted, rights, Some(record)) {
+            let SeenCase { case, result_only, .. } = match self.case_reader.see_case(viewer, rights, Some(record)) {
                 Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(None),
                 seen => seen?,
             };

@@ -97,7 +97,15 @@ impl RecordIndexes {
 
     fn entries(&self, pending: &Pending) -> Result<Vec<Entry>, ApiError> {
         let records = pending.changed.values().filter_map(|changed| changed.record.as_ref());
-        records.filter_map(|record| entry::of(record, &self.records, &self.tables).transpose()).collect()
+        let entry = |record| match entry::of(record, &self.records, &self.tables) {
+            // Nobody can read such a record, and it must not hold up the others. A key that is still to come is another error.
+            Err(ApiError::Internal(error)) => {
+                tracing::error!(%error, "an unreadable record is left out of the record index");
+                None
+            }
+            entry => entry.transpose(),
+        };
+        records.filter_map(entry).collect()
     }
 
     fn origin(&self, group: GroupId) -> Result<Origin, ApiError> {

@@ -47,6 +47,7 @@ Phases run in this order, whatever the order of the flag:
   manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
   purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
+  names         --people crossings are loaded and indexed, then sought by name alone; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
   targets       the required figures and targets, against --baseline, as bench/targets prints them; only where it is asked for
@@ -78,6 +79,7 @@ pub enum Phase {
     Manifest,
     Slots,
     Purge,
+    Names,
     Etcd,
     Day,
     Targets,
@@ -100,7 +102,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets, users, scale and national if left out.
+    /// What to measure; everything but lane, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -113,13 +115,17 @@ pub struct Args {
     /// Seconds before each measurement that do not count.
     #[arg(long, default_value_t = 2, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(0..=600))]
     pub warm_up: u64,
-    /// Entries of the generated list.
-    #[arg(long, default_value_t = 10_000, value_name = "N")]
+    /// Entries of the generated list, and crossings of the phase names, with which the default is a million.
+    #[arg(long, default_value_t = 10_000, default_value_if("phase", "names", "1000000"), value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub people: u32,
-    /// Names on that list and of its travellers. Borders and single new lookouts always have generated names.
-    #[arg(long, value_enum, default_value_t)]
+    /// Names on that list and of its travellers. Borders and single new lookouts always have generated names. With the
+    /// phase names, the default is realistic.
+    #[arg(long, value_enum, default_value_t, default_value_if("phase", "names", "realistic"))]
     pub names: Names,
+    /// Runs the phase names on one node, not three.
+    #[arg(long)]
+    pub single_node: bool,
     /// Persons at the border of the phases targets, users, scale and national; a tenth as many are looked for.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub border: u32,
@@ -220,6 +226,7 @@ impl Args {
                 Phase::Manifest,
                 Phase::Slots,
                 Phase::Purge,
+                Phase::Names,
                 Phase::Etcd,
                 Phase::Day,
                 Phase::Targets,
@@ -245,5 +252,13 @@ mod tests {
         assert!(args.wants(Phase::Write) && args.wants(Phase::Local) && !args.wants(Phase::Idle));
         assert_eq!(args.clients, [1, 8]);
         assert!(Args::try_parse_from(["bench", "--clients", "0"]).is_err());
+    }
+
+    #[test]
+    fn the_phase_names_has_its_own_defaults() {
+        let list = |flags: &[&str]| Args::try_parse_from(flags).map(|it| (it.people, it.names)).expect("parses");
+        assert_eq!(list(&["bench"]), (10_000, Names::Generated));
+        assert_eq!(list(&["bench", "--phase", "names"]), (1_000_000, Names::Realistic));
+        assert_eq!(list(&["bench", "--phase", "names", "--people", "500"]), (500, Names::Realistic));
     }
 }

@@ -17,6 +17,7 @@ use crate::phases::idle::Idle;
 use crate::phases::import::Import;
 use crate::phases::lane::Lane;
 use crate::phases::memory::Memory;
+use crate::phases::names::NameSearch;
 use crate::phases::national::National;
 use crate::phases::overload::{Loaded, Overload};
 use crate::phases::people::People;
@@ -50,6 +51,7 @@ pub struct Report {
     pub manifest: Vec<crate::phases::manifest::Submissions>,
     pub slots: Vec<Span>,
     pub purge: Vec<crate::phases::purge::Span>,
+    pub name_search: Option<NameSearch>,
     pub etcd: Vec<Beside>,
     pub day: Option<Day>,
     pub targets: Option<Targets>,
@@ -83,6 +85,7 @@ impl Report {
             manifest: Vec::new(),
             slots: Vec::new(),
             purge: Vec::new(),
+            name_search: None,
             etcd: Vec::new(),
             day: None,
             targets: None,
@@ -117,6 +120,7 @@ impl Report {
             + audit
             + failover
             + self.lane.as_ref().map_or(0, Lane::errors)
+            + self.name_search.as_ref().map_or(0, NameSearch::errors)
             + self.day.as_ref().map_or(0, Day::errors)
             + self.targets.as_ref().map_or(0, Targets::errors)
             + self.users.as_ref().map_or(0, Users::errors)

@@ -14,8 +14,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, national, overload, people, purge,
-    scale, sign_on, slots, targets, timing, users,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, names, national, overload, people,
+    purge, scale, sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::room::guarded;
@@ -52,7 +52,8 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     let population = args.names.population()?;
     let supply = Arc::new(Supply::new(&config, &population));
     let node = program.with_file_name("portcullis-node");
-    let header = Header::read(args, &dir, &node, (NODES, RECORDS_GROUPS))?;
+    let nodes = if args.single_node && args.phase == [Phase::Names] { 1 } else { NODES };
+    let header = Header::read(args, &dir, &node, (nodes, RECORDS_GROUPS))?;
     output.text(&header.to_text())?;
     output.text(&format!("Names     {}", args.names.description()))?;
     let report = Report::new(header, args.names, supply.mix());
@@ -99,6 +100,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Purge) {
         run.purge().await?;
+    }
+    if args.wants(Phase::Names) {
+        run.names().await?;
     }
     if args.wants(Phase::Etcd) {
         run.etcd().await?;
@@ -327,6 +331,16 @@ impl Run<'_> {
         let cluster = self.cluster("purged", RECORDS_GROUPS).await?;
         self.report.purge = purge::measure(&cluster, &self.dir, self.args).await?;
         self.output.text(&purge::to_text(&self.report.purge))
+    }
+
+    async fn names(&mut self) -> Result<(), BenchError> {
+        let (nodes, dir) = (if self.args.single_node { 1 } else { NODES }, self.dir.join("names"));
+        note(format!("starting a cluster with {RECORDS_GROUPS} records groups; nodes: {nodes}"));
+        let cluster = Cluster::start_sized(&self.program, &dir, nodes, RECORDS_GROUPS, Manner::Playground).await?;
+        let measured = names::measure(&cluster, &self.dir, &self.population, self.args).await?;
+        self.output.text(&names::to_text(&measured))?;
+        self.report.name_search = Some(measured);
+        Ok(())
     }
 
     async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {

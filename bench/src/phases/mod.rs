@@ -11,6 +11,7 @@ pub mod import;
 pub mod lane;
 pub mod manifest;
 pub mod memory;
+pub mod names;
 pub mod national;
 pub mod overload;
 pub mod people;

@@ -10,6 +10,7 @@ use model::identity::number::plate_with_state;
 use prost::Message;
 
 use crate::event;
+use crate::topics::arrivals::Arrangement;
 use crate::trace::Trace;
 
 /// A call as a client made it; of a batch each row is one. Who logs on by a password does it at one node, by the code
@@ -59,6 +60,8 @@ pub enum Call {
     Declare { outbound: Vec<String> },
     Feed { cursor: String },
     Vetting(crate::topics::vetting::Request),
+    Find { name: String },
+    Arrange { request: RequestId, passenger: String, what: Arrangement, expected_version: u64 },
 }
 
 /// What a client was told.
@@ -93,6 +96,7 @@ pub enum Answer {
     Updates(v1::BoardingUpdatesResponse),
     Fed(v1::FeedPage),
     Hits(Box<v1::SubscriptionHitsResponse>),
+    Found(v1::FindResponse),
 }
 
 /// A question about somebody, with its answer.
@@ -225,6 +229,7 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Updates(it) => it.encode_to_vec(),
         Answer::Fed(it) => it.encode_to_vec(),
         Answer::Hits(it) => it.encode_to_vec(),
+        Answer::Found(it) => it.encode_to_vec(),
         Answer::Done => Vec::new(),
     };
     let mut hasher = DefaultHasher::new();
@@ -282,6 +287,8 @@ impl Call {
             Self::Declare { .. } => "approval of an interface",
             Self::Feed { .. } => "page of a feed",
             Self::Vetting(_) => "call on a subscription",
+            Self::Find { .. } => "search by name",
+            Self::Arrange { .. } => "assignment or meeting",
         }
     }
 }

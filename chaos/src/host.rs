@@ -160,6 +160,9 @@ pub fn options(world: &World) -> Options {
     if crate::topics::pointers::is_in(world) {
         options.groups_without_pointers = 0;
     }
+    if crate::topics::names::is_in(world) {
+        options.record_index_delay = crate::topics::names::INDEX_DELAY;
+    }
     options
 }
 

@@ -54,7 +54,7 @@ impl Selection {
                 && self.topic.is_none_or(|topic| world.topic.as_deref() == Some(topic.name))
         };
         // Some selections have no world at all, and the newest topic has none among the lower seeds.
-        let end = first.max(topics::pointers::FIRST_SEED).saturating_add(count.saturating_mul(2_000));
+        let end = first.max(topics::names::FIRST_SEED).saturating_add(count.saturating_mul(2_000));
         (first..end).filter(move |seed| admits(World::of(*seed))).take(count as usize)
     }
 }

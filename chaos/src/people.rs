@@ -267,9 +267,11 @@ pub fn founding(world: &World) -> v1::FoundRequest {
                     if crate::topics::feeds::is_in(world) && *role == "policy" { &[&[InterfaceManage]] } else { &[] };
                 let proposes = crate::topics::proposals::is_in(world) && *role == "control";
                 let proposing: &[&[Function]] = if proposes { &[&[UserRequest]] } else { &[] };
+                let names = crate::topics::names::is_in(world) && *role == "control";
+                let naming: &[&[Function]] = if names { &[LINKING, &[RecordUpdate]] } else { &[] };
                 v1::FoundingRole {
                     id: role.to_string(),
-                    functions: texts(&[*functions, more, issuing, approving, feeding, proposing].concat()),
+                    functions: texts(&[*functions, more, issuing, approving, feeding, proposing, naming].concat()),
                 }
             })
             .collect(),

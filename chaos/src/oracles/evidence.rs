@@ -202,6 +202,9 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Hits(it) => {
             vec![(receipt(&it.audit), v1::SubscriptionHitsResponse { audit: None, ..(**it).clone() }.encode_to_vec())]
         }
+        Answer::Found(it) => {
+            vec![(receipt(&it.audit), v1::FindResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
         Answer::Accepted(_) => Vec::new(),
         Answer::Imported(steps) => steps
             .iter()

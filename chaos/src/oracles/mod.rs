@@ -79,7 +79,7 @@ pub struct Case<'a> {
 
 impl Case<'_> {
     /// What a record says, if it opens and is of this kind.
-    fn opened<T: Stored>(&self, record: &StoredRecord) -> Option<T> {
+    pub(crate) fn opened<T: Stored>(&self, record: &StoredRecord) -> Option<T> {
         opened(self.keyring, record)
     }
 
@@ -167,6 +167,8 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Vetted", crate::topics::vetting::judge),
         ("Proposed", crate::topics::proposals::judge),
         ("Pointers", crate::topics::pointers::judge),
+        ("Indexed", crate::topics::names::judge),
+        ("Arranged", crate::topics::arrivals::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

@@ -247,7 +247,8 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
         Call::Screen { .. } if people::purpose_of(&operation.user) == crate::workload::PURPOSE => {
             Function::PrimaryQuery
         }
-        Call::Screen { .. } => Function::SubjectQuery,
+        Call::Screen { .. } | Call::Find { .. } => Function::SubjectQuery,
+        Call::Arrange { .. } => Function::ManifestView,
         Call::Vet { .. } | Call::Vetting(_) => Function::BatchVetting,
         Call::Declare { .. } => Function::InterfaceManage,
         // A partner's system has no account. `Fed` judges what it gets.

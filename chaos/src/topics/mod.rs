@@ -1,10 +1,12 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
 pub mod archive;
+pub mod arrivals;
 pub mod documents;
 pub mod feeds;
 pub mod group_removal;
 mod moves;
+pub mod names;
 pub mod pointers;
 pub mod ports;
 pub mod proposals;
@@ -54,6 +56,8 @@ pub const ALL: &[&Topic] = &[
     &restore::TOPIC,
     &proposals::TOPIC,
     &pointers::TOPIC,
+    &names::TOPIC,
+    &arrivals::TOPIC,
 ];
 
 /// The topic with this name.
@@ -88,6 +92,7 @@ mod tests {
         assert!((FIRST_SEED - 300..FIRST_SEED).all(|seed| World::of(seed).topic.is_none()));
         let seeds = (FIRST_SEED..FIRST_SEED + 1_000).chain(proposals::FIRST_SEED..proposals::FIRST_SEED + 300);
         let seeds = seeds.chain(pointers::FIRST_SEED..pointers::FIRST_SEED + 400);
+        let seeds = seeds.chain(names::FIRST_SEED..names::FIRST_SEED + 400);
         let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();

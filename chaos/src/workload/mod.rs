@@ -43,7 +43,7 @@ use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::archive::Archive;
-use crate::topics::vetting;
+use crate::topics::{arrivals, names, vetting};
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -385,6 +385,12 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if vetting::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
             vetting::start(&office, &means);
+        }
+        if names::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
+            names::start(&office, &means);
+        }
+        if arrivals::is_in(&office.world) && role == Role::Carrier {
+            drop(tokio::spawn(arrivals::work(desk.beside(97))));
         }
         drop(match role {
             Role::Officer => tokio::spawn(officer::work(desk)),

@@ -1,0 +1,175 @@
+//! Arrivals: two officers race to assign the carrier's hits and to arrange meetings, while its passengers are corrected
+//! and screened again.
+//!
+//! Arranged: each version of an assignment or a meeting is written by one request, and stays in its entry until the next
+//! version replaces it. An acknowledged request wrote the version after the one that it read, so at most one of two is
+//! acknowledged. Withdrawn judges what the carrier is told meanwhile.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use client::rpc::{Rpc, arrivals};
+use client::{Client, ClientError, v1};
+use futures_util::future::join;
+use model::base::ids::{RecordId, RequestId};
+use model::screening::manifest::Passenger;
+use prost::Message;
+
+use super::{Topic, moves, names};
+use crate::history::{Answer, Call};
+use crate::oracles::Case;
+use crate::workload::Desk;
+use crate::world::World;
+
+const PAUSE: Duration = Duration::from_millis(300);
+/// The second writer begins up to this long after the first.
+const RACE_MS: u64 = 60;
+
+const ASSIGNED: &str = "arrivals: a hit was assigned";
+const MET: &str = "arrivals: a meeting was arranged";
+const TOO_LATE: &str = "arrivals: another writer came first";
+const KEPT: &str = "arrivals: kept through another change of the entry";
+
+pub const TOPIC: Topic = Topic {
+    name: "arrivals",
+    // The carrier has no account, and an upgrade may never reach the level that arrangements need.
+    fits: |world| world.seed >= names::FIRST_SEED && !world.gated && !world.upgraded,
+    draw: |world, rng| {
+        world.manifests = true;
+        moves::add(world, rng, "384-639", 1);
+    },
+    marks: &[ASSIGNED, MET, TOO_LATE, KEPT],
+    bugs: &[],
+};
+
+/// What is arranged. Each has its own versions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Arrangement {
+    Assignment,
+    Meeting,
+}
+
+/// Whether a world has this topic.
+pub(crate) fn is_in(world: &World) -> bool {
+    world.topic.as_deref() == Some(TOPIC.name)
+}
+
+pub(crate) async fn work(mut desk: Desk) {
+    while desk.next().await {
+        race(&mut desk).await;
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+/// Reads a flight, and sends two changes of one version.
+async fn race(desk: &mut Desk) -> Option<()> {
+    let read = || Call::Operate { what: "read the arrivals".into() };
+    let listing = desk.client.list_flights(v1::ListFlightsRequest::default());
+    let flights = desk.call(&desk.client, read(), listing, |_| Answer::Done).await?.flights;
+    let message = v1::GetArrivalRequest { id: desk.rng.pick(&flights)?.id.clone(), ..Default::default() };
+    let reading = send(&desk.client, arrivals::GET, message, None);
+    let travellers = desk.call(&desk.client, read(), reading, |_| Answer::Done).await?.travellers;
+    let traveller = desk.rng.pick(&travellers)?;
+    let entry = traveller.entry.as_ref()?;
+    let (what, version) = match entry.open && desk.rng.percent(70) {
+        true => (Arrangement::Assignment, traveller.assignment.as_ref().map_or(0, |it| it.version)),
+        false => (Arrangement::Meeting, traveller.meeting.as_ref().map_or(0, |it| it.version)),
+    };
+    let (delay, withdraws) = (Duration::from_millis(desk.rng.below(RACE_MS)), version > 0 && desk.rng.percent(30));
+    let desk = &*desk;
+    let second = async {
+        tokio::time::sleep(delay).await;
+        arrange(desk, (&entry.id, what, version), Some("second").filter(|_| !withdraws)).await;
+    };
+    join(arrange(desk, (&entry.id, what, version), Some("first")), second).await;
+    Some(())
+}
+
+/// `value` is the officer or the place. Without one, the hit is released or the meeting is ended.
+async fn arrange(desk: &Desk, (passenger, what, expected_version): (&str, Arrangement, u64), value: Option<&str>) {
+    let (client, request) = (&desk.client, desk.client.new_request_id());
+    let call = Call::Arrange { request, passenger: passenger.into(), what, expected_version };
+    let (request_id, id, text) = (request.to_string(), passenger.to_string(), value.unwrap_or_default().to_string());
+    let answer = async {
+        match what {
+            Arrangement::Assignment => {
+                let release = value.is_none();
+                let message = v1::AssignArrivalRequest { request_id, id, expected_version, officer: text, release };
+                send(client, arrivals::ASSIGN, message, Some(request)).await
+            }
+            Arrangement::Meeting => {
+                let (note, end) = (String::new(), value.is_none());
+                let message = v1::MeetArrivalRequest { request_id, id, expected_version, place: text, note, end };
+                send(client, arrivals::MEET, message, Some(request)).await
+            }
+        }
+    };
+    desk.call(client, call, answer, Answer::Accepted).await;
+}
+
+/// The client has no typed methods for this service.
+async fn send<M: Message, R: Message + Default>(
+    client: &Client,
+    rpc: Rpc<M, R>,
+    message: M,
+    write: Option<RequestId>,
+) -> Result<R, ClientError> {
+    let bytes = client.call_encoded(rpc.path, message.encode_to_vec().into(), write, None).await?;
+    Ok(R::decode(bytes.as_slice()).unwrap_or_default())
+}
+
+/// The version and the request of each arrangement in an entry.
+fn arranged(entry: &Passenger) -> [(Arrangement, Option<(u64, RequestId)>); 2] {
+    let all = entry.arrangements();
+    [
+        (Arrangement::Assignment, all.and_then(|it| it.officer.as_ref()).map(|it| (it.version, it.request))),
+        (Arrangement::Meeting, all.and_then(|it| it.meeting.as_ref()).map(|it| (it.version, it.request))),
+    ]
+}
+
+pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
+    let (trace, mut found) = (&case.run.trace, Vec::new());
+    if !is_in(&case.run.world) {
+        return found;
+    }
+    // The requests that wrote each arrangement, from its version 1 on.
+    let mut writers = BTreeMap::<(RecordId, Arrangement), Vec<RequestId>>::new();
+    for ((id, version), seen) in &case.seen.beside {
+        let Some(entry) = case.opened::<Passenger>(&seen.record) else { continue };
+        let (mut is_kept, mut is_changed) = (false, false);
+        for (what, now) in arranged(&entry) {
+            let requests = writers.entry((*id, what)).or_default();
+            let before = requests.last().map(|request| (requests.len() as u64, *request));
+            match now {
+                _ if now == before => is_kept |= now.is_some(),
+                Some((next, request)) if next == requests.len() as u64 + 1 => {
+                    requests.push(request);
+                    is_changed = true;
+                }
+                _ => {
+                    let text = format!("version {version} of {id} has the {what:?} {now:?} after {before:?}");
+                    found.push((trace.now_ms(), text));
+                }
+            }
+        }
+        if is_kept && !is_changed {
+            trace.mark(KEPT);
+        }
+    }
+    for (number, operation) in case.operations.iter().enumerate() {
+        let Call::Arrange { request, passenger, what, expected_version } = &operation.call else { continue };
+        if operation.error().is_some_and(|error| error.code == "stale-version") {
+            trace.mark(TOO_LATE);
+        }
+        let Some(Answer::Accepted(told)) = operation.answer() else { continue };
+        let requests = passenger.parse::<RecordId>().ok().and_then(|id| writers.get(&(id, *what)));
+        let writer = requests.and_then(|it| it.get(*expected_version as usize));
+        if writer == Some(request) && told.version == expected_version + 1 {
+            trace.mark(if *what == Arrangement::Assignment { ASSIGNED } else { MET });
+        } else {
+            let text = format!("call {number} was told of version {} of the {what:?} of {passenger}", told.version);
+            found.push((operation.begun_ms, format!("{text}, which {writer:?} wrote")));
+        }
+    }
+    found
+}

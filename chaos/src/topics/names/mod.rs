@@ -1,0 +1,97 @@
+//! The record index: subjects and crossings are written, renamed and removed, while a reader searches by misspelt names.
+
+mod oracle;
+mod writer;
+
+use std::time::Duration;
+
+use client::v1;
+use model::records::record::RecordKind;
+pub(crate) use oracle::judge;
+
+use super::{Topic, moves};
+use crate::history::{Answer, Call};
+use crate::people;
+use crate::rng::Rng;
+use crate::workload::{CALL_DEADLINE, Desk, Means, Office, client_of};
+use crate::world::World;
+
+/// Above every recorded seed of an injected bug, so that their worlds keep their topics.
+pub const FIRST_SEED: u64 = 34_001;
+/// Shorter than in production, so that a run has many commits, and searches meet both indexed and pending records.
+pub(crate) const INDEX_DELAY: Duration = Duration::from_secs(2);
+/// Each name as it is written, and as it is sought. None resembles another.
+const NAMES: [(&str, &str); 3] = [
+    ("Viktor Goncharenko", "Viktor Goncharemko"),
+    ("Ottilie Vandermolen", "Ottilie Vandernolen"),
+    ("Casimir Dolgorukov", "Casimir Dolgorunov"),
+];
+/// The random streams of the two clients.
+const STREAMS: [u64; 2] = [8_101, 8_102];
+const PAUSE: Duration = Duration::from_millis(300);
+/// Searches for each name after the other clients have stopped, until one is complete.
+const LAST_ATTEMPTS: usize = 3;
+
+pub const TOPIC: Topic = Topic {
+    name: "names",
+    // An upgrade may never reach the level that the index needs.
+    fits: |world| world.seed >= FIRST_SEED && !world.upgraded,
+    draw: |world, rng| {
+        // Their thresholds decide which names match, and the oracle knows only who is meant.
+        world.clients.analysts = 0;
+        moves::add(world, rng, "384-639", 1);
+    },
+    marks: &[oracle::FOUND, oracle::FOUND_MOVED, oracle::HIDDEN, oracle::GONE],
+    bugs: &[],
+};
+
+/// Whether a world has this topic.
+pub(crate) fn is_in(world: &World) -> bool {
+    world.topic.as_deref() == Some(TOPIC.name)
+}
+
+/// With authentication, only a supervisor could change a loaded crossing. Such worlds have hidden subjects instead.
+fn kinds(world: &World) -> &'static [RecordKind] {
+    if world.gated { &[RecordKind::Subject] } else { &[RecordKind::Subject, RecordKind::Crossing] }
+}
+
+/// Starts both clients, on accounts that are never suspended.
+pub(crate) fn start(office: &Office, means: &Means) {
+    let desk = |number: usize| {
+        let (user, rng) = (people::CONTROL[number].to_string(), Rng::new(office.world.seed, STREAMS[number]));
+        let client = client_of(&office.world, &user, means, CALL_DEADLINE)?;
+        Some(Desk { office: office.clone(), client, user, rng, calls: 0 })
+    };
+    let Some((author, reader)) = desk(0).zip(desk(1)) else {
+        return office.trace.mark("a client without a configuration");
+    };
+    drop(tokio::spawn(writer::work(author, reader.client.clone())));
+    drop(tokio::spawn(search(reader)));
+}
+
+async fn search(mut desk: Desk) {
+    while desk.next().await {
+        let (_, sought) = NAMES[desk.rng.below(NAMES.len() as u64) as usize];
+        find(&desk, sought).await;
+        tokio::time::sleep(PAUSE).await;
+    }
+    // A minimised world limits the calls of a client.
+    while !desk.office.over() {
+        tokio::time::sleep(PAUSE).await;
+    }
+    for (_, sought) in NAMES {
+        for _ in 0..LAST_ATTEMPTS {
+            if find(&desk, sought).await.is_some_and(|answer| oracle::is_complete(&answer)) {
+                break;
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+}
+
+async fn find(desk: &Desk, name: &str) -> Option<v1::FindResponse> {
+    let question = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
+    let kinds = kinds(&desk.office.world).iter().map(|kind| kind.code().to_string()).collect();
+    let message = v1::FindRequest { question: Some(question), kinds, page_size: 1_000, ..Default::default() };
+    desk.call(&desk.client, Call::Find { name: name.into() }, desk.client.find(message), Answer::Found).await
+}

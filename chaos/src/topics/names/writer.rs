@@ -1,0 +1,128 @@
+//! Creates subjects, some of them hidden, and loads crossings. It then renames and removes some of them.
+
+use client::{Client, ClientError, v1};
+use model::base::ids::RecordId;
+use model::records::record::RecordKind;
+
+use super::{NAMES, PAUSE, kinds};
+use crate::history::{Answer, Call};
+use crate::people;
+use crate::workload::Desk;
+
+const SOURCE: &str = "SIM-NAMES";
+/// It changes only its newest records, so that the older ones rest in the index.
+const IN_HAND: usize = 6;
+
+/// A record as it was last acknowledged.
+struct Written {
+    kind: RecordKind,
+    id: String,
+    version: u64,
+    /// Its place in [`NAMES`].
+    name: usize,
+    is_hidden: bool,
+}
+
+/// `second` is the other person that a removal takes.
+pub(super) async fn work(mut desk: Desk, second: Client) {
+    let mut in_hand = Vec::<Written>::new();
+    while desk.next().await {
+        // A record whose change fails is left alone, since its version is unknown.
+        let written = if in_hand.is_empty() || desk.rng.percent(55) {
+            create(&mut desk).await
+        } else {
+            let record = in_hand.remove(desk.rng.below(in_hand.len() as u64) as usize);
+            if desk.rng.percent(65) {
+                rename(&desk, record).await
+            } else {
+                remove(&desk, &second, record).await;
+                None
+            }
+        };
+        in_hand.extend(written);
+        if in_hand.len() > IN_HAND {
+            in_hand.remove(0);
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+fn call(verb: &str, kind: RecordKind) -> Call {
+    Call::Operate { what: format!("{verb} a {}", kind.code()) }
+}
+
+fn subject(name: usize) -> Option<v1::Subject> {
+    let names = vec![v1::Name { kind: "primary".into(), full: NAMES[name].0.into(), ..Default::default() }];
+    Some(v1::Subject { subject: "person".into(), names, ..Default::default() })
+}
+
+async fn create(desk: &mut Desk) -> Option<Written> {
+    let (kind, name) = (*desk.rng.pick(kinds(&desk.office.world))?, desk.rng.below(NAMES.len() as u64) as usize);
+    let is_hidden = desk.office.world.gated && desk.rng.percent(30);
+    let id = if kind == RecordKind::Crossing {
+        desk.call(&desk.client, call("load", kind), load(&desk.client, desk.calls, name), |()| Answer::Done).await?;
+        RecordId::of_source(&format!("crossing {} {SOURCE}", people::AGENCY), &desk.calls.to_string()).to_string()
+    } else {
+        let level = if is_hidden { "4" } else { "1" }.into();
+        let message = v1::CreateSubjectRequest { subject: subject(name), level, ..Default::default() };
+        desk.call(&desk.client, call("create", kind), desk.client.create_subject(message), Answer::Changed).await?.id
+    };
+    Some(Written { kind, id, version: 1, name, is_hidden })
+}
+
+async fn load(client: &Client, number: u64, name: usize) -> Result<(), ClientError> {
+    let traveller =
+        v1::Traveller { name: NAMES[name].0.into(), document: format!("NM{number:07}"), ..Default::default() };
+    let decided = v1::Disposition {
+        traveller: Some(traveller),
+        disposition: "admitted".into(),
+        class_of_admission: "USC".into(),
+        ..Default::default()
+    };
+    let crossing = Some(v1::PastCrossing {
+        at: "2026-12-01T12:00:00Z".into(),
+        port: people::STATION.into(),
+        lane: "1".into(),
+        decided: Some(decided),
+        ..Default::default()
+    });
+    let mut session = client.begin_load(SOURCE, &client.new_request_id().to_string()).await?;
+    session.send(vec![v1::LoadEntry { row: 1, source_ref: number.to_string(), subject: None, crossing }]).await?;
+    while session.acknowledged().await?.is_some() {}
+    session.finish().await.map(drop)
+}
+
+fn correction(record: &Written) -> v1::CorrectCrossingRequest {
+    let (id, expected_version) = (record.id.clone(), record.version);
+    v1::CorrectCrossingRequest { id, expected_version, reason: "wrong traveller".into(), ..Default::default() }
+}
+
+async fn rename(desk: &Desk, record: Written) -> Option<Written> {
+    let (name, call) = ((record.name + 1) % NAMES.len(), call("rename", record.kind));
+    let changed = if record.kind == RecordKind::Crossing {
+        let message = v1::CorrectCrossingRequest { name: Some(NAMES[name].0.into()), ..correction(&record) };
+        desk.call(&desk.client, call, desk.client.correct_crossing(message), Answer::Changed).await?
+    } else {
+        let (id, expected_version) = (record.id.clone(), record.version);
+        let message = v1::UpdateSubjectRequest { id, expected_version, subject: subject(name), ..Default::default() };
+        desk.call(&desk.client, call, desk.client.update_subject(message), Answer::Changed).await?
+    };
+    Some(Written { version: changed.version, name, ..record })
+}
+
+async fn remove(desk: &Desk, second: &Client, record: Written) {
+    let call = call("remove", record.kind);
+    if record.kind == RecordKind::Crossing {
+        let message = v1::CorrectCrossingRequest { void: true, ..correction(&record) };
+        desk.call(&desk.client, call, desk.client.correct_crossing(message), Answer::Changed).await;
+        return;
+    }
+    // The second person would be refused a hidden record, and denials count towards a suspension.
+    for client in [&desk.client, second].into_iter().take(if record.is_hidden { 1 } else { 2 }) {
+        let message = v1::RemoveSubjectRequest { id: record.id.clone(), ..Default::default() };
+        let told = desk.call(client, call.clone(), client.remove_subject(message), Answer::Accepted).await;
+        if told.is_none_or(|change| change.change == "removed") {
+            return;
+        }
+    }
+}

@@ -5,12 +5,16 @@ use std::sync::Arc;
 use node_core::services::{Core, Parts};
 
 use crate::access_requests::AccessService;
+use crate::alerts::AlertService;
 use crate::service::CaseService;
+use crate::work::{Scanner, Waiters, Watcher, WorkService};
 
 /// The services that the node serves.
 pub struct Services {
     pub cases: Arc<CaseService>,
     pub access_requests: Arc<AccessService>,
+    pub alerts: Arc<AlertService>,
+    pub work: Arc<WorkService>,
 }
 
 impl Services {
@@ -35,6 +39,27 @@ impl Services {
             entries: parts.entries.clone(),
             cases: cases.clone(),
         });
-        Self { cases, access_requests }
+        let alerts = Arc::new(AlertService {
+            entries: parts.entries.clone(),
+            shards: core.shards.clone(),
+            requests: core.requests.clone(),
+            writer: core.writer.clone(),
+            case_reader: core.case_reader.clone(),
+        });
+        let scanner = Scanner {
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            entries: parts.entries.clone(),
+            shards: core.shards.clone(),
+            colleagues: parts.colleagues.clone(),
+        };
+        let work = Arc::new(WorkService {
+            gate: parts.gate.clone(),
+            requests: core.requests.clone(),
+            watcher: Arc::new(Watcher::new(scanner, parts.stopping.clone(), parts.keepers.clone())),
+            waiters: Waiters::new(),
+        });
+        Self { cases, access_requests, alerts, work }
     }
 }

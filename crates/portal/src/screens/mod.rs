@@ -14,8 +14,10 @@ mod home;
 mod interfaces;
 mod lane;
 mod lists;
+mod live;
 mod manual;
 mod partners;
+mod persons;
 mod print;
 mod records;
 mod reports;
@@ -26,16 +28,19 @@ mod supervisor;
 mod time_zone;
 
 pub use self::lane::classes::Classes;
+pub use self::live::{EVENTS, Streams};
 use crate::web::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
     let areas = [
         home::routes,
+        live::routes,
         lane::routes,
         crossings::routes,
         flights::routes,
         supervisor::routes,
         search::routes,
+        persons::routes,
         partners::routes,
         records::routes,
         cases::routes,

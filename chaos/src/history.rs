@@ -62,6 +62,7 @@ pub enum Call {
     Vetting(crate::topics::vetting::Request),
     Find { name: String },
     Arrange { request: RequestId, passenger: String, what: Arrangement, expected_version: u64 },
+    Acknowledge { key: String },
 }
 
 /// What a client was told.
@@ -97,6 +98,8 @@ pub enum Answer {
     Fed(v1::FeedPage),
     Hits(Box<v1::SubscriptionHitsResponse>),
     Found(v1::FindResponse),
+    /// The key of each alert or late hit, and who acknowledged it, if anybody did.
+    Acknowledgements(Vec<(String, String)>),
 }
 
 /// A question about somebody, with its answer.
@@ -230,6 +233,7 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Fed(it) => it.encode_to_vec(),
         Answer::Hits(it) => it.encode_to_vec(),
         Answer::Found(it) => it.encode_to_vec(),
+        Answer::Acknowledgements(rows) => format!("{rows:?}").into_bytes(),
         Answer::Done => Vec::new(),
     };
     let mut hasher = DefaultHasher::new();
@@ -289,6 +293,7 @@ impl Call {
             Self::Vetting(_) => "call on a subscription",
             Self::Find { .. } => "search by name",
             Self::Arrange { .. } => "assignment or meeting",
+            Self::Acknowledge { .. } => "acknowledgement",
         }
     }
 }

@@ -269,9 +269,13 @@ pub fn founding(world: &World) -> v1::FoundRequest {
                 let proposing: &[&[Function]] = if proposes { &[&[UserRequest]] } else { &[] };
                 let names = crate::topics::names::is_in(world) && *role == "control";
                 let naming: &[&[Function]] = if names { &[LINKING, &[RecordUpdate]] } else { &[] };
+                let reviews = crate::topics::alerts::is_in(world) && *role == "supervisor";
+                let reviewing: &[&[Function]] = if reviews { &[&[IslandAuthorise]] } else { &[] };
                 v1::FoundingRole {
                     id: role.to_string(),
-                    functions: texts(&[*functions, more, issuing, approving, feeding, proposing, naming].concat()),
+                    functions: texts(
+                        &[*functions, more, issuing, approving, feeding, proposing, naming, reviewing].concat(),
+                    ),
                 }
             })
             .collect(),

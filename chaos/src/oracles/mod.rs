@@ -169,6 +169,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Pointers", crate::topics::pointers::judge),
         ("Indexed", crate::topics::names::judge),
         ("Arranged", crate::topics::arrivals::judge),
+        ("Acknowledged", crate::topics::alerts::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

@@ -231,7 +231,8 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
         Call::Link { .. } | Call::Issue { .. } => Function::RecordCreate,
         Call::DocumentChange { .. } => Function::RecordUpdate,
         Call::DocumentFeed { .. } => Function::DocumentFeed,
-        Call::LateHits => Function::IslandAuthorise,
+        // Only late hits are acknowledged in a world with authentication.
+        Call::LateHits | Call::Acknowledge { .. } => Function::IslandAuthorise,
         Call::Rebalanced { .. } => return None,
         Call::EndLink { .. } => Function::RecordRemove,
         Call::Walk { .. } => Function::RecordView,

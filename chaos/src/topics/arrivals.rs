@@ -8,13 +8,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::rpc::{Rpc, arrivals};
-use client::{Client, ClientError, v1};
+use client::rpc::arrivals;
+use client::v1;
 use futures_util::future::join;
 use model::base::ids::{RecordId, RequestId};
 use model::screening::manifest::Passenger;
-use prost::Message;
 
+use super::encoded::send;
 use super::{Topic, moves, names};
 use crate::history::{Answer, Call};
 use crate::oracles::Case;
@@ -105,17 +105,6 @@ async fn arrange(desk: &Desk, (passenger, what, expected_version): (&str, Arrang
         }
     };
     desk.call(client, call, answer, Answer::Accepted).await;
-}
-
-/// The client has no typed methods for this service.
-async fn send<M: Message, R: Message + Default>(
-    client: &Client,
-    rpc: Rpc<M, R>,
-    message: M,
-    write: Option<RequestId>,
-) -> Result<R, ClientError> {
-    let bytes = client.call_encoded(rpc.path, message.encode_to_vec().into(), write, None).await?;
-    Ok(R::decode(bytes.as_slice()).unwrap_or_default())
 }
 
 /// The version and the request of each arrangement in an entry.

@@ -1,8 +1,10 @@
 //! Topics: workloads and faults for one feature each, added to a world after everything else was drawn.
 
+pub mod alerts;
 pub mod archive;
 pub mod arrivals;
 pub mod documents;
+mod encoded;
 pub mod feeds;
 pub mod group_removal;
 mod moves;
@@ -58,6 +60,7 @@ pub const ALL: &[&Topic] = &[
     &pointers::TOPIC,
     &names::TOPIC,
     &arrivals::TOPIC,
+    &alerts::TOPIC,
 ];
 
 /// The topic with this name.

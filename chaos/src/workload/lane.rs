@@ -26,7 +26,7 @@ pub(super) async fn encounter(desk: &mut Desk) {
 }
 
 /// One encounter with these travellers.
-pub(super) async fn encounter_of(desk: &mut Desk, message: v1::InspectRequest) {
+pub(crate) async fn encounter_of(desk: &mut Desk, message: v1::InspectRequest) {
     let number = desk.office.history.begin(&desk.user, deadline(), Call::Inspect { message: message.clone() });
     let told = desk.client.inspect(message.clone()).await.map(Box::new);
     let decided = told.as_ref().ok().map(|answer| disposition(&message, answer));

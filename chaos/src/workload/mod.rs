@@ -11,7 +11,7 @@ mod correction;
 pub mod documents;
 mod edits;
 mod importer;
-mod lane;
+pub(crate) mod lane;
 mod liaison;
 mod links;
 mod members;
@@ -43,7 +43,7 @@ use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::archive::Archive;
-use crate::topics::{arrivals, names, vetting};
+use crate::topics::{alerts, arrivals, names, vetting};
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -391,6 +391,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if arrivals::is_in(&office.world) && role == Role::Carrier {
             drop(tokio::spawn(arrivals::work(desk.beside(97))));
+        }
+        if alerts::is_in(&office.world) && !office.world.gated && (role, number) == (Role::Officer, 0) {
+            drop(tokio::spawn(alerts::raise_and_acknowledge(desk.beside(98), means.clone())));
         }
         drop(match role {
             Role::Officer => tokio::spawn(officer::work(desk)),

@@ -231,7 +231,8 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
         Call::Link { .. } | Call::Issue { .. } => Function::RecordCreate,
         Call::DocumentChange { .. } => Function::RecordUpdate,
         Call::DocumentFeed { .. } => Function::DocumentFeed,
-        Call::LateHits => Function::IslandAuthorise,
+        // Only late hits are acknowledged in a world with authentication.
+        Call::LateHits | Call::Acknowledge { .. } => Function::IslandAuthorise,
         Call::Rebalanced { .. } => return None,
         Call::EndLink { .. } => Function::RecordRemove,
         Call::Walk { .. } => Function::RecordView,
@@ -247,7 +248,8 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
         Call::Screen { .. } if people::purpose_of(&operation.user) == crate::workload::PURPOSE => {
             Function::PrimaryQuery
         }
-        Call::Screen { .. } => Function::SubjectQuery,
+        Call::Screen { .. } | Call::Find { .. } => Function::SubjectQuery,
+        Call::Arrange { .. } => Function::ManifestView,
         Call::Vet { .. } | Call::Vetting(_) => Function::BatchVetting,
         Call::Declare { .. } => Function::InterfaceManage,
         // A partner's system has no account. `Fed` judges what it gets.

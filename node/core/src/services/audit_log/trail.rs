@@ -2,6 +2,7 @@
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload};
+use model::audit::leaf::StoredLeaf;
 use model::base::error::Invalid;
 use model::base::limits::PAGE_BYTES_MAX;
 use model::identity::ssn;
@@ -19,6 +20,9 @@ use crate::services::audit_log::visibility::Redaction;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, page_size};
 use crate::services::shards::logs::{Logs, MergedLeaf};
+
+/// The position in a log of which nothing has been read. Larger numbers are not exact in every JSON parser.
+const UNREAD: u64 = (1 << 53) - 1;
 
 // A download has the kind and terms of a search, so that the rules on misuse cover it too.
 rpcs! { audit_trail_server::AuditTrail for AuditService, |service, admitted, call, it| {
@@ -82,14 +86,15 @@ impl AuditService {
         let mut among = logs.within(wanted.since, wanted.until).await?;
         if !before.is_empty() {
             // A log that was added since the first page has nothing older than that page.
-            among = among.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
+            among = among.into_iter().zip(&before).map(|(all, &before)| all.start..all.end.min(before)).collect();
         }
         let mut reading = logs.read(&wanted.ways, among, Order::NewestFirst);
         // A slow archive gives a short page instead of none.
         let stop = Instant::now() + admitted.left()? / 2;
-        let (mut events, mut looked_at, mut bytes) = (Vec::new(), 0, 0);
-        let next = loop {
+        let (mut events, mut partial, mut looked_at, mut bytes) = (Vec::new(), Vec::new(), 0, 0);
+        let places = loop {
             let places = reading.places();
+            // A lost log alone gives no further page, or paging would not end while it is down. `behind` names it.
             let Some(leaf) = reading.next().await? else { break Vec::new() };
             if looked_at == LOOKED_AT_MAX || (looked_at > 0 && Instant::now() >= stop) {
                 break places;
@@ -104,12 +109,36 @@ impl AuditService {
             }
             let MergedLeaf { group, index, stored, .. } = leaf;
             bytes += stored.bytes.len() + stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
-            events.push(self.event((group, index), &stored, &mut redaction).await?);
+            let event = self.event((group, index), &stored, &mut redaction).await?;
+            if matches!(EventKind::from_code(&event.kind), Some(EventKind::Query | EventKind::BatchRow))
+                && self.lacked_a_group(index, &stored)?
+            {
+                partial.push(event.receipt.clone());
+            }
+            events.push(event);
         };
-        let body = message::AuditTrailResponse { events, next, behind: logs.told_behind(), audit: None };
+        let lost = Vec::from_iter(logs.groups.iter().map(|group| logs.lost.contains(&group.id())));
+        let next = next_places(places, &before, &lost);
+        let body = message::AuditTrailResponse { events, next, behind: logs.told_behind(), audit: None, partial };
         let payload = EventPayload { results: redaction.told(), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(TRAIL.kind), payload)).await
     }
+
+    fn lacked_a_group(&self, index: u64, stored: &StoredLeaf) -> Result<bool, ApiError> {
+        let payload = self.reader.decrypt_event(index, stored)?.1.unwrap_or_default();
+        // An event without positions, such as a refusal, searched no group.
+        Ok(payload.partial.is_some() || (!payload.as_of.is_empty() && self.shards.was_partial(&payload)?))
+    }
+}
+
+/// Where each log continues. A lost log keeps its position, so that a later page reads it once it answers again.
+fn next_places(mut places: Vec<u64>, before: &[u64], lost: &[bool]) -> Vec<u64> {
+    for (log, (place, &is_lost)) in places.iter_mut().zip(lost).enumerate() {
+        if is_lost {
+            *place = before.get(log).copied().unwrap_or(UNREAD);
+        }
+    }
+    places
 }
 
 /// An outside agency may need written authority for each record that it passes on, and events quote any record.
@@ -138,4 +167,17 @@ async fn is_wanted(
     }
     let filter = LogFilter { sets: wanted.also.clone(), indexes: vec![leaf.index] };
     Ok(!logs.groups[leaf.log].query(&filter).await?.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{UNREAD, next_places};
+
+    #[test]
+    fn a_lost_log_keeps_its_position_but_adds_no_page() {
+        let lost = [false, true];
+        assert_eq!(next_places(vec![40, 0], &[], &lost), [40, UNREAD]);
+        assert_eq!(next_places(vec![20, 0], &[40, 17], &lost), [20, 17]);
+        assert!(next_places(Vec::new(), &[20, 17], &lost).is_empty());
+    }
 }

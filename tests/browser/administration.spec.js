@@ -210,20 +210,23 @@ test("three people make an agreement, and its key works until it is revoked @ful
 test("a privacy officer prints a DHS-191, which is audited", async ({ page, signIn, check, cluster }) => {
   const { press, shows, fill } = screen(page);
   const { id } = await lookout(cluster, "Perpetua Halloran-Voss");
+  const day = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
   await cluster.cli(
     ...["disclosure", "record", id, "--to", "Sgt. Dana Reed", "--agency", "Alaska State Troopers", "--inquiry", "oral"],
     ...["--address", "5700 E Tudor Rd, Anchorage", "--purpose", "border security", "--nature", "warrant and last crossing"],
-    ...["--condition", "routine-use", "--reference", "G"],
+    ...["--condition", "routine-use", "--reference", "G", "--at", day],
   );
   await signIn("privacy-officer");
   await page.goto("/audit");
   await fill({ record: id });
   await press("Search");
   await page.waitForURL(/record=/);
+  await expect(page.locator("main tbody time").first()).toHaveText(day);
   await check("disclosures");
   await press("Print DHS-191");
   await shows(/Privacy Act disclosure record.*Perpetua Halloran-Voss.*5700 E Tudor Rd/s);
   await shows(/Component copy.*Requester copy.*Privacy Office copy/s);
+  await expect(page.locator(".form-boxes time").first()).toHaveText(day);
   await check("dhs-191");
   const receipt = await page.locator(".marking--bottom code").innerText();
   const { event } = await cluster.cli("--as", "auditor", "audit", "shown", "--receipt", receipt);
@@ -315,7 +318,7 @@ test("an auditor follows a sign of misuse and pages through events @full", async
   await page.goto("/audit/findings?only=sequence");
   await check("audit-findings-found");
   await follow("Screened");
-  await shows(/Screened Wystan Pellerin: No lookout hit.*by officer/s);
+  await shows(/Screened Wystan Pellerin: No finding that you can see.*by officer/s);
   await follow("Audit");
   await fill({ name: "Wystan Pellerin" });
   await press("Search");

@@ -34,7 +34,7 @@ test("audit rows say the result, newest first, in local time, and can be downloa
   await expect(page.locator("#topic option")).toHaveCount(13);
   await page.locator("#topic").selectOption({ label: "Lane checks and decisions" });
   await search({ user: "officer" });
-  await expect(rows.nth(0)).toContainText("Checked Bartholomew Quistgaard");
+  await expect(rows.nth(0)).toContainText("Checked Bartholomew Quistgaard: No finding that you can see");
   await expect(rows.nth(1)).toContainText(`Checked ${name}: REFER`);
   await expect(rows.nth(0), "a hidden lookout leaves no trace in a result").not.toContainText(/REFER|Lookout match/);
   expect(await page.content()).not.toMatch(new RegExp(`Ashgrove|${hidden}`));
@@ -57,6 +57,7 @@ test("audit rows say the result, newest first, in local time, and can be downloa
   const csv = await readFile(await file.path(), "utf8");
   expect(csv).toContain(`${shown(at)},${at},officer,`);
   expect(csv).toContain(`,Checked,'${name},REFER,`);
+  expect(csv).toContain(",Checked,Bartholomew Quistgaard,No finding that you can see,");
   expect(csv).not.toMatch(new RegExp(`Ashgrove|${hidden}`));
   await page.goto(`/audit/events/${csv.match(/Audit receipt ([0-9a-f]{64})/)[1]}`);
   await expect(main).toContainText(/Read the audit log.*Downloaded as\s*CSV/s);

@@ -71,6 +71,8 @@ test("an access request gathers its records, and an hour opens its inspections",
   await expect(sheet.locator("tbody tr")).toHaveText([/Fabens, TX.*Inbound by land/s]);
   await expect(sheet).toContainText(/neither confirm nor deny.*Send your appeal to:/s);
   await expect(sheet).not.toContainText(/2021-01-05|2022-02-06|2023-03-07|ZZ9990001|referred|withheld|fraud|bold/i);
+  await expect(sheet).toContainText("no such records");
+  await expect(main).not.toContainText(/continued|next part/i);
   await check("papers-bundle");
 
   await signIn("supervisor");

@@ -44,7 +44,7 @@ fn the_trail_is_newest_first_hides_records_and_audits_downloads() {
     assert_eq!(terms(&first, "document"), ["QV7731905", "AB2000002"]);
     let second = list(&bob, with(checks.clone(), json!({"before": first["next"]})));
     assert_eq!(terms(&second, "document"), ["AB1000001"]);
-    assert_eq!(second["next"], json!([]));
+    assert_eq!([&second["next"], &second["partial"]], [&json!([]); 2]);
     assert_eq!(terms(&list(&bob, json!({"name": "solano mia", "number": "AB2000002"})), "document"), ["AB2000002"]);
 
     assert!(list(&ann, checks).to_string().contains(hidden));

@@ -8,6 +8,7 @@ use model::records::case::secondary::{LANE, REFERRED};
 use model::records::case::{CaseState, Details, Person};
 use model::records::record::{AccessLevel, Dataset, RecordHeader, RecordKind, StoredRecord};
 use model::screening::manifest::Passenger;
+use model::storage::view::Timed;
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
@@ -34,7 +35,8 @@ impl Found {
 }
 
 pub(super) struct GatheredPage {
-    pub found: Vec<Found>,
+    /// Each with its place in the list.
+    pub found: Vec<(Timed, Found)>,
     pub next_page_token: String,
     /// Kinds of record.
     pub searched: Vec<String>,
@@ -104,7 +106,7 @@ impl AccessService {
             if found.len() == PAGE_SIZE {
                 break before;
             }
-            found.push(one);
+            found.push((row, one));
         };
         let covers_manifests = advance.is_some() || !cases.manifests.has_flights().await?;
         let (mut searched, mut unchecked) = (Vec::new(), Vec::new());

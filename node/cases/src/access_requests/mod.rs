@@ -3,6 +3,7 @@
 mod gather;
 mod review;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use model::access::function::Function;
@@ -26,7 +27,7 @@ use self::review::RELEASE;
 use crate::appeals::{agency_name, ports, where_to_appeal};
 use crate::service::CaseService;
 
-/// Records on one page, in one decision and in one bundle.
+/// Records on one page, in one decision and in one part of a bundle.
 const PAGE_SIZE: usize = 200;
 
 /// Serves the records of access requests.
@@ -75,7 +76,7 @@ impl AccessService {
         let page = Box::pin(self.gather_page(admitted, requester, &request.page_token)).await?;
         let (choices, _) = self.stored_choices(admitted, header.id).await?;
         let (mut records, mut shown) = (Vec::new(), vec![header.clone()]);
-        for found in page.found {
+        for (_, found) in page.found {
             let key = self.key_of((header.id, requester), &found);
             let choice = choices.on(&key);
             let logged = choice.and_then(|it| case.log.get(it.logged as usize)).map(|entry| message::CaseLogEntry {
@@ -116,21 +117,38 @@ impl AccessService {
         if !redress.is_granted() {
             return Err(refusal("the request has not been granted: decide it first"));
         }
-        let page = Box::pin(self.gather_page(admitted, requester, &request.page_token)).await?;
-        if page.searched.is_empty() {
-            return Err(refusal("your account cannot search any travel records"));
-        }
+        let after = self.cases.case_reader.timed_place(&request.page_token)?;
         let (choices, _) = self.stored_choices(admitted, header.id).await?;
-        let (mut records, mut shown) = (Vec::new(), vec![header.clone()]);
-        for found in page.found {
-            match choices.on(&self.key_of((header.id, requester), &found)) {
-                None => return Err(refusal("some records are new, changed or undecided: review them first")),
-                Some(choice) if choice.decision == RELEASE => {
-                    records.push(found.record);
-                    shown.push(found.header);
-                }
-                Some(_) => {}
+        let (mut places, mut released, mut page_token) = (Vec::new(), Vec::new(), String::new());
+        // Every part checks the whole request. The limit on decisions bounds this, as an undecided record ends it.
+        let kinds = loop {
+            let page = Box::pin(self.gather_page(admitted, requester, &page_token)).await?;
+            if page.searched.is_empty() {
+                return Err(refusal("your account cannot search any travel records"));
             }
+            for (place, found) in page.found {
+                match choices.on(&self.key_of((header.id, requester), &found)) {
+                    None => {
+                        return Err(refusal("some are new, changed or undecided: review them first, on every page"));
+                    }
+                    Some(choice) if choice.decision == RELEASE => {
+                        places.push(place);
+                        released.push(found);
+                    }
+                    Some(_) => {}
+                }
+            }
+            if page.next_page_token.is_empty() {
+                break page.searched;
+            }
+            page_token = page.next_page_token;
+        };
+        let (part, next) = part_after(&places, after)
+            .ok_or_else(|| refusal("they have changed since the previous part: start again with the first part"))?;
+        let (mut records, mut shown) = (Vec::new(), vec![header.clone()]);
+        for found in released.drain(part) {
+            records.push(found.record);
+            shown.push(found.header);
         }
         let (agency, mut paragraphs) = (agency_name(admitted, &header), vec![ACCESS_NOTICE.to_owned()]);
         if let Some(day) = redress.appeal_by() {
@@ -143,15 +161,42 @@ impl AccessService {
             address: requester.address.clone(),
             number: case.number.clone(),
             agency,
-            kinds: page.searched,
+            kinds,
             records,
             paragraphs,
             audit: None,
+            next_page_token: self.cases.case_reader.timed_token(next)?,
         };
         self.cases.release_cases(admitted, (&shown, Vec::new()), body).await
     }
 }
 
+/// The part of the released records that follows a place, and its last place if more follow. Only released records
+/// count, because a short part would show that others were withheld. `None` if the place is not among them.
+fn part_after<P: Copy + PartialEq>(released: &[P], after: Option<P>) -> Option<(Range<usize>, Option<P>)> {
+    let start = match after {
+        Some(after) => released.iter().position(|place| *place == after)? + 1,
+        None => 0,
+    };
+    let end = released.len().min(start + PAGE_SIZE);
+    Some((start..end, (end < released.len()).then(|| released[end - 1])))
+}
+
 fn refusal(reason: &str) -> ApiError {
     Invalid::new("records", reason.into()).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::part_after;
+
+    #[test]
+    fn every_part_but_the_last_is_full_whatever_was_withheld() {
+        let released = Vec::from_iter((0..402).step_by(2));
+        assert_eq!(part_after(&released, None), Some((0..200, Some(398))));
+        assert_eq!(part_after(&released, Some(398)), Some((200..201, None)));
+        assert_eq!(part_after(&released[..200], None), Some((0..200, None)));
+        assert_eq!(part_after(&released[..0], None), Some((0..0, None)));
+        assert_eq!(part_after(&released, Some(399)), None);
+    }
 }

@@ -164,7 +164,7 @@ impl AccessService {
             choices.set(Choice { record, content, decision, exemption, logged });
         }
         if choices.all.len() > CHOICES_MAX {
-            let limit = format!("a case can decide on at most {CHOICES_MAX}: open another for the older ones");
+            let limit = format!("a case can decide on at most {CHOICES_MAX}: answer a larger request by hand");
             return Err(Invalid::new("records", limit).into());
         }
         let change = message::ChangeCaseRequest {

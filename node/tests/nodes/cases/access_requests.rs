@@ -68,6 +68,7 @@ fn a_requester_gets_only_their_own_reviewed_travel_records() {
 
     let bundle = rita.call("AccessRequests/Bundle", json!({"id": id}));
     assert_eq!(bundle["records"], json!([found[2]["record"]]));
+    assert_eq!(bundle["next_page_token"], "");
     let sent = format!("{bundle} {}", rita.call("Redress/Letter", json!({"id": id}))["paragraphs"]);
     for secret in ["referred", "Nervous", "K7654321", "Wanted", "Open case", "in part", "(b)(7)", "\"ann\""] {
         assert!(!sent.contains(secret), "{secret}: {sent}");

@@ -112,7 +112,7 @@ mod tests {
             receipt: "ab".into(),
             offline: false,
             repeated: false,
-            summary: Summary::of(&event, &time),
+            summary: Summary::of(&event, false, &time),
         };
         let events = Events { rows: vec![row], next: vec![7], ..Events::default() };
         let file = write(&events, &time, "", OutputFormat::Csv).expect("writes");
@@ -120,8 +120,8 @@ mod tests {
         let lines = Vec::from_iter(text.lines());
         assert_eq!(
             lines[1],
-            "2027-01-14 20:15:09 MST,2027-01-15T03:15:09.120Z,'@lee,CBP,0401,Primary,Screened,'=1+1,No lookout hit,\
-             Name: =1+1,ab,"
+            "2027-01-14 20:15:09 MST,2027-01-15T03:15:09.120Z,'@lee,CBP,0401,Primary,Screened,'=1+1,\
+             No finding that you can see,Name: =1+1,ab,"
         );
         assert!(lines[2].starts_with(",,,,,,,,,,,Incomplete: older events"), "{text}");
     }

@@ -16,7 +16,8 @@ use crate::web::{Cx, Error, Reply};
 pub async fn show(cx: Cx) -> Reply {
     let mut shown = cx.call(audit::SHOWN, json!({ "receipt": cx.param("receipt") })).await?;
     shown["inspection"] = inspection(&cx, text(&shown["inspection"]))?;
-    shown["summary"] = json!(Summary::of(&shown["event"], &cx.local_time()));
+    let is_partial = shown["screen"]["partial"] == true;
+    shown["summary"] = json!(Summary::of(&shown["event"], is_partial, &cx.local_time()));
     shown["involved"] = involved(&shown).into();
     shown["proof"] = section(prove(&cx, &shown["event"]).await)?;
     cx.page("audit/event.html", shown)

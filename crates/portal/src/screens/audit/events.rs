@@ -112,7 +112,7 @@ impl Query {
                     receipt: field("receipt"),
                     offline: event["released_by"] == "spool",
                     repeated: !answer[0].is_empty() && !answers.insert(answer),
-                    summary: Summary::of(event, &time),
+                    summary: Summary::of(event, items(&page["partial"]).contains(&event["receipt"]), &time),
                 });
             }
             events.next = items(&page["next"]).iter().filter_map(Value::as_u64).collect();

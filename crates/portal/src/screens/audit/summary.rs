@@ -25,6 +25,9 @@ const NAMING: [&str; 5] = ["name", "document", "number", "plate", "registration"
 const MINOR: &str =
     "traveller direction mode device ground flag disposition nationality document_kind document_country";
 
+/// Redaction removes hidden and purged findings without a trace, so having none never proves a GO.
+const NO_FINDING: &str = "No finding that you can see";
+
 /// A result and the tone of its tag.
 type Outcome = (String, &'static str);
 
@@ -45,7 +48,8 @@ pub struct Summary {
 }
 
 impl Summary {
-    pub fn of(event: &Value, time: &LocalTime) -> Self {
+    /// `is_partial` says that a screening lacked a records group, which its event does not show.
+    pub fn of(event: &Value, is_partial: bool, time: &LocalTime) -> Self {
         let (kind, verdict) = (EventKind::from_code(text(&event["kind"])), Verdict::from_code(text(&event["verdict"])));
         let (deed, facts) = (kind.map(|kind| deed_of(kind, event)), facts(event, time));
         let is_done = !matches!(verdict, Some(Verdict::Refused | Verdict::Failed));
@@ -75,6 +79,7 @@ impl Summary {
                 reason = why;
                 outcome
             }
+            (Some(_), Some(EventKind::Query | EventKind::BatchRow)) => of_screening(event, is_partial),
             (Some(_), Some(kind)) => of_other(kind, event),
             _ => Outcome::default(),
         };
@@ -111,7 +116,7 @@ fn of_check(event: &Value) -> (Outcome, String) {
         State::Refer => ("REFER", "bad"),
         State::Compare => ("COMPARE", "warn"),
         State::Wait => ("WAIT", "info"),
-        State::Go => ("GO", "good"),
+        State::Go => (NO_FINDING, "neutral"),
         _ => ("NOT CHECKED", "warn"),
     };
     let reason =
@@ -121,11 +126,9 @@ fn of_check(event: &Value) -> (Outcome, String) {
 
 fn of_other(kind: EventKind, event: &Value) -> Outcome {
     use EventKind::{
-        Advance, BatchRow, Dispose, DocumentFeed, Expire, FederatedView, Hold, Import, Load, Purge, Query, Remove,
-        SubjectQuery,
+        Advance, Dispose, DocumentFeed, Expire, FederatedView, Hold, Import, Load, Purge, Remove, SubjectQuery,
     };
     match kind {
-        Query | BatchRow => of_screening(event),
         FederatedView => of_partners(event).unwrap_or_default(),
         SubjectQuery => match items(&event["results"]).len() + items(&event["queries_shown"]).len() {
             0 => ("No results".into(), "neutral"),
@@ -140,15 +143,17 @@ fn of_other(kind: EventKind, event: &Value) -> Outcome {
 }
 
 /// The event of a query keeps its hits but not its advice, so this never says that somebody was clear.
-fn of_screening(event: &Value) -> Outcome {
+fn of_screening(event: &Value, is_partial: bool) -> Outcome {
     let results = items(&event["results"]).iter().filter(|result| result["overridden"] != true);
     let (possible, hits): (Vec<&Value>, Vec<&Value>) = results.partition(|result| result["possible"] == true);
-    match (hits.len(), of_partners(event), possible.len()) {
+    let (found, tone): Outcome = match (hits.len(), of_partners(event), possible.len()) {
         (0, Some(partners), _) => partners,
-        (0, None, 0) => ("No lookout hit".into(), "neutral"),
+        (0, None, 0) if is_partial => return ("Not fully checked".into(), "warn"),
+        (0, None, 0) => (NO_FINDING.into(), "neutral"),
         (0, None, count) => (counted(count, "possible match", "possible matches"), "warn"),
         (count, ..) => (counted(count, "hit", "hits"), "bad"),
-    }
+    };
+    (if is_partial { format!("{found}, not fully checked") } else { found }, tone)
 }
 
 fn of_partners(event: &Value) -> Option<Outcome> {

@@ -13,7 +13,7 @@ fn event(kind: &str, verdict: &str, terms: &[(&str, &str)]) -> Value {
 }
 
 fn summary(event: &Value) -> Summary {
-    Summary::of(event, &LocalTime::in_zone("America/Denver"))
+    Summary::of(event, false, &LocalTime::in_zone("America/Denver"))
 }
 
 fn line(event: &Value) -> String {
@@ -25,7 +25,7 @@ fn line(event: &Value) -> String {
 fn a_check_has_the_verdict_that_follows_from_its_findings() {
     let ground = format!("lookout 1 {ID}");
     for (finding, result) in [
-        (("lane", "4"), "GO"),
+        (("lane", "4"), "No finding that you can see"),
         (("ground", ground.as_str()), "REFER"),
         (("unchecked", "birth_date: is no date"), "NOT CHECKED"),
         (("flag", "open-inspection 1"), "COMPARE"),
@@ -73,11 +73,14 @@ fn calls_that_share_a_kind_are_told_apart() {
 #[test]
 fn a_query_counts_its_hits() {
     let mut query = event("query", "answered", &[("name", "Ann Lee")]);
-    assert_eq!(line(&query), "Screened Ann Lee: No lookout hit");
+    assert_eq!(line(&query), "Screened Ann Lee: No finding that you can see");
+    let partial = |query: &Value| Summary::of(query, true, &LocalTime::in_zone("")).result;
+    assert_eq!(partial(&query), "Not fully checked");
     query["results"] = json!([{ "possible": true }, { "overridden": true }]);
     assert_eq!(summary(&query).result, "1 possible match");
     query["results"] = json!([{}, {}, { "possible": true }]);
     assert_eq!(summary(&query).result, "2 hits");
+    assert_eq!(partial(&query), "2 hits, not fully checked");
 }
 
 #[test]

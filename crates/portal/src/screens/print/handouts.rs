@@ -84,12 +84,12 @@ pub async fn letter(cx: Cx) -> Reply {
 
 pub async fn bundle(cx: Cx) -> Reply {
     require(&cx, Function::RedressCase)?;
-    let id = Case::of(&cx)?.id;
-    let bundle =
-        cx.call(rpc::access_requests::BUNDLE, json!({ "id": id, "page_token": cx.form().get("page") })).await?;
+    let (id, part) = (Case::of(&cx)?.id, cx.form().get("part"));
+    let bundle = cx.call(rpc::access_requests::BUNDLE, json!({ "id": id, "page_token": part })).await?;
     let ids = Vec::from_iter(items(&bundle["records"]).iter().map(|it| text(&it["id"])).chain([id.as_str()]));
     let copy = json!({ "what": "records for an access request", "records": ids });
-    let values = correspondence(&cx, bundle).await?;
+    let mut values = correspondence(&cx, bundle).await?;
+    values["is_continued"] = json!(!part.is_empty());
     print(&cx, "print/bundle.html", values, copy).await
 }
 

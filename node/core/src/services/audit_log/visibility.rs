@@ -66,6 +66,11 @@ impl AuditRedactor {
     }
 }
 
+/// Leaves only the queries among what an answer showed besides its results.
+fn drop_related_records(payload: &mut EventPayload) {
+    payload.beside = payload.beside.take().and_then(|beside| Beside::of(Vec::new(), beside.queries));
+}
+
 impl<'a> Redaction<'a> {
     fn new(service: &'a AuditRedactor, reader: &'a Admitted) -> Self {
         let sees_enhanced = service.crossings.sees_enhanced_documents(reader);
@@ -102,6 +107,9 @@ impl<'a> Redaction<'a> {
         let sees_named = if let Some(id) = named { Some(self.sees(id).await?) } else { None };
         if self.hides_unsaved(payload).await? {
             payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
+            // What the content matched reveals its subject too.
+            (payload.results, payload.possible, payload.beside) = (Vec::new(), None, None);
+            payload.denied = payload.denied.is_some().then(|| Denied::of(Vec::new()));
         }
         match kind {
             Some(kind) if kind.writes() => {
@@ -120,6 +128,7 @@ impl<'a> Redaction<'a> {
             Some(EventKind::Inspect) => self.cut_inspection(payload, at).await?,
             Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
             Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
+            Some(EventKind::SubjectQuery) if self.shows_hidden(payload).await? => drop_related_records(payload),
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // A query that was compared with a hidden record reveals that record's subject.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
@@ -163,6 +172,20 @@ impl<'a> Redaction<'a> {
     pub async fn hides_unsaved_in(&mut self, index: u64, stored: &StoredLeaf) -> Result<bool, ApiError> {
         let (_, Some(payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
         self.hides_unsaved(&payload).await
+    }
+
+    /// Whether an answer showed a hidden record, which may be all that connects its related records to the query.
+    async fn shows_hidden(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+        let mut ids = Vec::from_iter(payload.results.iter().map(|result| RecordId(result.id)));
+        if let Some(beside) = &payload.beside {
+            ids.extend_from_slice(&beside.records);
+        }
+        for id in ids {
+            if !self.sees(id).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Filters an answer's related records, and removes them all if they were found through a hidden record.
@@ -235,7 +258,7 @@ impl<'a> Redaction<'a> {
         Ok(true)
     }
 
-    /// Whether the reader may find an event by one of its records: not if a hidden record led to it.
+    /// Whether the reader may find an event by one of its records: not if a hidden record or hidden content led to it.
     pub async fn finds_by(
         &mut self,
         record: RecordId,
@@ -246,6 +269,19 @@ impl<'a> Redaction<'a> {
         let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
         match header.kind() {
             Some(EventKind::LinkCreate | EventKind::LookBack) => self.sees_ends(&opened()?).await,
+            Some(EventKind::QueryHistory) => Ok(!self.hides_unsaved(&opened()?).await?),
+            Some(EventKind::SubjectQuery) => {
+                let mut payload = opened()?;
+                if self.hides_unsaved(&payload).await? {
+                    return Ok(false);
+                }
+                if !self.shows_hidden(&payload).await? {
+                    return Ok(true);
+                }
+                drop_related_records(&mut payload);
+                let told = subjects(&payload, UnixMillis(header.at_ms));
+                Ok(told.contains(&Subject::Record(record)) || told.contains(&Subject::Denied(record)))
+            }
             Some(EventKind::LinkShow) => {
                 let mut payload = opened()?;
                 self.cut_walk(&mut payload).await?;

@@ -31,12 +31,18 @@ pub struct Entries {
     pub is_complete: bool,
 }
 
+/// A meeting on arrival as an instruction, with the version of the entry that it was read from.
+pub struct ShownMeeting {
+    pub entry: RecordId,
+    pub version: u64,
+    pub line: String,
+}
+
 /// What the manifests say about a traveller at a lane.
 #[derive(Default)]
 pub(crate) struct Announced {
     pub found: Option<v1::ManifestMatch>,
-    /// Each meeting as an instruction, with its entry.
-    pub meetings: Vec<(RecordId, String)>,
+    pub meetings: Vec<ShownMeeting>,
     /// The entries behind both.
     pub records: Vec<StoredRecord>,
 }
@@ -72,12 +78,13 @@ fn sort_by_fit(entries: &mut [Opened<Passenger>], (at, mode, conveyance): (UnixM
     });
 }
 
-fn meeting_instruction(Opened { header, body: entry }: &Opened<Passenger>) -> Option<(RecordId, String)> {
+fn meeting_instruction(Opened { header, body: entry }: &Opened<Passenger>) -> Option<ShownMeeting> {
     let arranged = entry.arrangements()?.meeting.as_ref()?;
     let Meeting { place, note } = arranged.value.as_ref()?;
     let (name, number, day, by) = (&entry.name, &entry.journey.number, entry.journey.first_day(), &arranged.made.by);
     let note = if note.is_empty() { String::new() } else { format!(". {note}") };
-    Some((header.id, format!("Meet on arrival: {name}, at {place}{note} (set by {by} for {number} of {day})")))
+    let line = format!("Meet on arrival: {name}, at {place}{note} (set by {by} for {number} of {day})");
+    Some(ShownMeeting { entry: header.id, version: header.version, line })
 }
 
 impl ManifestReader {
@@ -158,7 +165,7 @@ impl ManifestReader {
             let found = bare(if *is_complete && failure.is_none() { "not-listed" } else { "unknown" });
             return Announced { found, ..Announced::default() };
         };
-        let is_shown = |id: RecordId| id == header.id || meetings.iter().any(|(of, _)| *of == id);
+        let is_shown = |id: RecordId| id == header.id || meetings.iter().any(|it| it.entry == id);
         let records = Vec::from_iter(entries.iter().filter(|it| is_shown(it.header.id)).cloned());
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
             (true, true) => "listed",
@@ -181,6 +188,12 @@ impl ManifestReader {
             result: if sees_results { entry.vetting.result().to_string() } else { String::new() },
         };
         Announced { found: Some(found), meetings, records }
+    }
+
+    /// The meeting in one version of an entry, under no access rule. None if that version is gone.
+    pub(crate) async fn meeting_in(&self, entry: RecordId, version: u64) -> Result<Option<ShownMeeting>> {
+        let record = self.store.version(APIS, entry, version).await?;
+        Ok(self.open_apis_record::<Passenger>(record)?.as_ref().and_then(meeting_instruction))
     }
 
     /// What the carrier supplied about the traveller of a crossing, if the caller may see it.

@@ -12,6 +12,7 @@ use proto::convert::warnings_to;
 use proto::v1 as message;
 use search::presented::{Presented, UNREADABLE_ZONE};
 
+use crate::services::manifests::lane::ShownMeeting;
 use crate::services::primary::crossings::{VisibleCrossing, crossing_message};
 use crate::services::primary::flags::manifest_instruction;
 use crate::services::primary::lane::Party;
@@ -28,8 +29,7 @@ pub struct LookedUp {
     /// None where the history could not be read.
     pub crossings: Option<Vec<VisibleCrossing>>,
     pub manifest: Option<message::ManifestMatch>,
-    /// Each meeting on arrival as an instruction, with its manifest entry.
-    pub meetings: Vec<(RecordId, String)>,
+    pub meetings: Vec<ShownMeeting>,
 }
 
 impl LookedUp {
@@ -38,7 +38,7 @@ impl LookedUp {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
         let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
         let is_other = |id: &RecordId| self.manifest.as_ref().is_none_or(|found| found.passenger != id.to_string());
-        let others = Vec::from_iter(self.meetings.iter().map(|(id, _)| *id).filter(is_other));
+        let others = Vec::from_iter(self.meetings.iter().map(|it| it.entry).filter(is_other));
         document.chain(entry).chain(others).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
     }
 }
@@ -97,7 +97,7 @@ pub(super) fn answer_of(
     for (query, (input, found)) in party.all().zip(looked_up).enumerate() {
         let whom = party.whom(query);
         // Meetings come first: a verdict has room for few instructions, and a lookout's can be read in its record.
-        let mut lines = Vec::from_iter(found.meetings.iter().map(|(_, line)| line.clone()));
+        let mut lines = Vec::from_iter(found.meetings.iter().map(|it| it.line.clone()));
         lines.extend(instructions.of(&found.hits));
         lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
         let (mut answer, mut findings) = notes.add((whom, &input.presented), found, more(payload, query), partial);

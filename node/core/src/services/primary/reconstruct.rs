@@ -26,9 +26,13 @@ use crate::services::reading::audit_reference;
 use crate::services::search::input::QueryInput;
 use crate::services::search::verdict::Flags;
 
+const INCOMPLETE: &str = "its event lacks part of the query or its lookups";
+const MEETING_PURGED: &str = "it showed a meeting on arrival, whose manifest entry has been purged";
+
 impl LookedUp {
     /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each. After
-    /// them each meeting has a row, with the member's position, the instruction and the entry.
+    /// them each meeting has a row, with the member's position and the entry's version and id. Its place and note
+    /// are not kept, because they must not outlive the entry.
     pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
         let mut kept = Vec::from_iter(party.iter().map(Self::kept));
         if party.iter().any(|found| found.manifest.is_some()) {
@@ -36,11 +40,11 @@ impl LookedUp {
             kept.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
         }
         for (member, found) in party.iter().enumerate() {
-            for (entry, line) in &found.meetings {
+            for meeting in &found.meetings {
                 kept.push(Inspected {
                     hits: member,
-                    standing: Some(line.as_bytes().to_vec()),
-                    crossings: vec![*entry],
+                    standing: Some(meeting.version.to_be_bytes().to_vec()),
+                    crossings: vec![meeting.entry],
                 });
             }
         }
@@ -74,7 +78,7 @@ impl Inspector {
         let (Some(party), Some(kept), Some(policies)) =
             (self.party_of_event(given), &payload.inspected, self.searcher.policies_of_event(reader, version).await?)
         else {
-            return Ok(RebuiltAnswer::nothing("its event lacks part of the query or its lookups"));
+            return Ok(RebuiltAnswer::nothing(INCOMPLETE));
         };
         let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
         let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
@@ -99,10 +103,17 @@ impl Inspector {
             entries.extend(found.manifest.as_ref().and_then(|it| it.passenger.parse::<RecordId>().ok()));
         }
         for Inspected { hits: member, standing, crossings } in kept.iter().skip(2 * members) {
-            if let (Some(found), Some(line), Some(entry)) = (looked_up.get_mut(*member), standing, crossings.first()) {
-                found.meetings.push((*entry, String::from_utf8_lossy(line).into_owned()));
-                entries.push(*entry);
-            }
+            let stored = standing.as_deref().and_then(|bytes| <[u8; 8]>::try_from(bytes).ok());
+            let (Some(found), Some(stored), Some(&entry)) = (looked_up.get_mut(*member), stored, crossings.first())
+            else {
+                return Ok(RebuiltAnswer::nothing(INCOMPLETE));
+            };
+            let Some(meeting) = Box::pin(self.manifests.meeting_in(entry, u64::from_be_bytes(stored))).await? else {
+                let was_purged = self.store.was_purged(entry).await?;
+                return Ok(RebuiltAnswer::nothing(if was_purged { MEETING_PURGED } else { NOT_THERE }));
+            };
+            found.meetings.push(meeting);
+            entries.push(entry);
         }
         for id in entries {
             // The answer outlasts the entry by many years.

@@ -113,5 +113,7 @@ test("a search finds one person, whose page gathers the records and can be corre
     await expect(main.locator("q")).toContainText(MARKUP);
     await hidesSecret();
     await check("persons-phrase");
+    await search('"Ilka Dunavolgyi"');
+    await expect(main).toContainText(/Only narratives were searched.*Inconclusive/s);
   });
 });

@@ -8,15 +8,16 @@ use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
 use crate::cluster::{Cluster, new_id};
+use crate::interfaces::Hub;
 
 const NAME: &str = "Viktor Goncharenko";
 const BORN: &str = "1975-11-02";
 
-fn port() -> Cluster {
+fn port() -> Hub {
     let with = |more: &[Function]| [&[RecordView, RecordList, SubjectQuery, QueryHistory][..], more].concat();
     let lane = [PrimaryQuery, CrossingRecord, SecondaryInspect, CaseWrite, OverrideRecord];
     let officer = [&lane[..], &[LookoutCreate, LookoutUpdate, ManifestView, ManifestSubmit]].concat();
-    Cluster::staffed_by(&[
+    Hub::start(&[
         ("ann", General, &with(&officer), Dataset::ALL),
         ("chief", Supervisor, &with(&[LookoutCreate, LookoutApprove, CaseWrite, CaseApprove]), Dataset::ALL),
         ("analyst", General, &with(&[AuditRead]), Dataset::ALL),
@@ -90,8 +91,8 @@ fn counts(trial: &Value) -> Value {
 
 #[test]
 fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
-    let cluster = port();
-    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&cluster, user));
+    let hub = port();
+    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&hub.cluster, user));
     let wanted = traveller(NAME, "GX4410932");
     let respelled = traveller("Viktor Honcharenko", "HH1200345");
     let namesake = traveller(NAME, "ZZ9000001");
@@ -105,7 +106,8 @@ fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
 
     let mut content = lookout(NAME, "armed-and-dangerous");
     let trial = ann.call("LookoutChecks/Trial", json!({"lookout": content, "level": "1"}));
-    assert_eq!((counts(&trial), &trial["unchecked"]), (json!([0, 3, 0, 0]), &json!([])), "{trial}");
+    let gaps = json!(["the numbers of enhanced licences and tribal cards: only a lane may read them"]);
+    assert_eq!((counts(&trial), &trial["unchecked"]), (json!([0, 3, 0, 0]), &gaps), "{trial}");
     let stopped = each(&trial["rows"], "/traveller/document");
     assert_eq!(stopped, ["ZZ9000001", "HH1200345", "GX4410932"]);
     assert_eq!(each(&trial["rows"], "/traveller/disposition"), ["admitted", "", "admitted"]);
@@ -139,12 +141,26 @@ fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
     ann.fails("LookoutChecks/Trial", json!({"id": id, "days": 400}), "days");
     ann.fails("LookoutChecks/Trial", json!({}), "id: is missing");
     assert!(analyst.try_call("LookoutChecks/Trial", json!({"lookout": content})).is_err());
+
+    // The query history hides all of a scanned enhanced licence (R19), so the crossing stands in.
+    let mut content = lookout("Anna Maria Eriksson", "refer");
+    (content["birth_dates"], content["documents"]) = (json!(["1974-08-12"]), json!([]));
+    let id = ann.create(&content, "1");
+    let zone = "I<USAD231458907<<<<<<<<<<<<<<<\n7408122F1204159USA<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
+    let scanned = json!({"mrz": zone, "document_kind": "enhanced-licence"});
+    ann.dispose(&ann.inspect(&scanned)["encounter"], &scanned, "referred");
+    let trial = chief.call("LookoutChecks/Trial", json!({"id": id}));
+    assert_eq!((counts(&trial), &trial["unchecked"]), (json!([0, 1, 0, 0]), &json!([])), "{trial}");
+    let found = chief.call("LookoutChecks/Encounters", json!({"id": id}));
+    assert_eq!(each(&found["encounters"], "/kind"), ["lane"], "{found}");
+    assert_eq!(each(&found["encounters"], "/traveller/birth_date"), ["1974-08-12"]);
+    assert!(!format!("{trial}{found}").contains("D23145890"));
 }
 
 #[test]
 fn duplicates_and_encounters_leave_out_what_is_hidden() {
-    let cluster = port();
-    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&cluster, user));
+    let hub = port();
+    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&hub.cluster, user));
     let content = lookout(NAME, "refer");
     let (hidden, id) = (chief.create(&lookout(NAME, "information-only"), "4"), ann.create(&content, "1"));
     let duplicates = |user: &User, content: &Value, level: &str| {
@@ -162,6 +178,12 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
     assert_eq!(events("Ottavio Brancaleone")["events"], json!([]));
     let all = events("").to_string();
     assert!(all.contains("Honcharenko") && !all.contains("Brancaleone"), "{all}");
+    let by_record =
+        |id: &Value, kind: &str| analyst.call("Audit/Search", json!({"record": id, "kinds": [kind]}))["events"].take();
+    assert_eq!(each(&duplicates(&chief, &content, "4")["duplicates"], "/record/id").len(), 2);
+    let last = events("")["events"].as_array_mut().unwrap().pop().unwrap();
+    assert!(last["user"] == "chief" && !last.to_string().contains(id.as_str().unwrap()), "{last}");
+    assert_eq!(each(&by_record(&id, "subject-query"), "/user"), ["ann", "chief"]);
 
     let wanted = traveller(NAME, "GX4410932");
     ann.inspect(&wanted);
@@ -205,4 +227,22 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
     for call in ["LookoutChecks/Encounters", "LookoutChecks/Trial"] {
         analyst.fails(call, json!({"id": hidden}), "no-record-available");
     }
+
+    let trial = chief.call("LookoutChecks/Trial", json!({"lookout": content, "level": "4"}));
+    let crossing = &at_the_lane["traveller"]["crossing"];
+    assert_eq!(&trial["rows"][0]["traveller"]["crossing"], crossing);
+    assert_eq!(by_record(crossing, "query-history"), json!([]));
+
+    // A record that only a further function opens would be missing from the accounting of disclosures.
+    let partner = |agency: &str, to_view: &[Dataset], in_history: &[Dataset]| {
+        hub.agree(agency, "views", json!({"functions": [RecordView], "datasets": to_view}));
+        hub.agree(agency, "history", json!({"functions": [QueryHistory], "datasets": in_history}))
+    };
+    let found = partner("FBI", &[Dataset::Tecs], Dataset::ALL).call("LookoutChecks/Encounters", json!({"id": id}));
+    assert_eq!(each(&found["encounters"], "/traveller/crossing"), [""], "{found}");
+    partner("DEA", Dataset::ALL, &[Dataset::Bci]).fails(
+        "LookoutChecks/Trial",
+        json!({"id": id}),
+        "no-record-available",
+    );
 }

@@ -157,6 +157,18 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     ida.correct("same-person", &alias, &lookout).unwrap();
     let joined = eventually(|| Some(ann.page(&crossing)).filter(|it| it["person"]["names"][1] == "Mateo Ibarra"));
     assert_eq!(each(&joined["totals"], "/records"), json!([1, 2, 2, 1]));
+
+    // A cleared namesake loses the warning, although the search does not find the case.
+    let lookout = ida.lookout("Rafael Ostrowski", json!({"birth_dates": [BORN]}));
+    let id =
+        ann.dispose("referred", "NM:ZQW7305", &[traveller("Rafael Ostrowski", "G7000007")])["cases"][0]["id"].take();
+    let by_plate = json!({"question": {"plate": "NM:ZQW7305", "freshness": "linearizable"}, "kinds": ["crossing"]});
+    let warnings = || ann.call("Persons/Search", by_plate.clone())["persons"][0]["person"]["warnings"].take();
+    assert_eq!(warnings()[0]["code"], "armed-and-dangerous");
+    let version = ann.call("Cases/Get", json!({"id": id}))["version"].take();
+    let steps = json!([{"take": ""}, {"reject": {"lookout": lookout, "reason": "Fingerprints"}}]);
+    ann.call("Secondary/Change", json!({"id": id, "expected_version": version, "steps": steps}));
+    assert_eq!(warnings(), json!([]));
 }
 
 #[test]
@@ -184,6 +196,15 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     assert_eq!(each(&ann.event_of(&whole)["results"], "/id"), json!([one]));
     let refusal = |id: &Value| ann.try_call("Persons/Get", json!({"id": id})).unwrap_err();
     assert_eq!(refusal(&hidden), refusal(&json!("0123456789abcdef".repeat(2))));
+
+    // Only the hidden record connects this lookout to the query.
+    let beyond = ida.lookout("Luz Vidal", json!({"birth_dates": [BORN]}));
+    let found = ida.call("Persons/Search", json!({"question": {"document": "G1000001", "freshness": "linearizable"}}));
+    assert!(found["persons"][0]["person"]["records"].as_array().unwrap().contains(&beyond), "{found}");
+    assert_eq!(ann.event_of(&found)["records_shown"], json!([]));
+    let searches = |id: &Value| ann.call("Audit/Search", json!({"record": id, "kinds": ["subject-query"]}));
+    assert_eq!(searches(&beyond)["events"], json!([]));
+    assert_ne!(searches(&one)["events"], json!([]));
 
     // An enhanced licence is for primary alone (R19).
     let licence =

@@ -20,7 +20,7 @@ use proto::v1 as message;
 use super::grouping::Grouping;
 use super::identity::{Key, Keys};
 use super::pool::{Pool, TOO_MANY};
-use super::seen::Seen;
+use super::seen::{Body, Seen};
 
 /// How often the identifiers of newly found records are looked up in turn.
 const ROUNDS_MAX: usize = 4;
@@ -33,6 +33,14 @@ const SPELLINGS_MAX: usize = 8;
 const OLDER: &str = "older crossings, flights and cases: there are many; the traveller's timeline shows all";
 const SOME_LOOKOUTS: &str = "some lookouts: the search for them was incomplete";
 const OLDER_MATCHES: &str = "confirmed matches in older cases: the name is very common";
+
+/// What crossings, cases and manifest entries with an identifier are stored under.
+fn ways(key: &Key, written: &str) -> Vec<Way> {
+    match key {
+        Key::Document(number) => Way::document(number),
+        Key::Person(_, born) => Vec::from_iter(Way::person(written, *born)),
+    }
+}
 
 impl Pool<'_> {
     /// Adds the records of one person of a record, and those that resemble them.
@@ -65,6 +73,7 @@ impl Pool<'_> {
     pub async fn complete(&mut self, grouping: Grouping, of: &[usize]) -> Result<Grouping> {
         let (keys, before) = (self.new_keys(&grouping, of), self.records.len());
         self.add_standing(&keys).await?;
+        self.add_verdicts(&keys).await?;
         if self.records.len() == before { Ok(grouping) } else { self.group().await }
     }
 
@@ -143,11 +152,7 @@ impl Pool<'_> {
         let (service, admitted) = (self.service, self.readers.admitted);
         let mut walk = service.case_reader.walk_cases(admitted, &[], (None, None));
         for (key, written) in keys {
-            let ways = match key {
-                Key::Document(number) => Way::document(number),
-                Key::Person(_, born) => Vec::from_iter(Way::person(written, *born)),
-            };
-            for way in ways {
+            for way in ways(key, written) {
                 let of_cases = CaseKey::traveller(&way);
                 let tokens = [
                     (&self.readers.crossings, service.records.keys().ring().crossing(&way)),
@@ -163,6 +168,29 @@ impl Pool<'_> {
         // A number that is hidden from the caller finds nothing, not even that there is more (R19).
         let (_, is_cut) = self.add_newest(walk, PASSAGES_MAX, &|seen: &Seen| seen.has_any(keys)).await?;
         self.gaps.extend(is_cut.then_some(OLDER));
+        Ok(())
+    }
+
+    /// The cases with these identifiers that decided on a lookout with one of them. Without its case, a cleared namesake
+    /// would join the lookout.
+    async fn add_verdicts(&mut self, keys: &Keys) -> Result<()> {
+        let mut lookouts = BTreeSet::new();
+        for (id, seen) in &self.records {
+            if matches!(seen.body, Body::Lookout(_)) && seen.has_any(keys) {
+                lookouts.insert(*id);
+            }
+        }
+        if lookouts.is_empty() {
+            return Ok(());
+        }
+        let (service, admitted, mut of_cases) = (self.service, self.readers.admitted, Vec::new());
+        for (key, written) in keys {
+            of_cases.extend(ways(key, written).iter().map(CaseKey::traveller));
+        }
+        let walk = service.case_reader.walk_cases(admitted, &of_cases, (None, None));
+        let decides = |seen: &Seen| seen.has_any(keys) && seen.statements().iter().any(|it| lookouts.contains(&it.to));
+        let (_, is_cut) = self.add_newest(walk, PASSAGES_MAX, &decides).await?;
+        self.gaps.extend(is_cut.then_some(TOO_MANY));
         Ok(())
     }
 

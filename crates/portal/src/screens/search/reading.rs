@@ -22,6 +22,8 @@ const NUMBERS: [&str; 3] = ["document", "plate", "registration"];
 const NUMBER_CHARS_MIN: usize = 4;
 /// A word with as many is a number of its own.
 const WHOLE_NUMBER_CHARS: usize = 7;
+const ONLY_NARRATIVES: &str =
+    "Only narratives were searched; leave out the quotation marks to search names and lookouts.";
 
 /// How a search was understood.
 #[derive(Default, Serialize)]
@@ -99,7 +101,7 @@ impl Reading {
     /// A phrase in quotation marks, or a number that is announced as that of a case or a flight.
     fn alone(text: &str) -> Option<Self> {
         if let Some(phrase) = phrase::quoted(text) {
-            return Some(Self { phrase: Some(phrase.into()), ..Self::default() });
+            return Some(Self { phrase: Some(phrase.into()), doubts: vec![ONLY_NARRATIVES.into()], ..Self::default() });
         }
         let (word, number) = text.split_once(' ').map(|(word, number)| (word.to_lowercase(), number.trim()))?;
         match word.trim_end_matches(':') {
@@ -338,5 +340,6 @@ mod tests {
         for text in ["Ana Silva 19700102", "Ana Silva Brazil", "ABC 1984", "AB 1234567", "dob:1970-01-02"] {
             assert!(!read(text).expect(text).doubts.is_empty(), "{text}");
         }
+        assert_eq!(read("\"Ana Silva\"").expect("a phrase").doubts, [ONLY_NARRATIVES]);
     }
 }

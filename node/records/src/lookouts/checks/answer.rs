@@ -3,11 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::access::admit::{Hidden, Labelled};
 use model::audit::beside::Beside;
 use model::audit::event::EventPayload;
 use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
 use model::base::time::UnixMillis;
+use model::records::labels::Labels;
 use model::records::record::RecordHeader;
 use node_core::audit::{Answer, Unreleased};
 use node_core::gate::Admitted;
@@ -47,6 +49,20 @@ impl Page {
         let next = rows.last().filter(|_| has_more).map(|(position, _)| records.place_token(position)).transpose()?;
         Ok((rows.into_iter().map(|(_, row)| row).collect(), next.unwrap_or_default()))
     }
+}
+
+struct Header<'a>(&'a RecordHeader);
+
+impl Labelled for Header<'_> {
+    fn labels(&self) -> Labels {
+        Labels::of(self.0)
+    }
+}
+
+/// Whether an answer may show a record that was opened under another function. Disclosures are accounted for by the
+/// call's own visibility, so that must admit the record too.
+pub(super) fn may_show(admitted: &Admitted, header: &RecordHeader) -> bool {
+    admitted.visibility.admit(Hidden::new(Header(header))).is_ok()
 }
 
 /// What an answer shows. It is audited, charged to the caller's quota and accounted for.

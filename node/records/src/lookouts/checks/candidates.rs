@@ -24,6 +24,7 @@ pub(super) const NO_CROSSINGS: &str = "crossings and the lanes' decisions: your 
 const OTHER_SPELLINGS: &str =
     "lane checks that ended without a decision and spell the name differently: the lookout has no full date of birth";
 const CONVEYANCES: &str = "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
+const ENHANCED: &str = "the numbers of enhanced licences and tribal cards: only a lane may read them";
 
 /// What the query history indexes about a lookout's subject.
 fn subjects(lookout: &Lookout) -> Vec<Subject> {
@@ -49,23 +50,35 @@ pub(super) async fn visits(
     for lookout in versions {
         about.extend(subjects(lookout));
         gaps.add_if(matches!(lookout.subject, SubjectKind::Vessel | SubjectKind::Aircraft), CONVEYANCES);
+        // R19 hides them from every function but the lane's. The gap does not depend on whether one was shown.
+        gaps.add_if(!lookout.documents.is_empty() && !reader.visibility.is_ungated(), ENHANCED);
     }
     let inspections = inquiries.history.inspections_about(reader, &about, (from, CANDIDATES_MAX)).await?;
     gaps.add_if(inspections.is_cut, OLDER);
     gaps.add_if(inspections.is_behind, NEWEST);
-    // An inspection has all that the lane was given. A crossing stands in where none was found.
-    let inspected = BTreeSet::from_iter(inspections.all.iter().map(|it| it.encounter));
+    // An inspection has all that the lane was given. A crossing stands in where none was found, or its traveller is empty.
+    let (mut visits, mut inspected) = (Vec::<Visit>::new(), BTreeSet::new());
+    for inspection in &inspections.all {
+        let party = Visit::of_inspection(inspection, &inquiries.tables);
+        if !party.is_empty() && !party.iter().any(Visit::is_empty) {
+            inspected.insert(inspection.encounter);
+        }
+        visits.extend(party.into_iter().filter(|visit| !visit.is_empty()));
+    }
     let ids = crossing_ids(inquiries, reader, (versions, from), &inspected, gaps).await?;
     let crossings = inquiries.history.crossings_by_id(reader, &ids).await?;
 
-    let (mut visits, mut members) = (Vec::new(), BTreeSet::new());
-    for inspection in &inspections.all {
-        visits.extend(Visit::of_inspection(inspection, &inquiries.tables));
+    for seen in crossings {
+        let known = Vec::from_iter(visits.iter().filter(|visit| visit.encounter == seen.crossing.encounter));
+        let has_vehicle = known.iter().any(|visit| visit.is_vehicle());
+        let has_traveller = known.iter().any(|visit| !visit.is_vehicle() && visit.is_in(&seen.crossing));
+        for visit in Visit::of_crossing(seen, &inquiries.tables) {
+            let is_known = if visit.is_vehicle() { has_vehicle } else { has_traveller };
+            if !is_known && !visit.is_empty() {
+                visits.push(visit);
+            }
+        }
     }
-    for crossing in crossings {
-        visits.extend(Visit::of_crossing(crossing, &inquiries.tables));
-    }
-    visits.retain(|visit| members.insert((visit.encounter, visit.place)));
     Ok(visits)
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::access::function::Function;
 use model::audit::subject::Subject;
-use model::base::ids::RecordId;
+use model::base::ids::{RecordId, RequestId};
 use model::base::time::UnixMillis;
 use model::identity::ssn;
 use model::records::case::Person;
@@ -17,11 +17,12 @@ use node_core::records::CROSSINGS;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::manifests::Opened;
+use node_core::services::primary::crossings::VisibleCrossing;
 use node_core::services::writing::handlers::Reply;
 use proto::convert::manifests::journey_to;
 use proto::v1 as message;
 
-use super::answer::{Gaps, Page, Shown, position};
+use super::answer::{Gaps, Page, Shown, may_show, position};
 use super::candidates::{NEWEST, NO_CROSSINGS};
 use super::follow_ups::Cases;
 use super::lane::result_of;
@@ -105,7 +106,12 @@ impl Search {
         gaps.add_if(lacks_dataset(historian, CROSSINGS), NO_CROSSINGS);
         let mut hits = Vec::new();
         for inspection in &found.all {
-            for visit in Visit::of_inspection(inspection, &self.inquiries.tables) {
+            let mut party = Visit::of_inspection(inspection, &self.inquiries.tables);
+            if party.is_empty() || party.iter().any(Visit::is_empty) {
+                let crossings = self.crossings(inspection.encounter).await?;
+                party = Visit::of_decided(inspection, crossings, &self.inquiries.tables);
+            }
+            for visit in party {
                 let own = inspection.grounds.iter().filter(|it| it.record == Some(self.id) && it.whom == visit.place);
                 // A possible match without a warning leads to nothing.
                 let causes = BTreeSet::from_iter(own.map(|it| it.cause).filter(|it| *it != Cause::Possible));
@@ -116,11 +122,19 @@ impl Search {
         }
         let mut visits = Vec::new();
         for (visit, causes, is_repeated) in with_repeats(hits) {
-            if !is_repeated || !history.crossings_of_encounter(historian, visit.encounter).await?.is_empty() {
+            if !is_repeated || !self.crossings(visit.encounter).await?.is_empty() {
                 visits.push((visit, causes));
             }
         }
         Ok(visits)
+    }
+
+    /// The crossings of an encounter that the answer may show.
+    async fn crossings(&self, encounter: RequestId) -> Result<Vec<VisibleCrossing>, ApiError> {
+        let Some(historian) = &self.historian else { return Ok(Vec::new()) };
+        let mut crossings = self.inquiries.history.crossings_of_encounter(historian, encounter).await?;
+        crossings.retain(|it| may_show(&self.viewer, &it.header));
+        Ok(crossings)
     }
 
     async fn encounter(&self, source: Source, shown: &mut Shown) -> Result<message::LookoutEncounter, ApiError> {
@@ -128,10 +142,7 @@ impl Search {
         let mut encounter = message::LookoutEncounter::default();
         let (kind, traveller, causes) = match source {
             Source::Lane(visit, causes) => {
-                let crossings = match &self.historian {
-                    Some(it) => self.inquiries.history.crossings_of_encounter(it, visit.encounter).await?,
-                    None => Vec::new(),
-                };
+                let crossings = self.crossings(visit.encounter).await?;
                 encounter.cases = cases.of_visit(&visit, shown).await?;
                 ("lane", visit.show(&crossings, shown), causes)
             }

@@ -16,7 +16,7 @@ use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::manifests::{APIS, Opened};
 
-use super::answer::Gaps;
+use super::answer::{Gaps, may_show};
 use super::{lacks_birth_date, lacks_dataset};
 use crate::inquiries::InquiryService;
 
@@ -89,6 +89,9 @@ pub(super) async fn passengers(
         while let Some(row) = walk.next_row().await? {
             let record = walk.record(row).await?;
             let Some(entry) = manifests.see_apis_record::<Passenger>(&reader, record)? else { continue };
+            if !may_show(viewer, &entry.header) {
+                continue;
+            }
             candidates += 1;
             if candidates > PASSAGES_MAX {
                 gaps.add_if(true, OLDER_ENTRIES);

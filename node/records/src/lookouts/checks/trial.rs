@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::base::error::Invalid;
 use model::base::ids::{Purpose, SourceList};
@@ -101,7 +102,7 @@ impl Change {
         let before = self.before.as_ref().map(|it| OnPrimary::new(it, list, &self.overrides, tables));
         let after = self.after.as_ref().map(|it| OnPrimary::new(it, list, &self.overrides, tables));
         let mut matched = Vec::new();
-        for visit in visits.into_iter().filter(|visit| !visit.input.presented.is_empty()) {
+        for visit in visits {
             reader.left()?;
             let question = visit.input.question(reader.at, &rules, &reader.visibility, tables).with_possible();
             let [before, after] = [&before, &after].map(|version| version.as_ref()?.screen(&question));
@@ -196,6 +197,8 @@ impl LookoutService {
     ) -> Result<Change, ApiError> {
         let viewer = self.also_with(admitted, Function::RecordView)?;
         let record = self.reader.read_record(&viewer, RecordKind::Lookout, id, 0).await?.into_inner();
+        // Disclosures are accounted for by the call's own visibility, so that must admit the lookout too.
+        let record = admitted.visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)?.into_inner();
         let in_force = self.records.open(&record)?;
         let mut change = match unsaved {
             Some(mut unsaved) => {

@@ -1,7 +1,7 @@
 //! One traveller or vehicle at a lane, read from an inspection or a crossing as the lane read it.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
@@ -87,8 +87,31 @@ impl Visit {
         visits
     }
 
+    /// The party of an inspection, in which crossings stand in for empty travellers. Positions agree only if a decision
+    /// covers the whole party.
+    pub fn of_decided(inspection: &PastInspection, mut crossings: Vec<VisibleCrossing>, tables: &Tables) -> Vec<Self> {
+        let mut party = Self::of_inspection(inspection, tables);
+        crossings.retain(|it| it.crossing.lane != SECONDARY);
+        let places = BTreeSet::from_iter(crossings.iter().map(|it| it.crossing.place));
+        if places.len() != inspection.request.travellers.len() {
+            return party;
+        }
+        for visit in crossings.into_iter().flat_map(|crossing| Self::of_crossing(crossing, tables)) {
+            if party.iter().all(|known| known.place != visit.place || known.is_empty()) {
+                party.retain(|known| known.place != visit.place);
+                party.push(Self { at: inspection.at, is_query: true, ..visit });
+            }
+        }
+        party
+    }
+
     pub fn is_vehicle(&self) -> bool {
         self.place == VEHICLE
+    }
+
+    /// Whether nothing is left to screen, as when only an enhanced document was scanned (R19).
+    pub fn is_empty(&self) -> bool {
+        self.input.presented.is_empty()
     }
 
     pub fn query(&self) -> &Query {

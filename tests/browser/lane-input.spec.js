@@ -58,6 +58,9 @@ test("a party is corrected in its rows, and no edit leaves a verdict standing", 
   });
 
   await test.step("an edit voids the verdict, and Escape undoes it", async () => {
+    const ownDecision = page.locator("[name=decision-1]");
+    await page.getByText("Decide differently").click();
+    await ownDecision.selectOption("admit");
     await button(page, "Edit traveller 2").click();
     await nameOf(1).fill("Somebody Else");
     await expect(verdict(page)).toHaveText("CHANGED");
@@ -66,6 +69,7 @@ test("a party is corrected in its rows, and no edit leaves a verdict standing", 
     await expect(page.locator("#outcome")).toBeEmpty();
     await nameOf(1).press("Escape");
     await expect(verdict(page)).toHaveText("REFER");
+    await expect(ownDecision).toHaveValue("");
     await button(page, "Edit traveller 2").click();
     await button(page, "Remove traveller 2").click();
     await expect(page.locator(".verdict")).toContainText(/GO[^]*1 traveller and vehicle/);

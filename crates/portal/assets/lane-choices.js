@@ -20,12 +20,13 @@ export function withoutTraveller(choices, place) {
 }
 
 /**
- * A choice is put back only where the officer sees it.
+ * A choice is put back only where the officer sees it. A decision never is: it was made on another verdict.
  * @param {Choices} choices
  * @param {Element} form
  */
 export function applyChoices(choices, form) {
   for (const [name, value] of Object.entries(choices)) {
+    if (name.startsWith("decision")) continue;
     const control = form.querySelector(`[name="${name}"]`);
     if (!value || !(control instanceof HTMLInputElement || control instanceof HTMLSelectElement) || control.closest("[hidden]")) continue;
     control.value = value;

@@ -22,12 +22,21 @@ test("a referral appears by itself, and its alert is acknowledged from another p
   await take.focus();
 
   await expect.poll(async () => (await cluster.cli("primary", "inspect", "--lane", 7, "--name", armed)).advice).toBe("refer");
+  await page.locator("#safety-alerts").evaluate((banner) => {
+    window.disabledAlerts = [];
+    const note = () => window.disabledAlerts.push(banner.querySelector("[data-open]:has(button:disabled)")?.dataset.key);
+    new MutationObserver(note).observe(banner, { childList: true });
+  });
   const id = await refer(cluster, "--name", armed);
   await expect(row(armed)).toContainText("Not acknowledged");
   await expect(take).toBeFocused();
   const alert = (tab) => tab.locator(`.safety-alert[data-key="${id}"]`);
   await expect(alert(page)).toContainText(/Armed and dangerous.*lane 7/s);
   await expect(alert(page)).not.toContainText("Vercingetti");
+  expect(await page.evaluate(() => window.disabledAlerts)).toContain(id);
+  await expect(alert(page).getByRole("button")).toBeEnabled();
+  const secondClick = (button) => button.dispatchEvent(new MouseEvent("click", { detail: 2, bubbles: true, cancelable: true }));
+  expect(await alert(page).getByRole("button").evaluate(secondClick)).toBe(false);
   await check("live-queue");
 
   // With a stream each, these tabs would take all connections.

@@ -5,6 +5,8 @@ import { read, swap } from "./live-swap.js";
 /** How long the banner says who acknowledged its alert. */
 const DONE_MS = 12_000;
 const RETRY_MS = 5_000;
+/** How long an alert is shown before it can be acknowledged: an earlier click was meant for something else. */
+const UNSEEN_MS = 1_000;
 
 /**
  * Returns the function that takes each state of the topic `alerts`.
@@ -15,6 +17,21 @@ export function watchAlerts(banner) {
   let [wanted, shown, count] = ["", "", 0];
   let [isBusy, timer] = [false, 0];
   const openAlert = () => banner.querySelector("[data-open]")?.getAttribute("data-key") ?? "";
+  let [offered, unseenTimer] = ["", 0];
+
+  /** Disables the button for a moment whenever it would acknowledge something else than before. */
+  function guardButton() {
+    const fields = [...banner.querySelectorAll("[name=id], [name=warnings]")].map((it) => it.getAttribute("value")).join();
+    if (fields !== offered) {
+      offered = fields;
+      clearTimeout(unseenTimer);
+      unseenTimer = setTimeout(() => {
+        unseenTimer = 0;
+        guardButton();
+      }, UNSEEN_MS);
+    }
+    banner.querySelector("button")?.toggleAttribute("disabled", unseenTimer !== 0);
+  }
 
   async function update() {
     document.title = count && document.hidden ? `Safety alert · ${title}` : title;
@@ -35,6 +52,7 @@ export function watchAlerts(banner) {
         return;
       }
       swap(banner, fresh);
+      guardButton();
     }
     if (!openAlert() && banner.firstElementChild) {
       clearTimeout(timer);
@@ -53,12 +71,16 @@ export function watchAlerts(banner) {
     return alert;
   }
 
+  banner.addEventListener("click", (event) => {
+    // The second half of a double click may land on the next alert.
+    if (event.detail > 1 && event.target instanceof Element && event.target.closest("button")) event.preventDefault();
+  });
   banner.addEventListener("submit", async (event) => {
     const form = event.target;
     if (!(form instanceof HTMLFormElement)) return;
     event.preventDefault();
     const [button, problem] = [form.querySelector("button"), banner.querySelector("[data-problem]")];
-    if (button?.hasAttribute("aria-busy")) return;
+    if (unseenTimer || button?.hasAttribute("aria-busy")) return;
     button?.setAttribute("aria-busy", "true");
     const options = { method: "POST", headers: { "x-fragment": "yes" }, body: new FormData(form) };
     const response = await fetch("/secondary/alerts", options).catch(() => undefined);

@@ -37,6 +37,14 @@ test("the desk orders flights and hits, assigns one, and tells the lane whom to 
     await expect(page.locator("#board[data-live=flights] tbody th a")).toHaveText(["QY612", "QY610"]);
     await expect(row("QY612")).toContainText(/In \d[^]*Officer safety[^]*2 open hits/);
     await check("arrivals-board");
+    const countsAnew = await page.evaluate(async (source) => {
+      const { read, swap } = await import(source);
+      const board = document.getElementById("board");
+      board.querySelector("[data-minutes-left]").setAttribute("data-counted-from", "0");
+      swap(board, (await read(location.href, ["board"])).getElementById("board"));
+      return !board.querySelector('[data-counted-from="0"]');
+    }, await page.locator('script[src*="flights.js"]').evaluate((script) => new URL("live-swap.js", script.src).href));
+    expect(countsAnew).toBe(true);
   });
 
   await test.step("a flight opens on its hits, and a hidden lookout goes from it once it is off primary", async () => {

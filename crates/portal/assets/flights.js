@@ -3,12 +3,6 @@
 const MINUTE_MS = 60_000;
 
 /**
- * When each figure was first seen. A live update brings new ones.
- * @type {WeakMap<Element, number>}
- */
-const seen = new WeakMap();
-
-/**
  * The same wording as `time_left` in flights/desk.html.
  * @param {number} left minutes; negative after the arrival
  * @returns {string}
@@ -24,8 +18,9 @@ function worded(left) {
 
 function countDown() {
   for (const figure of document.querySelectorAll("[data-minutes-left]")) {
-    const since = seen.get(figure) ?? Date.now();
-    seen.set(figure, since);
+    // A live update keeps the element, but removes this attribute when it brings a new figure.
+    const since = Number(figure.getAttribute("data-counted-from") ?? Date.now());
+    figure.setAttribute("data-counted-from", String(since));
     const text = worded(Number(figure.getAttribute("data-minutes-left")) - Math.floor((Date.now() - since) / MINUTE_MS));
     if (figure.textContent !== text) figure.textContent = text;
   }

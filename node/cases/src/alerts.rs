@@ -26,6 +26,8 @@ use node_core::services::writing::handlers::Reply;
 use prost::Message;
 use proto::v1 as message;
 
+/// The warning of an incomplete screening: the lane may have shown one that the inspection lacks.
+const MAY_BE_MISSING: &str = "safety-warnings-may-be-missing";
 const INSPECTIONS_MAX: usize = 512;
 /// An inspection that is still not concluded by then raises its alert again.
 const ACKNOWLEDGED_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
@@ -35,19 +37,25 @@ pub(crate) fn acknowledgements(port: &PortId) -> Collection {
     Collection::new(RecordId::of_object("safety-alerts", port.as_str()), "acknowledgements")
 }
 
-/// The safety warnings of an inspection that is not concluded. They are only ever added to.
-pub(crate) fn warnings(case: &Case) -> &[String] {
+/// The safety warnings of an inspection that is not concluded, and whether some may be missing. They are only ever
+/// added to.
+fn warnings(case: &Case) -> (&[String], bool) {
     match (&case.details, case.state) {
-        (Details::Secondary(inspection), CaseState::Waiting | CaseState::InProgress) => &inspection.safety,
-        _ => &[],
+        (Details::Secondary(it), CaseState::Waiting | CaseState::InProgress) => {
+            (it.safety.as_slice(), it.screening_incomplete)
+        }
+        _ => (&[], false),
     }
 }
 
-fn count_warnings(seen: &SeenCase) -> u32 {
-    warnings(&seen.case).len() as u32
+/// What an acknowledgement must cover. A warning weighs more than an incomplete screening, so that one which a later
+/// screening finds in its place raises the alert again.
+pub(crate) fn weight(case: &Case) -> u32 {
+    let (known, is_incomplete) = warnings(case);
+    2 * known.len() as u32 + u32::from(is_incomplete)
 }
 
-/// An entry's acknowledgement, if it covers this many warnings.
+/// An entry's acknowledgement, if it covers warnings of this weight.
 fn covering(entry: Option<&Entry>, count: u32) -> Result<Option<message::SafetyAlertAcknowledgement>, ApiError> {
     let stored = entry.map(Entry::message::<message::SafetyAlertAcknowledgement>).transpose()?;
     Ok(stored.filter(|it| it.warnings >= count))
@@ -85,7 +93,7 @@ impl AlertService {
         let key = CaseKey::list(RecordKind::Secondary, Some(&admitted.caller.port), true);
         let (mut walk, mut found) = (self.case_reader.walk_cases(admitted, &[key], (None, None)), Vec::new());
         while let Some(seen) = walk.next().await? {
-            if !seen.result_only && count_warnings(&seen) > 0 {
+            if !seen.result_only && weight(&seen.case) > 0 {
                 if found.len() == INSPECTIONS_MAX {
                     return Ok((found, true));
                 }
@@ -114,10 +122,10 @@ impl AlertService {
     }
 
     async fn alert_of(&self, admitted: &Admitted, mut party: Vec<SeenCase>) -> Result<message::SafetyAlert, ApiError> {
-        party.sort_by_key(|it| (warnings(&it.case).iter().all(|code| is_about_companion(code)), it.order()));
+        party.sort_by_key(|it| (warnings(&it.case).0.iter().all(|code| is_about_companion(code)), it.order()));
         let (mut alert, mut safety, mut is_open) = (message::SafetyAlert::default(), BTreeSet::new(), false);
         for seen in &party {
-            let (id, count) = (seen.header.id.to_string(), count_warnings(seen));
+            let (id, count) = (seen.header.id.to_string(), weight(&seen.case));
             let entry = self.entries.get(acknowledgements(&admitted.caller.port), &id).await?;
             let acknowledgement = covering(entry.as_ref(), count)?;
             is_open |= acknowledgement.is_none();
@@ -127,7 +135,9 @@ impl AlertService {
                 alert.referred_by = seen.header.created.by.to_string();
                 alert.acknowledgement = acknowledgement;
             }
-            safety.extend(warnings(&seen.case).iter().map(|code| plain_warning(code).to_owned()));
+            let (known, is_incomplete) = warnings(&seen.case);
+            safety.extend(known.iter().map(|code| plain_warning(code).to_owned()));
+            safety.extend(is_incomplete.then(|| MAY_BE_MISSING.to_owned()));
             alert.names.push(seen.case.people.first().map(|it| it.name.clone()).unwrap_or_default());
             alert.inspections.push(message::SafetyAlertInspection { id, warnings: count });
         }
@@ -169,7 +179,7 @@ impl AlertService {
         for seen in found {
             let id = seen.header.id.to_string();
             let Some(listed) = named.iter().find(|it| it.id == id) else { continue };
-            let count = listed.warnings.min(count_warnings(&seen));
+            let count = listed.warnings.min(weight(&seen.case));
             let entry = self.entries.get(collection, &id).await?;
             if covering(entry.as_ref(), count)?.is_some() {
                 batch.check(collection, &id, Expect::Any);

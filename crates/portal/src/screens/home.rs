@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use client::rpc::{flights, secondary, work};
+use client::rpc::{arrivals, secondary, work};
 use model::access::function::Function::{
     self, CaseApprove, CaseWrite, IslandAuthorise, LookoutApprove, ManifestView, QueryHistory, RecordList, RedressCase,
     SecondaryInspect,
@@ -38,8 +38,8 @@ const WORKERS: [Function; 9] = [
 /// The page loads even if a section does not.
 const SECTION_WAIT: Duration = Duration::from_secs(4);
 const INSPECTIONS_MAX: u32 = 200;
-const FLIGHTS_PER_CALL: u32 = 50;
-const FLIGHT_CALLS_MAX: usize = 4;
+const FLIGHTS_PER_CALL: u32 = 100;
+const FLIGHT_CALLS_MAX: usize = 2;
 
 pub fn routes(routes: Routes) -> Routes {
     routes.get("/", &[], home)
@@ -94,24 +94,22 @@ async fn queue(cx: &Cx, inspects: bool) -> Result<Value, Error> {
     Ok(json!({ "members": members, "is_cut": page["next_page_token"] != "" }))
 }
 
-/// The expected flights with hits, of which there are `count`, by their arrival.
+/// The expected flights with hits, of which there are `count`, in the board's order. The board counts only visible hits.
 async fn arriving(cx: &Cx, count: u64) -> Result<Value, Error> {
     let (mut found, mut token, now) = (Vec::<Value>::new(), String::new(), cx.now().rfc3339_seconds());
     for _ in 0..FLIGHT_CALLS_MAX {
         if found.len() as u64 >= count {
             break;
         }
-        let page = cx.call(flights::LIST, json!({ "page_size": FLIGHTS_PER_CALL, "page_token": token })).await?;
-        found.extend(items(&page["flights"]).iter().filter(|flight| has_hits(flight, &now)).cloned());
+        let page = cx.call(arrivals::LIST, json!({ "page_size": FLIGHTS_PER_CALL, "page_token": token })).await?;
+        found.extend(
+            items(&page["flights"]).iter().map(|row| &row["flight"]).filter(|flight| has_hits(flight, &now)).cloned(),
+        );
         token = text(&page["next_page_token"]).into();
         if token.is_empty() {
             break;
         }
     }
-    found.sort_by_cached_key(|flight| {
-        let [arrival, departure] = ["arrival", "departure"].map(|field| text(&flight["journey"][field]));
-        arrival.max(departure).to_owned()
-    });
     Ok(json!({ "flights": found }))
 }
 

@@ -50,6 +50,8 @@ impl Changed {
             Source::Redress => kinds.contains(&RecordKind::Redress),
             Source::DueLookouts | Source::ChangedLookouts => kinds.contains(&RecordKind::Lookout),
             Source::Flights => kinds.contains(&RecordKind::Flight),
+            // An entry is always written with its flight. Its lookouts decide who sees its hits.
+            Source::Travellers => kinds.contains(&RecordKind::Flight) || kinds.contains(&RecordKind::Lookout),
             Source::Crossings(_) => kinds.contains(&RecordKind::Crossing),
             // The change log does not list these.
             Source::Acknowledgements(_) | Source::HandledLateHits(_) | Source::Notices(_) => true,

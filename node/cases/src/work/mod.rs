@@ -4,6 +4,7 @@
 //! filters them for one caller, and reduces them to the caller's [`topics`].
 
 mod feed;
+mod flights;
 pub(crate) mod lookouts;
 mod scan;
 mod snapshot;

@@ -11,21 +11,20 @@ use model::records::case::{CaseFile, CaseKey, Details, HitId};
 use model::records::crossing::{Crossing, Way};
 use model::records::labels::Labels;
 use model::records::record::{RecordKind, StoredRecord};
-use model::screening::manifest::{Count, Flight, Listing};
+use model::screening::manifest::Listing;
 use model::storage::view::Timed;
+use node_core::records::Records;
 use node_core::records::entries::{Collection, Entries};
 use node_core::records::near::Colleagues;
 use node_core::records::store::RecordStore;
-use node_core::records::{RecordType, Records};
 use node_core::runtime::error::ApiError;
 use node_core::services::offline::late_hits;
 use node_core::services::shards::Shards;
-use prost::Message;
 use proto::v1 as message;
 use raft::groups::Groups;
 
 use super::snapshot::{Facts, Item, LANES_MS, MARGIN_MS, Snapshot, Source};
-use crate::alerts::{acknowledgements, warnings};
+use crate::alerts::{acknowledgements, weight};
 
 /// Rows of one read.
 const CHUNK: usize = 256;
@@ -70,6 +69,7 @@ impl Scanner {
             Source::Moirs(port) => snapshot.items = self.listed(source, open(RecordKind::Moir, Some(port))).await?,
             Source::Redress => snapshot.items = self.listed(source, open(RecordKind::Redress, None)).await?,
             Source::Flights => snapshot.items = self.listed(source, Listing::Watched.key()).await?,
+            Source::Travellers => snapshot.items = self.travellers().await?,
             Source::Crossings(port) => snapshot.items = self.crossings(source, port, &memory.last).await?,
             Source::DueLookouts => snapshot.items = self.due_lookouts().await?,
             Source::ChangedLookouts => snapshot.items = self.changed_lookouts(memory)?,
@@ -88,15 +88,15 @@ impl Scanner {
     }
 
     async fn listed(&self, source: &Source, key: CaseKey) -> Result<Vec<Item>, ApiError> {
-        let rows = self.rows(self.records.case_token(&key), UnixMillis(0)).await?;
+        let rows = self.rows(&[self.records.case_token(&key)], UnixMillis(0)).await?;
         self.items(source, &rows).await
     }
 
     /// The newest rows of an index, back to a time.
-    async fn rows(&self, token: Token, from: UnixMillis) -> Result<Vec<Timed>, ApiError> {
-        let (tokens, mut rows) = ([token], Vec::<Timed>::new());
+    pub(super) async fn rows(&self, tokens: &[Token], from: UnixMillis) -> Result<Vec<Timed>, ApiError> {
+        let mut rows = Vec::<Timed>::new();
         loop {
-            let mut page = self.store.timeline(&tokens, rows.last().copied(), CHUNK).await?;
+            let mut page = self.store.timeline(tokens, rows.last().copied(), CHUNK).await?;
             page.retain(|row| row.at >= from);
             let is_last = page.len() < CHUNK;
             rows.append(&mut page);
@@ -107,7 +107,7 @@ impl Scanner {
         }
     }
 
-    async fn items(&self, source: &Source, rows: &[Timed]) -> Result<Vec<Item>, ApiError> {
+    pub(super) async fn items(&self, source: &Source, rows: &[Timed]) -> Result<Vec<Item>, ApiError> {
         let mut items = Vec::new();
         for chunk in rows.chunks(CHUNK) {
             let wanted = Vec::from_iter(chunk.iter().map(|row| (row.dataset, row.id, None)));
@@ -125,6 +125,7 @@ impl Scanner {
         let created = &record.header.created;
         match source {
             Source::Flights => return self.flight_facts(record).map(Some),
+            Source::Travellers => return self.traveller_facts(record).map(Some),
             Source::Crossings(_) => {
                 let Crossing { lane, disposition, .. } = self.records.open_as(record)?;
                 let (officer, is_referred) = (created.by.clone(), disposition == REFERRED);
@@ -136,9 +137,7 @@ impl Scanner {
         let (case, state) = (&file.case, file.case.state);
         Ok(match &case.details {
             Details::Secondary(_) if *source == Source::Escalations => Some(self.escalation_facts(&file)?),
-            Details::Secondary(_) => {
-                Some(Facts::Inspection { state, party: case.encounter, warnings: warnings(case).len() as u32 })
-            }
+            Details::Secondary(_) => Some(Facts::Inspection { state, party: case.encounter, warnings: weight(case) }),
             Details::Moir(_) => Some(Facts::Moir { state, author: created.by.clone() }),
             Details::Redress(redress) => redress.due().map(|day| Facts::Redress { due: day.start() }),
             _ => None,
@@ -156,25 +155,10 @@ impl Scanner {
         Ok(Facts::Escalation { lookouts, has_partner_hit })
     }
 
-    fn flight_facts(&self, record: &StoredRecord) -> Result<Facts, ApiError> {
-        let flight: Flight = self.records.open_as(record)?;
-        let (counts, is_expected) = (flight.counts.clone(), flight.plan().is_cancelled != Some(true));
-        let mut shown = flight.message(&record.header).encode_to_vec();
-        for count in Count::ALL.iter().filter(|count| **count != Count::OpenHits) {
-            shown.extend(counts.get(*count).to_be_bytes());
-        }
-        Ok(Facts::Flight {
-            digest: self.records.keys().ring().position(&shown),
-            not_cleared: counts.get(Count::DoNotBoard) + counts.get(Count::Review),
-            open_hits: counts.get(Count::OpenHits),
-            is_expected,
-        })
-    }
-
     /// A crossing is decrypted only once.
     async fn crossings(&self, source: &Source, port: &PortId, last: &Snapshot) -> Result<Vec<Item>, ApiError> {
         let token = self.records.keys().ring().crossing(&Way::Port(port.clone()));
-        let rows = self.rows(token, self.now().before(LANES_MS + MARGIN_MS)).await?;
+        let rows = self.rows(&[token], self.now().before(LANES_MS + MARGIN_MS)).await?;
         let mut known: BTreeMap<RecordId, Item> = last.items.iter().map(|item| (item.id, item.clone())).collect();
         let unknown = Vec::from_iter(rows.iter().filter(|row| !known.contains_key(&row.id)).copied());
         let added = self.items(source, &unknown).await?;

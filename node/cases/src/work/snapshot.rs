@@ -33,6 +33,8 @@ pub(super) enum Source {
     LateHits(PortId),
     HandledLateHits(PortId),
     Flights,
+    /// Manifest entries with an open hit or a meeting.
+    Travellers,
     Crossings(PortId),
 }
 
@@ -40,6 +42,12 @@ impl Source {
     /// Whether it is read again at once, however long that takes.
     pub fn is_urgent(&self) -> bool {
         matches!(self, Self::Inspections(_) | Self::Acknowledgements(_))
+    }
+
+    /// Whether it is scanned after every pause while somebody waits. A node without replicas hears too late that a
+    /// group has advanced.
+    pub fn is_polled(&self, has_replica: bool) -> bool {
+        self.is_urgent() && !has_replica
     }
 
     /// The shortest time between two scans.
@@ -84,6 +92,14 @@ impl Item {
     }
 }
 
+/// A finding that waits for a boarding decision.
+#[derive(Clone, PartialEq)]
+pub(super) struct OpenFinding {
+    pub content: Token,
+    /// The labels of its lookout, if it has one, and whether that is on primary.
+    pub lookout: Option<(Labels, bool)>,
+}
+
 /// What topics need to know of a record.
 #[derive(Clone, PartialEq)]
 pub(super) enum Facts {
@@ -119,12 +135,19 @@ pub(super) enum Facts {
         is_read: bool,
         needs_history: bool,
     },
-    /// `digest` covers all that the board shows except the open hits.
+    /// `digest` covers all that the board shows except hits and meetings.
     Flight {
         digest: Token,
         not_cleared: u32,
-        open_hits: u32,
         is_expected: bool,
+    },
+    /// `digest` covers the carrier's data and the result. `assignment` and `meeting` are their own versions.
+    Traveller {
+        flight: RecordId,
+        digest: Token,
+        findings: Vec<OpenFinding>,
+        assignment: u64,
+        meeting: Option<u64>,
     },
     Crossing {
         at: UnixMillis,

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::access::admit::{Hidden, Labelled};
+use model::access::admit::{Hidden, Labelled, Seen};
 use model::access::function::Function;
+use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 use model::command::envelope::Caller;
 use model::records::case::CaseState;
@@ -13,7 +14,7 @@ use node_core::gate::cut::Visibility;
 use node_core::gate::{Admitted, Gate};
 use node_core::services::manifests::is_operator;
 
-use super::snapshot::{CHANGED_MS, Facts, Item, LANES_MS, LAPSING_MS, MINUTE_MS, Snapshot, Source};
+use super::snapshot::{CHANGED_MS, Facts, Item, LANES_MS, LAPSING_MS, MINUTE_MS, OpenFinding, Snapshot, Source};
 
 /// A redress case is due if it must be decided within this time.
 const REDRESS_DUE_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
@@ -72,6 +73,14 @@ impl Topic {
             Self::Escalations => Some(Function::NcicQuery),
             Self::Approvals | Self::Lapsing | Self::Expiring => Some(Function::LookoutApprove),
             Self::Notices => Some(Function::QueryHistory),
+            _ => None,
+        }
+    }
+
+    /// The function that decides which of the lookouts behind the topic's hits a caller sees.
+    fn lookout_function(self) -> Option<Function> {
+        match self {
+            Self::Escalations => Some(Function::RecordView),
             Self::Flights => Some(Function::PrimaryQuery),
             _ => None,
         }
@@ -124,7 +133,7 @@ pub(super) struct Viewer {
     now: UnixMillis,
     visibility: Visibility,
     has_further_function: bool,
-    /// For the lookouts behind escalations.
+    /// For the lookouts behind escalations and the hits of flights.
     lookouts: Option<Visibility>,
 }
 
@@ -144,7 +153,7 @@ impl Viewer {
             caller: admitted.caller.clone(),
             now: admitted.at.before(admitted.at.0 % MINUTE_MS),
             has_further_function: topic.further_function().and_then(visibility_of).is_some(),
-            lookouts: (topic == Topic::Escalations).then_some(Function::RecordView).and_then(visibility_of),
+            lookouts: topic.lookout_function().and_then(visibility_of),
         })
     }
 
@@ -162,7 +171,7 @@ impl Viewer {
             Topic::Notices => (Source::Notices(self.caller.user.clone()), None),
             Topic::LateHits => (Source::LateHits(port.clone()), Some(Source::HandledLateHits(port))),
             Topic::Redress | Topic::RedressDue => (Source::Redress, None),
-            Topic::Flights => (Source::Flights, None),
+            Topic::Flights => (Source::Flights, self.lookouts.is_some().then_some(Source::Travellers)),
             Topic::Lanes => (Source::Crossings(port), None),
         }
     }
@@ -184,12 +193,16 @@ impl Viewer {
 
     pub fn tally(&self, main: &Snapshot, beside: &Snapshot) -> Tally {
         let (mut tally, mut alerted) = (Tally::default(), BTreeSet::new());
+        let with_hits = self.tally_travellers(beside, &mut tally);
         for item in self.visible(main) {
             match (self.topic, &item.facts) {
                 (Topic::Alerts, Facts::Inspection { party, warnings, .. }) if *warnings > 0 => {
                     let is_open = beside.marks.get(&item.id.to_string()).is_none_or(|covered| covered < warnings);
                     let is_new_party = is_open && alerted.insert(party.map_or(item.id.0, |party| party.0));
                     tally.add(&[&item.id.0, &warnings.to_be_bytes(), &[u8::from(is_open)]], is_new_party);
+                }
+                (Topic::Flights, Facts::Flight { digest, not_cleared, is_expected }) => {
+                    tally.add(&[&digest.0], *is_expected && (*not_cleared > 0 || with_hits.contains(&item.id)));
                 }
                 (_, Facts::Lookout { .. }) => self.tally_lookout(item, &mut tally),
                 _ => self.tally_other(item, &mut tally),
@@ -203,6 +216,30 @@ impl Viewer {
             tally.add(&[key.as_bytes(), &value.to_be_bytes()], counts);
         }
         tally
+    }
+
+    /// Adds the hits, assignments and meetings that the arrivals desk shows, and returns the flights with hits.
+    fn tally_travellers(&self, travellers: &Snapshot, tally: &mut Tally) -> BTreeSet<RecordId> {
+        let mut with_hits = BTreeSet::new();
+        for item in self.visible(travellers) {
+            let Facts::Traveller { flight, digest, findings, assignment, meeting } = &item.facts else { continue };
+            for finding in findings.iter().filter(|finding| self.sees_finding(finding)) {
+                with_hits.insert(*flight);
+                tally.add(&[&item.id.0, &digest.0, &finding.content.0, &assignment.to_be_bytes()], false);
+            }
+            if let Some(version) = meeting {
+                tally.add(&[&item.id.0, &digest.0, &version.to_be_bytes()], false);
+            }
+        }
+        with_hits
+    }
+
+    /// A hidden lookout shows itself only while it is on primary.
+    fn sees_finding(&self, finding: &OpenFinding) -> bool {
+        let Some(visibility) = &self.lookouts else { return false };
+        finding.lookout.as_ref().is_none_or(|(labels, on_primary)| {
+            !matches!(visibility.show(Hidden::new(Guarded(labels)), *on_primary), Seen::Nothing)
+        })
     }
 
     /// Deadlines are those of the caller's own lookouts or, for an approver, of the agency's.
@@ -249,11 +286,6 @@ impl Viewer {
                 if has_more || !needs_history =>
             {
                 tally.add(&[&item.id.0, &number.to_be_bytes(), &[u8::from(*is_read)]], *is_own);
-            }
-            (Topic::Flights, Facts::Flight { digest, not_cleared, open_hits, is_expected }) => {
-                // The version rises with every finding, which only a lane officer may see.
-                let (version, open_hits) = if has_more { (item.version, *open_hits) } else { (0, 0) };
-                tally.add(&[&digest.0, &version.to_be_bytes()], *is_expected && not_cleared + open_hits > 0);
             }
             _ => {}
         }

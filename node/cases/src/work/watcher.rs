@@ -100,9 +100,11 @@ impl Watcher {
             self.scanner.groups.pause(TICK).await;
             let changed = feed.next(&self.scanner).await;
             let (is_current, now) = (self.require_current().is_ok(), Instant::now());
+            let has_replica = self.scanner.has_replica();
             let mut sources = self.sources();
             sources.retain(|source, watched| {
-                if watched.content.receiver_count() > 0 {
+                let is_awaited = watched.content.receiver_count() > 0;
+                if is_awaited {
                     watched.used = now;
                 } else if now.saturating_duration_since(watched.used) >= LINGER {
                     watched.unused.cancel();
@@ -111,7 +113,8 @@ impl Watcher {
                 if !is_current {
                     publish(&watched.content, Content::Failed);
                 }
-                if !is_current || changed.affects(source, &self.scanner.records) {
+                let is_polled = is_awaited && source.is_polled(has_replica);
+                if !is_current || is_polled || changed.affects(source, &self.scanner.records) {
                     watched.outdated.notify_one();
                 }
                 true

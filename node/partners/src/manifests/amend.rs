@@ -11,7 +11,7 @@ use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::{AgencyId, RecordId};
 use model::command::write_manifest::{ENTRIES_MAX, WriteManifest};
 use model::command::{Command, Outcome};
-use model::records::record::Draft;
+use model::records::record::{Draft, Stamp};
 use model::screening::manifest::{Count, FLIGHT_ENTRIES_MAX, Flight, Passenger};
 use model::screening::screen::Hit;
 use node_core::gate::Admitted;
@@ -236,6 +236,10 @@ impl ManifestScreening {
             }
             let mut after = edit.after.clone();
             after.settle(flight, &plan, admitted.at);
+            if after.assignee().is_some() && !after.is_open() {
+                let made = Stamp { by: admitted.caller.user.clone(), at: admitted.at };
+                after.end_assignment(&made, self.gate.request_id());
+            }
             let is_restored = self.groups.router().epoch() != model::base::ids::Epoch::FOUNDED;
             if is_restored || self.groups.records().any(|group| group.log_start() > 0) {
                 let departure = after.journey.first_day().start();

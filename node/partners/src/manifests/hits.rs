@@ -267,7 +267,6 @@ impl ManifestService {
                 return Err(stale.clone());
             }
             vetting.decision = Some(decision.clone());
-            entry.end_assignment(&decision.made, request);
             Ok(Some(entry))
         };
         let kind = EventKind::BoardingDecision;

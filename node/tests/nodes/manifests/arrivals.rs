@@ -43,6 +43,15 @@ fn at_the_lane(surname: &str) -> Value {
     json!({"lane": "1", "mode": "air", "travellers": [{"name": format!("Ivo {surname}"), "birth_date": "1981-06-14"}]})
 }
 
+/// The token of the topic `flights`, once it differs from an earlier one.
+fn next_token(officer: &Caller, earlier: &Value) -> Value {
+    let request = json!({"topics": [{"name": "flights", "token": earlier}], "wait_ms": 2_000});
+    eventually(|| {
+        let mut topic = officer.try_call("Work/Wait", request.clone()).ok()?["topics"][0].take();
+        (topic["unavailable"] == false && topic["token"] != *earlier).then(|| topic["token"].take())
+    })
+}
+
 #[test]
 fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothing() {
     let officer = [ManifestView, PrimaryQuery, QueryHistory, RecordView, AuditRead];
@@ -80,6 +89,7 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
     }
     assert_eq!(surnames(&ann.call("Arrivals/GetTraveller", okonkwo.clone())["companions"]), json!(["Quintanar"]));
 
+    let token = next_token(&ann, &json!(""));
     let assign = |to: &str, version: u64| with(quintanar.clone(), json!({"officer": to, "expected_version": version}));
     let once = with(assign("ann", 0), json!({"request_id": new_id()}));
     assert_eq!(ann.call("Arrivals/Assign", once.clone()), ann.call("Arrivals/Assign", once));
@@ -91,6 +101,7 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
     ann.call("Arrivals/Assign", with(brandtner.clone(), json!({"officer": "ann"})));
     let mine = |officer: &Caller| surnames(&officer.call("Arrivals/Queue", json!({"list": "mine"}))["travellers"]);
     assert_eq!((mine(&ann), mine(&bob)), (json!(["Brandtner"]), json!(["Quintanar"])));
+    next_token(&ann, &token);
 
     let meeting = with(okonkwo.clone(), json!({"place": "Gate 4", "note": "Escort to\nthe office"}));
     ann.fails("Arrivals/Meet", okonkwo.clone(), "place");
@@ -139,6 +150,13 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
     analyst.call("Lookouts/Create", lookout("Ivo Quintanar", "refer", "1"));
     let unassigned = || surnames(&ann.call("Arrivals/Queue", json!({"list": "unassigned"}))["travellers"]);
     eventually(|| (unassigned() == json!(["Quintanar"])).then_some(()));
+
+    // Brandtner's hit ends without a decision, and so does its assignment.
+    let mut moved = passengers("14D");
+    moved[0]["seat"] = "21F".into();
+    eventually(|| (announce(&zz, "ZZ1", arrival, moved.clone())["results"][0]["result"] == "board").then_some(()));
+    analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
+    eventually(|| (unassigned() == json!(["Brandtner", "Quintanar"])).then_some(()));
 }
 
 #[test]

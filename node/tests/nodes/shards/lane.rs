@@ -115,8 +115,15 @@ fn a_referral_says_that_the_history_could_not_be_read() {
         all.find(|it| it["id"] == case).unwrap()["screening_incomplete"].take()
     };
     assert_eq!(is_incomplete(&cluster, "Ann Lee"), false);
-    lose(&mut cluster);
+    let stopped = lose(&mut cluster);
     assert_eq!(is_incomplete(&cluster, "Boris Quist"), true);
+
+    for node in stopped {
+        cluster.restart(node);
+    }
+    let alerts = eventually(&cluster, "SafetyAlerts/List", json!({}), |it| it["alerts"] != json!([]))["alerts"].take();
+    assert_eq!(alerts.as_array().unwrap().len(), 1);
+    assert_eq!(alerts[0]["safety"], json!(["safety-warnings-may-be-missing"]));
 }
 
 #[test]

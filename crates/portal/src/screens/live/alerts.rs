@@ -29,7 +29,8 @@ pub async fn banner(cx: Cx) -> Reply {
 /// The alerts of these parties, under the id of each inspection. A queue is shown even if they cannot be read.
 pub async fn by_inspection(cx: &Cx, parties: &[Value]) -> Result<Value, Error> {
     let mut found = json!({});
-    if parties.iter().all(|party| items(&party["safety"]).is_empty()) {
+    let is_incomplete = |member: &Value| member["inspection"]["screening_incomplete"] == true;
+    if parties.iter().all(|it| items(&it["safety"]).is_empty() && !items(&it["members"]).iter().any(is_incomplete)) {
         return Ok(found);
     }
     let listed = match list(cx).await {

@@ -1,6 +1,7 @@
 //! The metrics of the record indexes.
 
-use prometheus::{IntGaugeVec, Opts, Registry};
+use prometheus::{IntGaugeVec, Opts};
+use raft::metrics::Registry;
 
 /// By group.
 #[doc(hidden)]

@@ -32,7 +32,7 @@ test("audit rows say the result, newest first, in local time, and can be downloa
   await signIn("auditor");
   await page.goto("/audit");
   await expect(page.locator("#topic option")).toHaveCount(13);
-  await page.locator("#topic").selectOption({ label: "Lane checks and decisions" });
+  await page.locator("#topic").selectOption({ label: "Work at lanes" });
   await search({ user: "officer" });
   await expect(rows.nth(0)).toContainText("Checked Bartholomew Quistgaard: No finding that you can see");
   await expect(rows.nth(1)).toContainText(`Checked ${name}: REFER`);

@@ -52,6 +52,8 @@ test("a party is corrected in its rows, and no edit leaves a verdict standing", 
       await page.setViewportSize({ width, height });
       for (const name of ["Admit", "Withdrawn"]) await expect(button(page, name)).toBeInViewport({ ratio: 1 });
       for (const name of ["Refer", "Edit traveller 1"]) expect((await button(page, name).boundingBox()).height).toBeGreaterThanOrEqual(44);
+      const [scan, typed] = await Promise.all([".entry__scan", ".entry__typed"].map((it) => page.locator(it).boundingBox()));
+      expect(typed.x >= scan.x + scan.width || typed.y >= scan.y + scan.height, "the fields do not cover the scan box").toBe(true);
     }
     await check("lane-tablet");
     await page.setViewportSize({ width: 1180, height: 820 });

@@ -22,7 +22,7 @@ pub enum Topic {
 
 impl Topic {
     pub const TITLES: [(Self, &'static str); 12] = [
-        (Self::Lane, "Lane checks and decisions"),
+        (Self::Lane, "Work at lanes"),
         (Self::Searches, "Searches and vetting"),
         (Self::Views, "Records viewed"),
         (Self::Changes, "Records changed"),

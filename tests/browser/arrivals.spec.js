@@ -88,7 +88,7 @@ test("the desk orders flights and hits, assigns one, and tells the lane whom to 
     await page.goto("/flights/hits?list=mine");
     await check("arrivals-my-hits");
     await row("Vinterhjelm").getByRole("button", { name: "Unassign" }).click();
-    await expect(main).toContainText("The hit is released.");
+    await expect(main).toContainText("The hit is no longer assigned.");
     await expect(row("Vinterhjelm")).toHaveCount(0);
   });
 

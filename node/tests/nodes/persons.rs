@@ -168,7 +168,7 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     let version = ann.call("Cases/Get", json!({"id": id}))["version"].take();
     let steps = json!([{"take": ""}, {"reject": {"lookout": lookout, "reason": "Fingerprints"}}]);
     ann.call("Secondary/Change", json!({"id": id, "expected_version": version, "steps": steps}));
-    assert_eq!(warnings(), json!([]));
+    assert_eq!(each(&warnings(), "/code"), json!(["open-inspection"]));
 }
 
 #[test]

@@ -44,7 +44,7 @@ async fn apply(cx: &Cx) -> Result<String, Error> {
         }
         "release" => {
             request["release"] = true.into();
-            (arrivals::ASSIGN.path, "The hit is released.")
+            (arrivals::ASSIGN.path, "The hit is no longer assigned.")
         }
         "meet" => {
             request["place"] = form.get("place").into();

@@ -10,14 +10,15 @@ test("an I-94 slip and a custody receipt hold nothing internal", async ({ page, 
   const { press } = desk(page);
   const sheet = page.locator(".handout");
   const holder = ["--name", "Thessaly Okonjobe", "--dob", "1988-04-02", "--document", "PQ4410927:SWE"];
-  const stay = await cluster.cli("i94", "create", ...holder, "--arrived", day(-2), "--class", "B2", "--admit-until", day(60));
+  const until = day(60);
+  const stay = await cluster.cli("i94", "create", ...holder, "--arrived", day(-2), "--class", "B2", "--admit-until", until);
   const seizure = await cluster.cli("seizure", "create", ...holder, "--statute", "19 U.S.C. 1497", "--method", "Informant",
     "--item", `${MARKUP} watches,kind=merchandise,quantity=12`);
 
   await signIn("officer");
   await page.goto(`/cases/${stay.id}`);
   await press("Print traveller’s slip");
-  for (const text of ["Thessaly Okonjobe", "PQ4410927 (SWE)", "Fabens", `on or before ${day(60)}`]) await expect(sheet).toContainText(text);
+  for (const text of ["Thessaly Okonjobe", "PQ4410927 (SWE)", "Fabens", `on or before ${until}`]) await expect(sheet).toContainText(text);
   await expect(sheet).not.toContainText(new RegExp(`official use|receipt|Level|${stay.id}`));
   await check("papers-slip");
 

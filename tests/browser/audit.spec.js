@@ -46,6 +46,9 @@ test("audit rows say the result, newest first, in local time, and can be downloa
   await test.step("a filter takes the time that a row shows", async () => {
     await search({ name, until: shown(at).slice(0, 19) });
     await expect(main).toContainText("No matching events");
+    await expect(main.locator(".empty")).toContainText("the whole name as it was typed");
+    await search({ until: "03/04/1988" });
+    await expect(main).toContainText("Before: “03/04/1988” could be two dates");
     await search({ until: "", since: shown(at).slice(0, 19) });
     await expect(rows).toHaveCount(1);
   });
@@ -71,6 +74,8 @@ test("audit rows say the result, newest first, in local time, and can be downloa
   await page.goto("/lane");
   await expect(main.getByRole("alert")).toContainText("Your account lacks the function “Check at the lane”");
   await check("not-allowed");
+  await page.goto("/queues/late-hits");
+  await expect(main).toContainText("lookouts that a port missed while it was offline");
 });
 
 test("the check of a screen finds internal wording only where it is shown as prose", async ({ page }) => {

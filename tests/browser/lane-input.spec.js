@@ -39,6 +39,7 @@ test("a party is corrected in its rows, and no edit leaves a verdict standing", 
     await page.getByLabel("Scan documents").focus();
     await enter(page, "Ingvar Sollentorp; 03/04/1988");
     await expect(bar).toContainText("could be two dates");
+    await expect(page.locator("#result")).toContainText(/The date of birth of traveller \d is unclear\./);
     await expect(page.locator(".verdict--go, .decision")).toHaveCount(0);
     await check("lane-date");
     await button(page, "3 April 1988").click();

@@ -68,6 +68,8 @@ test("a new lookout is tried, compared with others and saved with its photograph
 
   await test.step("a photograph that the node refuses does not cost the lookout", async () => {
     await begin(page, { "names[0].full": "Tancred Vollenhove" });
+    await expect(input(page, "birth_dates[0]"), "nothing is left of the saved lookout").toHaveValue("");
+    await expect(main.locator(".draft")).toHaveCount(0);
     await page.locator("[name=image_data]").evaluate((field) => (field.value = btoa("not an image")));
     await press("Create lookout");
     await expect(main).toContainText(/The lookout was created.*was not attached.*neither JPEG nor PNG/s);

@@ -5,8 +5,8 @@
 /** Searches, keys, and forms whose own script keeps their input. */
 const UNTRACKED_PATH = /^\/(search|audit|timeline|cases|lane|lane\/decision|lists\/import)$|\/(find|signing-key)$/;
 const UNTRACKED = "[data-draft=off], [target], [role=search], .download";
-/** Hidden fields that may differ between two showings of the same form. */
-const INCIDENTAL = /^(csrf|request_id|entries|merge_with|through|kinds|page|after|from|show|days|size)$|version$/;
+/** Hidden fields that may differ between two showings of the same form, or that a script fills in, as with an image. */
+const INCIDENTAL = /^(csrf|request_id|entries|merge_with|through|kinds|page|after|from|show|days|size|image_data)$|version$/;
 /** Longer than an id, shorter than anything sealed. */
 const IDENTIFIER_CHARS_MAX = 40;
 

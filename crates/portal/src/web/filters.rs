@@ -18,6 +18,7 @@ pub(super) fn add_to(environment: &mut Environment<'static>) {
     environment.add_filter("zone", zone);
     environment.add_filter("plain", plain_text);
     environment.add_filter("sentence", sentence);
+    environment.add_filter("document", document);
     environment.add_filter("label", |code: Option<&str>| label(code.unwrap_or_default()));
     environment.add_filter("function_name", |code: Option<&str>| function_name(code.unwrap_or_default()));
     environment.add_filter("with_function_names", |text: Option<&str>| with_function_names(text.unwrap_or_default()));
@@ -44,6 +45,15 @@ fn day(state: &State<'_, '_>, at: Option<&str>) -> String {
 
 fn zone(state: &State<'_, '_>, at: Option<&str>) -> String {
     of_page(state).zone_at(at.unwrap_or_default())
+}
+
+/// `NUMBER:COUNTRY` as `NUMBER (COUNTRY)`.
+fn document(text: Option<&str>) -> String {
+    let text = text.unwrap_or_default();
+    match text.split_once(':') {
+        Some((number, country)) if (2..=3).contains(&country.len()) => format!("{number} ({country})"),
+        _ => text.into(),
+    }
 }
 
 /// A message of a node, with local times and without field names or backticks.

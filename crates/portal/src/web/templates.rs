@@ -83,6 +83,13 @@ mod tests {
     }
 
     #[test]
+    fn a_document_has_its_country_in_brackets() {
+        let source = r#"{{ "N98636561:USA"|document }}, {{ "X1"|document }}{{ missing|document }}"#;
+        let shown = Templates::new(None).environment.render_str(source, ());
+        assert_eq!(shown.expect("renders"), "N98636561 (USA), X1");
+    }
+
+    #[test]
     fn a_form_can_be_sent_again_after_an_outage_unless_it_has_a_password() {
         let page = |status: u16, password: &str| {
             let values = serde_json::json!({

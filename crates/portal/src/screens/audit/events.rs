@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::kinds::Topic;
 use super::summary::Summary;
 use crate::screens::accounts::input::{items, text};
+use crate::screens::search::dates;
 use crate::web::{Cx, Error, Form};
 
 /// What a query is sealed for.
@@ -83,6 +84,7 @@ impl Query {
                     let topic = topic.map_err(|_| Error::invalid(name, "choose one from the list"))?;
                     request["kinds"] = json!(topic.kinds());
                 }
+                "since" | "until" => request[name] = json!(dates::read_with_time(name, value)?),
                 "verdicts" => request[name] = json!([value]),
                 _ => request[name] = json!(value),
             }

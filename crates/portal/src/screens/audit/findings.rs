@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::kinds::Deed;
 use super::terms::is_id;
 use crate::screens::accounts::input::{codes, text};
+use crate::screens::search::dates;
 use crate::web::{Cx, Reply};
 
 const TEMPLATE: &str = "audit/findings.html";
@@ -23,6 +24,12 @@ pub async fn show(cx: Cx) -> Reply {
     let mut request = filters.clone();
     request["only"] = codes(form.get("only")).into();
     request["page_token"] = form.get("after").into();
+    for field in ["since", "until"] {
+        match dates::read_with_time(field, text(&filters[field])) {
+            Ok(time) => request[field] = time.into(),
+            Err(error) => return cx.page_with_error(TEMPLATE, json!({ "form": filters }), error),
+        }
+    }
     match cx.call(audit::FINDINGS, request).await {
         Ok(mut page) => {
             page["findings"].as_array_mut().into_iter().flatten().for_each(put_in_words);

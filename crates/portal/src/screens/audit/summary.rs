@@ -11,8 +11,9 @@ use serde_json::Value;
 
 use super::kinds::{Deed, Topic};
 use super::shared_kinds::deed_of;
-use super::terms::{Fact, facts, flags, values};
+use super::terms::{Fact, facts, flags, is_id, values};
 use crate::screens::accounts::input::{items, text};
+use crate::screens::search::references::{is_case_number, is_flight_number};
 use crate::web::LocalTime;
 use crate::web::labels::{label, lower_label, refusal_name};
 use crate::web::wording::{capitalised, verdict_reason};
@@ -42,6 +43,8 @@ pub struct Summary {
     pub result: String,
     pub tone: &'static str,
     pub reason: String,
+    /// The ID of the record that the row leads to; empty if there is none.
+    pub record: String,
     pub facts: Vec<Fact>,
     /// The few facts that a row has room for.
     pub brief: Vec<Fact>,
@@ -79,6 +82,10 @@ impl Summary {
                 reason = why;
                 outcome
             }
+            (Some(_), Some(EventKind::SubjectQuery)) if found(event) == 0 && is_reference(event, &subject) => {
+                reason = "A case or flight with this number is looked up in a separate event".into();
+                ("No matching traveller or document".into(), "neutral")
+            }
             (Some(_), Some(EventKind::Query | EventKind::BatchRow)) => of_screening(event, is_partial),
             (Some(_), Some(kind)) => of_other(kind, event),
             _ => Outcome::default(),
@@ -86,7 +93,7 @@ impl Summary {
         let is_brief = |fact: &&Fact| !MINOR.split(' ').any(|it| it == fact.field) && !named.contains(&fact.value);
         let brief = facts.iter().filter(is_brief).take(BRIEF_MAX).cloned().collect();
         let (topic, action) = (deed.map(|deed| deed.topic), capitalised(action.trim_end()));
-        Self { topic, action, subject, result, tone, reason, facts, brief }
+        Self { topic, action, subject, result, tone, reason, record: record_of(kind, event), facts, brief }
     }
 }
 
@@ -124,13 +131,39 @@ fn of_check(event: &Value) -> (Outcome, String) {
     ((word.into(), tone), reason)
 }
 
+fn found(event: &Value) -> usize {
+    items(&event["results"]).len() + items(&event["queries_shown"]).len()
+}
+
+/// Whether Search may have shown a case or a flight beside the results of this event.
+fn is_reference(event: &Value, subject: &str) -> bool {
+    values(event, "searched").is_empty() && (is_case_number(subject) || is_flight_number(subject))
+}
+
+/// The record from which a person's page was opened, or the only one on a printout.
+fn record_of(kind: Option<EventKind>, event: &Value) -> String {
+    let mut ids = match kind {
+        Some(EventKind::LinkShow) if event["function"] == "subject-query" => values(event, "id"),
+        Some(EventKind::Print) => {
+            let results = items(&event["results"]).iter().map(|result| &result["id"]);
+            results.chain(items(&event["records_shown"])).map(text).collect()
+        }
+        _ => Vec::new(),
+    };
+    ids.dedup();
+    match ids[..] {
+        [id] if is_id(id) && event["verdict"] == "answered" => id.into(),
+        _ => String::new(),
+    }
+}
+
 fn of_other(kind: EventKind, event: &Value) -> Outcome {
     use EventKind::{
         Advance, Dispose, DocumentFeed, Expire, FederatedView, Hold, Import, Load, Purge, Remove, SubjectQuery,
     };
     match kind {
         FederatedView => of_partners(event).unwrap_or_default(),
-        SubjectQuery => match items(&event["results"]).len() + items(&event["queries_shown"]).len() {
+        SubjectQuery => match found(event) {
             0 => ("No results".into(), "neutral"),
             count => (counted(count, "result", "results"), "neutral"),
         },

@@ -71,6 +71,21 @@ fn calls_that_share_a_kind_are_told_apart() {
 }
 
 #[test]
+fn a_search_for_a_case_number_does_not_deny_the_case() {
+    let result = |term: (&str, &str)| summary(&event("subject-query", "answered", &[term])).result;
+    assert_eq!(result(("document", "7K2M9Q4T1XZ")), "No matching traveller or document");
+    assert_eq!(result(("name", "Ann Lee")), "No results");
+}
+
+#[test]
+fn a_printout_and_a_persons_page_name_their_record() {
+    let (mut printed, mut viewed) = (event("print", "answered", &[]), event("link-show", "answered", &[("id", ID)]));
+    printed["results"] = json!([{ "id": ID }]);
+    viewed["function"] = "subject-query".into();
+    assert_eq!([summary(&printed).record, summary(&viewed).record], [ID, ID]);
+}
+
+#[test]
 fn a_query_counts_its_hits() {
     let mut query = event("query", "answered", &[("name", "Ann Lee")]);
     assert_eq!(line(&query), "Screened Ann Lee: No finding that you can see");

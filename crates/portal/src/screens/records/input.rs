@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::describe;
 use super::fields::{Field, Input, Section};
+use crate::screens::search::dates;
 use crate::web::{Error, Form};
 
 /// The fields of a posted form, by name.
@@ -25,6 +26,9 @@ fn parse(input: &Input, name: &str, text: &str) -> Result<Value, Error> {
         Input::Number => json!(text.parse::<u32>().map_err(|_| Error::invalid(name, "must be a whole number"))?),
         Input::Country if !text.is_empty() => {
             json!(country::code_of(text).ok_or_else(|| Error::invalid(name, "is not a known country"))?)
+        }
+        Input::Text if name.contains("birth_date") => {
+            json!(dates::read_field(name, text)?.unwrap_or_else(|| text.into()))
         }
         Input::Flag => json!(text == "true"),
         _ => json!(text),
@@ -131,6 +135,14 @@ mod tests {
     use super::super::record::Kind;
     use super::super::schema;
     use super::*;
+
+    #[test]
+    fn a_date_of_birth_is_read_as_at_the_lane() {
+        let read = |text: &str| parse(&Input::Text, "birth_dates[0]", text).ok();
+        assert_eq!(read("14 Mar 1988"), Some(json!("1988-03-14")));
+        assert_eq!(read("circa 1970"), Some(json!("circa 1970")));
+        assert_eq!(read("03/04/1988"), None);
+    }
 
     #[test]
     fn an_edit_keeps_what_the_form_lacks_and_errors_find_their_row() {

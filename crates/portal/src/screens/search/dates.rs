@@ -128,6 +128,12 @@ pub fn read_field(field: &str, text: &str) -> Result<Option<String>, Error> {
     in_field(text).checked(field, text)
 }
 
+/// A date that a time may follow, with the date as the API takes it. Any other text stays as it is.
+pub fn read_with_time(field: &str, text: &str) -> Result<String, Error> {
+    let (day, time) = text.split_at(text.rfind(' ').filter(|at| text[*at..].contains(':')).unwrap_or(text.len()));
+    Ok(read_field(field, day)?.map_or_else(|| text.into(), |day| format!("{day}{time}")))
+}
+
 /// A day with the name of its month, which nobody can read two ways.
 pub fn in_words(date: PartialDate) -> String {
     let (year, month, day) = date.first_day();
@@ -157,6 +163,15 @@ mod tests {
         }
         for (text, date) in [("20101990", "1990-10-20"), ("04/04/1988", "1988-04-04"), ("2528-03-14", "2528-03-14")] {
             assert_eq!(in_field(text), Date::Known(date.into()), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_time_is_kept() {
+        let read = |text: &str| read_with_time("since", text).expect("valid");
+        assert_eq!(["14 Mar 1988", "14 Mar 1988 10:30"].map(read), ["1988-03-14", "1988-03-14 10:30"]);
+        for text in ["", "2027-01-15 10:30:09", "2027-01-15 10:30 MST", "2027-01-15T03:15:09Z"] {
+            assert_eq!(read(text), text);
         }
     }
 

@@ -3,7 +3,7 @@
 pub(super) mod dates;
 mod phrase;
 mod reading;
-mod references;
+pub(super) mod references;
 
 use client::rpc;
 use model::access::function::Function;

@@ -79,13 +79,14 @@ test("the desk orders flights and hits, assigns one, and tells the lane whom to 
     await page.getByText("Assign to a colleague").click();
     await page.getByRole("textbox", { name: "Officer" }).fill("auditor");
     await press("Assign");
-    await expect(main).toContainText("who can work on hits");
-    await page.getByRole("textbox", { name: "Officer" }).fill("supervisor");
+    await expect(main).toContainText(/enter the user name of a colleague/i);
+    await page.getByRole("textbox", { name: "Officer" }).fill(" Supervisor ");
     await press("Assign");
     await expect(main).toContainText("Assigned to supervisor");
     await press("Take over");
     await expect(main).toContainText("Assigned to you");
-    await page.goto("/flights/hits?list=mine");
+    await page.goto("/");
+    await follow(/hits? assigned to you/);
     await check("arrivals-my-hits");
     await row("Vinterhjelm").getByRole("button", { name: "Unassign" }).click();
     await expect(main).toContainText("The hit is no longer assigned.");

@@ -83,6 +83,9 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
     await inspect(page, "Signhild Yxkull; 1991-02-03", "GO");
     await expect(main).toContainText("On the manifest of QZ481");
     await check("flights-lane");
+    await page.goto("/lane?lane=4&mode=land");
+    await inspect(page, "Signhild Yxkull; 1991-02-03", "GO");
+    await expect(main).toContainText("On the manifest of QZ481");
     await page.goto("/timeline");
     await page.getByLabel("Document number").fill("FQ4810002");
     await press("Show timeline");

@@ -18,7 +18,7 @@ test("an I-94 slip and a custody receipt hold nothing internal", async ({ page, 
   await signIn("officer");
   await page.goto(`/cases/${stay.id}`);
   await press("Print traveller’s slip");
-  for (const text of ["Thessaly Okonjobe", "PQ4410927 (SWE)", "Fabens", `on or before ${until}`]) await expect(sheet).toContainText(text);
+  for (const text of ["Thessaly Okonjobe", "PQ4410927 (SWE)", "Port of Fabens, TX", `on or before ${until}`]) await expect(sheet).toContainText(text);
   await expect(sheet).not.toContainText(new RegExp(`official use|receipt|Level|${stay.id}`));
   await check("papers-slip");
 
@@ -26,6 +26,7 @@ test("an I-94 slip and a custody receipt hold nothing internal", async ({ page, 
   await press("Print custody receipt");
   await expect(sheet.getByRole("row").last()).toContainText(`${MARKUP} watches`);
   await expect(sheet).not.toContainText(new RegExp(`Informant|officer|official use|${seizure.id}`));
+  await expect(sheet).toContainText("at the port of Fabens, TX");
   await check("papers-receipt");
   await page.emulateMedia({ media: "print" });
   await expect(sheet).toBeVisible();

@@ -34,6 +34,7 @@ test("a search finds one person, whose page gathers the records and can be corre
     admit("Ilka Dunavolgyi", "1971-10-23", "ZB7110232", "--plate=TX:ZBV6609"),
     admit("Piet Ondermolen", BORN, "ZB6603093"),
     cluster.cli("manifest", "submit", list, "--mode=air", "--number=QY731", `--departure=${day}T08:30`),
+    cluster.cli("manifest", "submit", list, "--mode=air", "--number=QY640", "--departure=2020-03-01T08:30"),
     signIn("officer"),
   ]);
   const [lookout] = await Promise.all([
@@ -66,6 +67,7 @@ test("a search finds one person, whose page gathers the records and can be corre
     await expect(region("Lookouts")).toContainText(MARKUP);
     await expect(region("Crossings")).toContainText("Admitted");
     await expect(region("Flights")).toContainText("QY731");
+    await expect(region("Flights").getByRole("row", { name: /QY640/ })).toContainText("Listed");
     await expect(region("Travelled with")).toContainText(/Ilka Dunavolgyi.*Same vehicle/s);
     await expect(main).not.toContainText("Ondermolen");
     await hidesSecret();

@@ -218,6 +218,9 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     // A confirmed match is not part of an inspection's result.
     let lookout = ida.lookout("Casimiro Dolgorukov", json!({}));
     let id = ann.dispose("referred", "", &[traveller("Casimiro Dolgorukov", "G3000003")])["cases"][0]["id"].take();
+    // The undecided match groups nothing, so the warning is the inspection's, which is not part of its result.
+    let is_armed = |user: &User| user.page(&id)["person"]["warnings"][0]["code"] == "armed-and-dangerous";
+    assert_eq!([&ann, &ida].map(is_armed), [true, false]);
     let version = ann.call("Cases/Get", json!({"id": id}))["version"].take();
     let steps = json!([{"take": ""}, {"confirm": {"lookout": lookout, "reason": "Fingerprints"}}]);
     ann.call("Secondary/Change", json!({"id": id, "expected_version": version, "steps": steps}));

@@ -17,7 +17,7 @@ use crate::web::{Cx, Error, Reply, Routes};
 
 /// The live sections of `home.html`, with their topics.
 const SECTIONS: [(&str, &str); 5] = [
-    ("my-work", "secondary sign-offs escalations drafts reviews approvals imports late-hits notices redress"),
+    ("my-work", "secondary sign-offs escalations drafts reviews approvals imports late-hits notices redress flights"),
     ("waits", "secondary"),
     ("deadlines", "lapsing expiring redress-due"),
     ("arriving", "flights"),
@@ -94,9 +94,11 @@ async fn queue(cx: &Cx, inspects: bool) -> Result<Value, Error> {
     Ok(json!({ "members": members, "is_cut": page["next_page_token"] != "" }))
 }
 
-/// The expected flights with hits, of which there are `count`, in the board's order. The board counts only visible hits.
+/// The expected flights with hits, of which there are `count`, in the board's order, and how many hits are assigned to the
+/// user. The board counts only visible hits.
 async fn arriving(cx: &Cx, count: u64) -> Result<Value, Error> {
     let (mut found, mut token, now) = (Vec::<Value>::new(), String::new(), cx.now().rfc3339_seconds());
+    let mut mine = 0;
     for _ in 0..FLIGHT_CALLS_MAX {
         if found.len() as u64 >= count {
             break;
@@ -105,12 +107,13 @@ async fn arriving(cx: &Cx, count: u64) -> Result<Value, Error> {
         found.extend(
             items(&page["flights"]).iter().map(|row| &row["flight"]).filter(|flight| has_hits(flight, &now)).cloned(),
         );
+        mine = page["work"]["mine"].as_u64().unwrap_or(0);
         token = text(&page["next_page_token"]).into();
         if token.is_empty() {
             break;
         }
     }
-    Ok(json!({ "flights": found }))
+    Ok(json!({ "flights": found, "mine": mine }))
 }
 
 /// As the topic `flights` counts.

@@ -148,7 +148,7 @@ impl PersonService {
         let mut seen = Seen { stored, body, people, warnings: Vec::new() };
         if seen.is_current() {
             let zones = self.case_reader.port_zones()?;
-            seen.warnings = warnings_of(&seen, |port| zones.day(port, reader.at));
+            seen.warnings = warnings_of(&seen, reader, |port| zones.day(port, reader.at));
         }
         Ok(Some(seen))
     }

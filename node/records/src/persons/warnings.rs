@@ -2,10 +2,13 @@
 
 use model::base::ids::PortId;
 use model::identity::fields::{Document, DocumentState};
-use model::records::case::{CaseState, Day};
+use model::records::case::{CaseState, Day, MatchVerdict};
 use model::records::lookout::Action;
 use model::records::subject::{Caution, Details};
 use model::records::travel_document::DocumentStatus;
+use node_core::gate::Admitted;
+use node_core::services::cases::summary::is_at_hand;
+use node_core::services::cases::visibility::SeenCase;
 
 use super::seen::{Body, Seen};
 
@@ -50,8 +53,20 @@ fn reported(document: &Document) -> Option<Warning> {
     })
 }
 
+/// Whether an inspection shows the reader a safety warning that is not a companion's. The case keeps the warning after
+/// every match behind it is rejected, but the person does not. A warning without a known match stays.
+fn warns_of_arms(seen: &SeenCase, reader: &Admitted) -> bool {
+    let is_shown = !seen.result_only && is_at_hand(reader, &seen.case);
+    let code = Warning::ArmedAndDangerous.code();
+    let is_stated = seen.inspection().is_some_and(|it| it.safety.iter().any(|stated| stated == code));
+    let own = seen.case.matches.iter().filter(|it| matches!(it.hit, Some((Action::ArmedAndDangerous, _))));
+    let of_partners = seen.annex.partner_hits.iter().filter(|it| it.dangerous);
+    let verdicts = Vec::from_iter(own.map(|it| it.verdict).chain(of_partners.map(|it| it.verdict)));
+    is_shown && is_stated && (verdicts.is_empty() || verdicts.iter().any(|it| *it != MatchVerdict::Rejected))
+}
+
 /// `today` gives the date at a port.
-pub fn warnings_of(seen: &Seen, today: impl Fn(&PortId) -> Day) -> Vec<Warning> {
+pub fn warnings_of(seen: &Seen, reader: &Admitted, today: impl Fn(&PortId) -> Day) -> Vec<Warning> {
     let mut warnings = Vec::new();
     match &seen.body {
         Body::Lookout(lookout) => {
@@ -79,7 +94,10 @@ pub fn warnings_of(seen: &Seen, today: impl Fn(&PortId) -> Day) -> Vec<Warning> 
         Body::Case(case) => {
             let state = case.state(today(&case.case.port));
             warnings.extend((state == CaseState::Overstay).then_some(Warning::Overstay));
-            warnings.extend((case.inspection().is_some() && state.is_open()).then_some(Warning::OpenInspection));
+            if case.inspection().is_some() && state.is_open() {
+                warnings.push(Warning::OpenInspection);
+                warnings.extend(warns_of_arms(case, reader).then_some(Warning::ArmedAndDangerous));
+            }
         }
         Body::Crossing(_) | Body::Entry(_) => {}
     }

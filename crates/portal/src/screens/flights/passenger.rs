@@ -29,6 +29,26 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx).await?)
 }
 
+/// Whether the node knows no such colleague. Its other refusal of this field is about the hit.
+fn is_no_colleague(error: &Error) -> bool {
+    matches!(error, Error::Api(it) if it.field.as_deref() == Some("officer") && !it.text.contains("no open hit"))
+}
+
+/// User names can differ only in case, so the name as typed comes first, and the confirmation says who has the hit.
+async fn assign(cx: &Cx, mut request: Value) -> Result<String, Error> {
+    let typed = cx.form().get("officer");
+    let mut names = vec![typed.to_owned(), typed.to_ascii_lowercase()];
+    names.dedup();
+    for name in names {
+        request["officer"] = json!(name);
+        match cx.call_as(cx.session(), arrivals::ASSIGN.path, request.clone()).await {
+            Err(error) if is_no_colleague(&error) => {}
+            answer => return answer.map(|_| format!("The hit is assigned to {name}.")),
+        }
+    }
+    Err(Error::invalid("officer", "enter the user name of a colleague in your agency who can work on hits"))
+}
+
 /// Makes the change that the form's `step` names, and returns the confirmation.
 async fn apply(cx: &Cx) -> Result<String, Error> {
     let (form, step) = (cx.form(), cx.form().get("step"));
@@ -38,10 +58,7 @@ async fn apply(cx: &Cx) -> Result<String, Error> {
             request["officer"] = json!(cx.session()?.user);
             (arrivals::ASSIGN.path, "The hit is assigned to you.")
         }
-        "assign" => {
-            request["officer"] = form.get("officer").into();
-            (arrivals::ASSIGN.path, "The hit is assigned.")
-        }
+        "assign" => return assign(cx, request).await,
         "release" => {
             request["release"] = true.into();
             (arrivals::ASSIGN.path, "The hit is no longer assigned.")

@@ -28,9 +28,20 @@ fn only(object: &Value, fields: &[&str]) -> Value {
     fields.iter().map(|field| (*field, object[*field].clone())).collect()
 }
 
+/// Such as `Boston, MA`. Empty if the table of ports does not have it or cannot be read.
+async fn port_name(cx: &Cx, code: &str) -> String {
+    let found =
+        cx.call(rpc::reference::GET, json!({ "table": TableName::Ports, "prefix": code })).await.unwrap_or_default();
+    let Some(port) = items(&found["entries"]).iter().find(|it| text(&it["code"]).eq_ignore_ascii_case(code)) else {
+        return String::new();
+    };
+    let (name, state) = (text(&port["text"]), items(&port["fields"]).iter().find(|it| it["name"] == "state"));
+    state.map_or_else(|| name.to_owned(), |state| format!("{name}, {}", text(&state["value"])))
+}
+
 /// What every document of a case begins with.
 async fn heading(cx: &Cx, case: &Value) -> Value {
-    let port_name = meaning(cx, TableName::Ports, text(&case["port"])).await;
+    let port_name = port_name(cx, text(&case["port"])).await;
     json!({ "agency": case["owner"], "number": case["number"], "port": case["port"], "port_name": port_name })
 }
 

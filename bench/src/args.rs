@@ -44,6 +44,7 @@ Phases run in this order, whatever the order of the flag:
   people        a directory of many accounts: memory of each node, and screens beside them
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
+  chips         inspections of each passport without and with its chip, in turn; only where it is asked for
   manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
   purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
@@ -76,6 +77,7 @@ pub enum Phase {
     People,
     Idle,
     Lane,
+    Chips,
     Manifest,
     Slots,
     Purge,
@@ -102,7 +104,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
+    /// What to measure; everything but lane, chips, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -171,6 +173,12 @@ pub struct Args {
     /// Directory of sdn.csv, alt.csv and add.csv, for the phases import and memory.
     #[arg(long, value_name = "DIR")]
     pub ofac: Option<PathBuf>,
+    /// Of chips: a folder for each passport, with sod.bin, dg*.bin and mrz.txt; generated ones if left out.
+    #[arg(long, value_name = "DIR", requires = "trust")]
+    pub chips: Option<PathBuf>,
+    /// Of chips: the certificates and revocation lists for those passports.
+    #[arg(long, value_name = "DIR", requires = "chips")]
+    pub trust: Option<PathBuf>,
     /// Where the clusters live; a temporary directory beside this program, removed at the end, if left out.
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
@@ -223,6 +231,7 @@ impl Args {
         (self.phase.is_empty()
             && ![
                 Phase::Lane,
+                Phase::Chips,
                 Phase::Manifest,
                 Phase::Slots,
                 Phase::Purge,

@@ -48,6 +48,7 @@ pub struct Report {
     pub people: Option<People>,
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
+    pub chips: Vec<crate::phases::chips::Measured>,
     pub manifest: Vec<crate::phases::manifest::Submissions>,
     pub slots: Vec<Span>,
     pub purge: Vec<crate::phases::purge::Span>,
@@ -82,6 +83,7 @@ impl Report {
             people: None,
             idle,
             lane: None,
+            chips: Vec::new(),
             manifest: Vec::new(),
             slots: Vec::new(),
             purge: Vec::new(),
@@ -120,6 +122,7 @@ impl Report {
             + audit
             + failover
             + self.lane.as_ref().map_or(0, Lane::errors)
+            + self.chips.iter().map(|it| it.errors).sum::<u64>()
             + self.name_search.as_ref().map_or(0, NameSearch::errors)
             + self.day.as_ref().map_or(0, Day::errors)
             + self.targets.as_ref().map_or(0, Targets::errors)

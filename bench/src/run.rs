@@ -14,8 +14,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, names, national, overload, people,
-    purge, scale, sign_on, slots, targets, timing, users,
+    audit, chips, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, names, national, overload,
+    people, purge, scale, sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::room::guarded;
@@ -91,6 +91,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Lane) {
         run.lane().await?;
+    }
+    if args.wants(Phase::Chips) {
+        run.chips(&config).await?;
     }
     if args.wants(Phase::Manifest) {
         run.manifest(&config).await?;
@@ -389,6 +392,13 @@ impl Run<'_> {
         self.output.text(&lane::to_text(&measured))?;
         self.report.lane = Some(measured);
         Ok(())
+    }
+
+    async fn chips(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("chips", RECORDS_GROUPS).await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        self.report.chips = chips::measure(&cluster, &self.dir.join("passports"), self.args).await?;
+        self.output.text(&chips::to_text(&self.report.chips))
     }
 
     async fn idle(&mut self) -> Result<(), BenchError> {

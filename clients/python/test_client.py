@@ -18,7 +18,9 @@ from portcullis import (
     NotFound,
     OutcomeUnknown,
     Refused,
+    Scan,
     Screening,
+    Traveller,
     Unavailable,
     new_request_id,
 )
@@ -79,6 +81,16 @@ class Calls(unittest.TestCase):
         self.assertEqual((len(self.seen), len(set(self.sent("request_id")))), (5, 1))
         client.create_lookout({})
         self.assertEqual((self.sent("to")[5:], len(set(self.sent("request_id")))), ([last], 2))
+
+    def test_scans_are_examined_and_sent_again_after_a_failure(self):
+        refer = {"advice": "refer", "verdict": {"advice": "refer", "state": "refer", "reasons": ["chip-invalid"]}}
+        answer = refer | {"travellers": [refer | {"chip": {"result": "invalid"}}]}
+        client = self.client(self.server(DROP), self.server((200, answer)))
+        found = client.inspect([Traveller()], lane="4", scans=[Scan(sod=b"\x77\x00", data_groups=[b"a"])])
+        self.assertEqual((found.is_clear, found.travellers[0].chip), (False, {"result": "invalid"}))
+        self.assertEqual(self.sent("path"), ["/v1/primary/examine"] * 2)
+        scan = {"traveller": 1, "sod": "dwA=", "data_groups": ["YQ=="], "seals": [], "visa": ""}
+        self.assertEqual((self.seen[1]["scans"], self.seen[1]["inspection"]["lane"]), ([scan], "4"))
 
     def test_a_change_without_an_id_is_never_repeated(self):
         for reply in DROP, problem(504, "deadline"), problem(503, "unavailable", outcome="unknown"), (502, b""):

@@ -1,6 +1,7 @@
 //! The phases other than load, a file each.
 
 pub mod audit;
+pub mod chips;
 pub mod day;
 pub mod etcd;
 pub mod failover;

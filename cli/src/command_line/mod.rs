@@ -16,6 +16,7 @@ use cli_base::output::Form;
 use model::base::date::BirthDate;
 
 use crate::args::{Cli, Command};
+use crate::commands::screening::scans::ScanFlags;
 use crate::commands::screening::subscription;
 
 /// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
@@ -56,6 +57,8 @@ pub(crate) struct AddedFlags {
     pub user: Option<String>,
     /// Of `query list` and `query report`.
     pub dob: Option<BirthDate>,
+    /// Of `primary inspect`.
+    pub scans: ScanFlags,
 }
 
 /// The complete command definition.
@@ -89,11 +92,14 @@ fn with_additions(command: clap::Command) -> clap::Command {
                         with a warning";
             sub.arg(switch(STRICT, help))
         }
-        "primary" => sub.mut_subcommand("dispose", |dispose| {
-            let help = "Fail if a class or a reason is missing, instead of recording the decision with a warning";
-            // --request-id stays last, before --help, which clap puts at 999.
-            dispose.arg(switch(STRICT, help)).mut_arg("request_id", |id| id.display_order(998))
-        }),
+        "primary" => sub.mut_subcommand("inspect", |inspect| inspect.args(ScanFlags::definitions())).mut_subcommand(
+            "dispose",
+            |dispose| {
+                let help = "Fail if a class or a reason is missing, instead of recording the decision with a warning";
+                // --request-id stays last, before --help, which clap puts at 999.
+                dispose.arg(switch(STRICT, help)).mut_arg("request_id", |id| id.display_order(998))
+            },
+        ),
         "api-key" => sub.mut_subcommand("issue", |issue| {
             let help = "Make the yente-compatible API give each result the ID of its source list as `id`";
             issue.arg(switch(SOURCE_IDS, help))
@@ -161,6 +167,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
             source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
             user: leaf(&matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
+            scans: leaf(&matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
         };
         Action::Released(Box::new(cli_from(&matches)?.command), flags)
     };

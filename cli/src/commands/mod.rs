@@ -49,7 +49,7 @@ async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> 
         Command::Retention(command) => records::retention::run(&globals, command).await,
         Command::Vet(args) => screening::vet::run(&globals, *args).await,
         Command::Screen(args) => screening::screen::run(&globals, args).await,
-        Command::Primary(command) => screening::primary::run_with(&globals, command, flags.strict).await,
+        Command::Primary(command) => screening::primary::run_with(&globals, command, flags.strict, &flags.scans).await,
         Command::Partner(command) => partners::partner::run(&globals, command).await,
         Command::Manifest(command) => screening::manifest::run(&globals, *command).await,
         Command::Lane(args) => screening::lane::run_with(&globals, args, flags.strict).await,

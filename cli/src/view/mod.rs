@@ -10,6 +10,7 @@ pub mod disclosure;
 pub(crate) mod disclosure_form;
 pub mod document;
 pub mod event;
+mod evidence;
 pub mod explanation;
 pub mod found;
 pub mod image;

@@ -11,6 +11,7 @@ use serde::{Serialize, Serializer};
 
 use super::crossing::Crossing;
 use super::document::Standing;
+use super::evidence::Evidence;
 
 /// The answer about all who stand at a lane. The verdicts are not part of it: read them from the response.
 #[derive(Debug, Clone, PartialEq)]
@@ -45,6 +46,7 @@ pub(crate) struct AdvisedInspection {
     pub verdict: Option<Verdict>,
     /// In the order of the travellers.
     traveller_verdicts: Vec<Option<Verdict>>,
+    evidence: Vec<Evidence>,
 }
 
 /// The JSON of both. `flatten` cannot put a verdict into each traveller and keep the order of the keys.
@@ -77,19 +79,21 @@ struct InspectionJson<'a> {
 struct TravellerJson<'a> {
     #[serde(flatten)]
     view: &'a Traveller,
+    #[serde(flatten)]
+    evidence: serde_json::Map<String, serde_json::Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     verdict: Option<&'a Verdict>,
 }
 
 impl Serialize for Inspection {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.json_with(None, &[]).serialize(serializer)
+        self.json_with(None, &[], &[]).serialize(serializer)
     }
 }
 
 impl Serialize for AdvisedInspection {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.view.json_with(self.verdict.as_ref(), &self.traveller_verdicts).serialize(serializer)
+        self.view.json_with(self.verdict.as_ref(), &self.traveller_verdicts, &self.evidence).serialize(serializer)
     }
 }
 
@@ -147,7 +151,7 @@ impl Traveller {
         }
     }
 
-    fn write(&self, place: usize, text: &mut String) {
+    fn write(&self, place: usize, evidence: Option<&Evidence>, text: &mut String) {
         let Self { who, reason, hits, document, document_checks, warnings, crossings, .. } = self;
         text.push_str(&wrapped(0, &format!("{place}. {who}: {reason}")));
         write_hits("", hits, self.more_hits, text);
@@ -160,6 +164,9 @@ impl Traveller {
             text.push_str(&wrapped(3, &format!("{} {result}: {note}", field.replace('_', " "))));
         }
         warnings.iter().for_each(|warning| text.push_str(&wrapped(3, &warning.to_line())));
+        if let Some(evidence) = evidence {
+            evidence.write(text);
+        }
         text.extend(self.manifest.iter().map(|manifest| wrapped(3, &manifest.to_line())));
         write_crossings(crossings, text);
     }
@@ -204,8 +211,14 @@ impl Inspection {
         }
     }
 
-    fn json_with<'a>(&'a self, verdict: Option<&'a Verdict>, of_each: &'a [Option<Verdict>]) -> InspectionJson<'a> {
+    fn json_with<'a>(
+        &'a self,
+        verdict: Option<&'a Verdict>,
+        of_each: &'a [Option<Verdict>],
+        evidence: &[Evidence],
+    ) -> InspectionJson<'a> {
         let verdict_at = |place: usize| of_each.get(place).and_then(Option::as_ref);
+        let evidence_at = |place: usize| evidence.get(place).map(Evidence::to_json).unwrap_or_default();
         let travellers = self.travellers.iter().enumerate();
         InspectionJson {
             encounter: &self.encounter,
@@ -214,7 +227,9 @@ impl Inspection {
             reason: &self.reason,
             referral: self.referral.as_deref(),
             safety: &self.safety,
-            travellers: travellers.map(|(place, view)| TravellerJson { view, verdict: verdict_at(place) }).collect(),
+            travellers: travellers
+                .map(|(place, view)| TravellerJson { view, evidence: evidence_at(place), verdict: verdict_at(place) })
+                .collect(),
             vehicle: &self.vehicle,
             more_vehicle_hits: self.more_vehicle_hits,
             vehicle_possible: &self.vehicle_possible,
@@ -232,10 +247,10 @@ impl Inspection {
     /// What to do, on the first line alone; then why, what the officer must know for his own safety, and what it stands
     /// on.
     pub fn to_text(&self) -> String {
-        self.text_with(None)
+        self.text_with(None, &[])
     }
 
-    fn text_with(&self, verdict: Option<&Verdict>) -> String {
+    fn text_with(&self, verdict: Option<&Verdict>, evidence: &[Evidence]) -> String {
         let mut text = self.head_with(verdict).0 + "\n";
         text.push_str(&wrapped(0, &self.reason));
         text.push_str(&safety_line(&self.safety));
@@ -244,7 +259,7 @@ impl Inspection {
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
         for (place, traveller) in self.travellers.iter().enumerate() {
             text.push('\n');
-            traveller.write(place + 1, &mut text);
+            traveller.write(place + 1, evidence.get(place), &mut text);
         }
         if !(self.vehicle.is_empty() && self.vehicle_possible.is_empty() && self.vehicle_crossings.is_empty()) {
             text.push_str("\nVehicle\n");
@@ -261,7 +276,8 @@ impl AdvisedInspection {
     pub fn new(mut message: v1::InspectResponse, asked: &[v1::Traveller]) -> Self {
         let verdict = message.verdict.take().map(Verdict::from);
         let traveller_verdicts = message.travellers.iter_mut().map(|it| it.verdict.take().map(Verdict::from)).collect();
-        Self { view: Inspection::new(message, asked), verdict, traveller_verdicts }
+        let evidence = message.travellers.iter_mut().map(Evidence::take).collect();
+        Self { view: Inspection::new(message, asked), verdict, traveller_verdicts, evidence }
     }
 
     pub fn head(&self) -> (String, Colour) {
@@ -269,7 +285,7 @@ impl AdvisedInspection {
     }
 
     pub fn to_text(&self) -> String {
-        self.view.text_with(self.verdict.as_ref())
+        self.view.text_with(self.verdict.as_ref(), &self.evidence)
     }
 
     /// Takes the verdicts that the node gave once partners had answered.
@@ -417,6 +433,29 @@ Encounter 0e
         assert_shows(&shown, "compare", "COMPARE");
         shown.update(verdict("refer").into(), vec![verdict("refer")]);
         assert_shows(&shown, "refer", "REFER");
+    }
+
+    #[test]
+    fn a_chip_and_an_overstay_show_under_their_traveller() {
+        let mut message = answer("go");
+        let reasons = vec![v1::AuthenticityReason { code: "no-crl".into(), text: "No revocation list".into() }];
+        let chip =
+            v1::ChipCheck { result: "undetermined".into(), zone: "matches".into(), reasons, ..Default::default() };
+        let open = vec![v1::StayLine { admit_until: "2020-01-02".into(), days_over: 3, ..Default::default() }];
+        message.travellers[0].chip = Some(chip);
+        message.travellers[0].stay = Some(v1::StayStanding { open, ..Default::default() });
+        let shown = AdvisedInspection::new(message, &asked());
+        let text = shown.to_text();
+        assert!(
+            text.contains("   Chip UNDETERMINED, matches the traveller's details\n     No revocation list\n"),
+            "{text}"
+        );
+        assert!(text.contains("until 2020-01-02, DAYS OVER: 3"), "{text}");
+        let json = serde_json::to_value(&shown).expect("encodes");
+        let traveller = &json["travellers"][0];
+        assert_eq!(traveller["chip"]["reasons"][0]["code"], "no-crl");
+        assert_eq!(traveller["stay"]["open"][0]["days_over"], 3);
+        assert!(traveller.get("visa").is_none() && traveller.get("seals").is_none());
     }
 
     #[test]

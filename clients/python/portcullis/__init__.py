@@ -1,7 +1,7 @@
 """A client for the REST API of Portcullis. See docs/start/tutorials/python.md."""
 
-from .answers import Advice, Banner, Change, Hit, Inspection, Json, Screening, Verdict
-from .client import Client, Identity, Traveller
+from .answers import Advice, Banner, Change, Hit, Inspection, Json, Screening, TravellerVerdict, Verdict
+from .client import Client, Identity, Scan, Traveller
 from .errors import (
     Conflict,
     Invalid,
@@ -30,8 +30,10 @@ __all__ = [
     "OutcomeUnknown",
     "PortcullisError",
     "Refused",
+    "Scan",
     "Screening",
     "Traveller",
+    "TravellerVerdict",
     "Unavailable",
     "Verdict",
     "new_request_id",

@@ -108,17 +108,32 @@ class Screening(Answer):
 
 
 @dataclass(frozen=True)
+class TravellerVerdict(Verdict):
+    """With what was found about the traveller's chip, seals, visa and stays, as the API gives it."""
+
+    chip: Json | None = None
+    seals: list[Json] = field(default_factory=list)
+    visa: Json | None = None
+    stay: Json | None = None
+
+    @staticmethod
+    def of(answer: Json, gaps: list[str]) -> "TravellerVerdict":
+        evidence = {part: answer[part] for part in ("chip", "seals", "visa", "stay") if part in answer}
+        return TravellerVerdict(**verdict_fields(answer, gaps), **evidence)
+
+
+@dataclass(frozen=True)
 class Inspection(Answer):
     """The answer about a party at a lane. `encounter` is the id for primary/dispose."""
 
     encounter: str
-    travellers: list[Verdict]
+    travellers: list[TravellerVerdict]
 
     @staticmethod
     def of(answer: Json) -> "Inspection":
         # `unchecked` also lists gaps that the node accepts at a lane, such as missing crossings.
         gaps = missing_records(answer)
-        travellers = [Verdict(**verdict_fields(traveller, gaps)) for traveller in answer.get("travellers", [])]
+        travellers = [TravellerVerdict.of(traveller, gaps) for traveller in answer.get("travellers", [])]
         return Inspection(**answer_fields(answer, gaps), encounter=answer.get("encounter", ""), travellers=travellers)
 
 

@@ -1,5 +1,6 @@
 """The client: sign-on, failover and the typed calls."""
 
+import base64
 import json
 import random
 import re
@@ -21,7 +22,9 @@ from .transport import Endpoint, Failure
 File = str | PathLike[str]
 
 # The calls that change nothing. Any other without a request id is sent once.
-READ = re.compile(r"[a-z-]+/((get|list|history|screen|explain|find|status)(-[a-z-]+)?|banner|who-am-i)|primary/inspect")
+READ = re.compile(
+    r"[a-z-]+/((get|list|history|screen|explain|find|status)(-[a-z-]+)?|banner|who-am-i)|primary/(inspect|examine)"
+)
 # Waiting does not cure these, so each endpoint is tried once.
 LASTING_CODES = ("tls", "internal")
 ATTEMPT_SECONDS_MAX = 60.0
@@ -56,6 +59,26 @@ class Traveller:
     birth_date: str = ""
     nationality: str = ""
     document: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Scan:
+    """What the readers returned for one traveller, counted from 1. `visa` is a zone, or NUMBER[:COUNTRY]."""
+
+    traveller: int = 1
+    sod: bytes = b""
+    data_groups: Sequence[bytes] = ()
+    seals: Sequence[bytes] = ()
+    visa: str = ""
+
+    def to_json(self) -> Json:
+        return {
+            "traveller": self.traveller,
+            "sod": base64.b64encode(self.sod).decode(),
+            "data_groups": [base64.b64encode(group).decode() for group in self.data_groups],
+            "seals": [base64.b64encode(seal).decode() for seal in self.seals],
+            "visa": self.visa,
+        }
 
 
 class Client:
@@ -155,11 +178,15 @@ class Client:
         mode: str = "land",
         plate: str = "",
         conveyance: str = "",
+        scans: Sequence[Scan] = (),
     ) -> Inspection:
-        """Inspects a party at primary."""
+        """Inspects a party at primary, with any chips, seals and visas."""
         request = {"lane": lane, "direction": direction, "mode": mode, "plate": plate, "conveyance": conveyance}
-        party = [asdict(traveller) for traveller in travellers]
-        return Inspection.of(self.call("primary/inspect", {**request, "travellers": party}))
+        inspection = {**request, "travellers": [asdict(traveller) for traveller in travellers]}
+        if not scans:
+            return Inspection.of(self.call("primary/inspect", inspection))
+        examination = {"inspection": inspection, "scans": [scan.to_json() for scan in scans]}
+        return Inspection.of(self.call("primary/examine", examination))
 
     def create_lookout(self, lookout: Json, *, request_id: str | None = None) -> Change:
         """Creates a lookout of level 1, which all users can see. For another level, `write` to lookouts/create."""

@@ -73,7 +73,8 @@ impl Client {
         write: Option<RequestId>,
         signature: Option<Signature>,
     ) -> Result<Vec<u8>, ClientError> {
-        let (inspects, is_entity) = (path == rpc::primary::INSPECT.path, path == rpc::entities::SCREEN.path);
+        let inspects = path == rpc::primary::INSPECT.path || path == rpc::primary::EXAMINE.path;
+        let is_entity = path == rpc::entities::SCREEN.path;
         let screens = is_entity || path == rpc::screening::SCREEN.path;
         let plan = match write {
             Some(id) if path == rpc::federation::RECORD_VERIFICATION.path => {

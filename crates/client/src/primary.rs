@@ -38,6 +38,18 @@ impl Client {
         .await
     }
 
+    /// As [`Self::inspect`], with the travellers' chips, seals and visas. A node that is too old to check them gives an
+    /// error, never an answer without them.
+    pub async fn examine(&self, message: v1::ExamineRequest) -> Result<v1::InspectResponse, ClientError> {
+        if message.scans.is_empty() {
+            return self.inspect(message.inspection.unwrap_or_default()).await;
+        }
+        self.unary_whole(self.question(), message, rpc::primary::EXAMINE, |answer| {
+            Worth::of(answer.partial, &answer.as_of)
+        })
+        .await
+    }
+
     /// Records what the officer decided of them; an empty request id is filled in.
     pub async fn dispose(&self, mut message: v1::DisposeRequest) -> Result<v1::DisposeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
@@ -70,7 +82,10 @@ pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) ->
     let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = question;
     let let_go = if direction == "outbound" { "departed" } else { "admitted" };
     let decided = |(traveller, answer): (v1::Traveller, &v1::TravellerAnswer)| v1::Disposition {
-        traveller: Some(traveller),
+        traveller: Some(match answer.chip.as_ref().filter(|_| traveller.mrz.trim().is_empty()) {
+            Some(chip) => v1::Traveller { mrz: chip.mrz.clone(), ..traveller },
+            None => traveller,
+        }),
         disposition: if answer.refer { "referred" } else { let_go }.to_string(),
         referral: if answer.refer { answer.referral.clone() } else { String::new() },
         ..v1::Disposition::default()

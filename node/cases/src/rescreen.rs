@@ -57,6 +57,7 @@ impl Roster {
         self.travellers[own].1 = traveller_of(case)?;
         let party = Referred {
             encounter: inspection.crossing.encounter,
+            direction: inspection.crossing.direction,
             travellers: self.travellers.iter().map(|(_, it)| it.clone()).collect(),
             names: self.travellers.iter().map(|(_, it)| it.name.clone()).collect(),
             plate: inspection.crossing.plate.clone().unwrap_or_default(),

@@ -257,6 +257,37 @@ fn no_caller_gets_go_while_a_partner_is_outstanding_and_a_lane_follows_its_answe
 }
 
 #[test]
+fn a_partners_clear_answer_does_not_clear_a_forged_chip() {
+    use emrtd::specimen::{Authority, Forgery, ZONE};
+    let hub = hub();
+    let (system, ann) = (partner(&hub), hub.user("ann"));
+    let chip = Authority::new("UTO", 1).forged(ZONE, b"face", Forgery::ChangedPhoto);
+    let first = hub.cluster.run(1, async |_| {
+        let travellers = vec![v1::Traveller { mrz: ZONE.into(), ..Default::default() }];
+        let inspection = Some(v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() });
+        let scan = v1::DocumentScan {
+            traveller: 1,
+            sod: chip.sod.clone(),
+            data_groups: chip.data_groups(),
+            ..Default::default()
+        };
+        let mut request = ann.1.asked(v1::ExamineRequest { inspection, scans: vec![scan] });
+        request.metadata_mut().insert(proto::metadata::PARTNERS, proto::metadata::FOLLOW.parse().unwrap());
+        v1::primary_client::PrimaryClient::new(ann.1.channel()).examine(request).await.unwrap().into_inner()
+    });
+    let follow = json!({"token": first.as_of.unwrap().partners.unwrap().follow, "wait_ms": 1_000});
+    let is_final = |it: &Value| it["partners"]["pending"] == false;
+    let last = answering(
+        &system,
+        |_| json!({}),
+        || eventually(|| Some(ann.call("Federation/Follow", follow.clone())).filter(is_final)),
+    );
+    for verdict in [&last["verdict"], &last["travellers"][0]] {
+        assert!(verdict["advice"] == "refer" && verdict["reasons"].to_string().contains("chip-invalid"), "{verdict}");
+    }
+}
+
+#[test]
 fn doubt_reads_compare_and_instructions_reach_the_lane() {
     let hub = hub();
     let [ann, analyst] = ["ann", "analyst"].map(|user| hub.user(user));

@@ -10,6 +10,7 @@ pub mod matcher;
 pub mod overrides;
 pub mod primary;
 pub mod query;
+pub(crate) mod scans;
 pub mod screen;
 pub mod subscription;
 pub mod vet;

@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::base::date::BirthDate;
 use model::identity::country::code_of;
 
+use super::scans::ScanFlags;
 use super::zone;
 use crate::commands::records::lookout::change::Once;
 use crate::context::Globals;
@@ -88,6 +89,7 @@ pub struct Inspect {
 const INSPECT_HELP: &str = r#"Examples:
   portcullis primary inspect --lane 4 --mrz zone.txt --plate TX:ABC1234
   portcullis primary inspect --lane 4 --name "Ann Lee" --dob 1970-01-02 --name "Ben Lee" --dob 2011-05-06
+  portcullis primary inspect --lane 4 --mrz zone.txt --sod sod.bin --dg dg1.bin --dg dg2.bin --visa 12345678:USA
 The first line says what to do:
   REFER                            refer for further inspection; the reason follows
   GO                               no hits, and all checks completed
@@ -96,7 +98,8 @@ The first line says what to do:
   NOT FULLY CHECKED: ASK AGAIN     no hits, but some checks did not complete; this is never clear
 JSON: {"encounter","advice","refer","reason","referral","safety":[],"verdict","travellers":[{"who","refer","reason","referral",
 "hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
-"crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
+"crossings":[],"chip"?,"seals"?,"visa"?,"stay"?}],
+"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
 hits as in `screen` and crossings as in `crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID
 to `primary dispose` to record your decision. The query is recorded (`query list`) before the result is shown.
 Where partners are declared, their answers follow; in JSON as a second, final line with "federated"."#;
@@ -221,13 +224,18 @@ fn canonical(text: &str, parsed: Option<impl ToString>) -> String {
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
-    run_with(globals, command, false).await
+    run_with(globals, command, false, &ScanFlags::default()).await
 }
 
-/// As [`run`], with the value of `dispose --strict`.
-pub(crate) async fn run_with(globals: &Globals, command: Command, strict: bool) -> Result<(), CliError> {
+/// As [`run`], with the value of `dispose --strict` and the scans of `inspect`.
+pub(crate) async fn run_with(
+    globals: &Globals,
+    command: Command,
+    strict: bool,
+    scans: &ScanFlags,
+) -> Result<(), CliError> {
     match command {
-        Command::Inspect(args) => inspect(globals, *args).await,
+        Command::Inspect(args) => inspect(globals, *args, scans).await,
         Command::Dispose(args) => dispose(globals, *args, strict).await,
         Command::Referrals => {
             let answer = globals.client_for(Function::SecondaryInspect)?.referrals(v1::ReferralsRequest {}).await?;
@@ -236,9 +244,10 @@ pub(crate) async fn run_with(globals: &Globals, command: Command, strict: bool) 
     }
 }
 
-async fn inspect(globals: &Globals, args: Inspect) -> Result<(), CliError> {
+async fn inspect(globals: &Globals, args: Inspect, scans: &ScanFlags) -> Result<(), CliError> {
     let Inspect { stands, rfid, device } = args;
-    let travellers = stands.travellers()?;
+    let mut travellers = stands.travellers()?;
+    let scans = scans.read(&mut travellers)?;
     let PartyArgs { lane, direction, mode, plate, conveyance, .. } = stands;
     let message = v1::InspectRequest {
         lane,
@@ -251,7 +260,7 @@ async fn inspect(globals: &Globals, args: Inspect) -> Result<(), CliError> {
         device: device.unwrap_or_default(),
     };
     let (client, plate) = (globals.client_for(Function::PrimaryQuery)?, message.plate.clone());
-    let answer = client.following_partners().inspect(message).await?;
+    let answer = client.following_partners().examine(v1::ExamineRequest { inspection: Some(message), scans }).await?;
     crate::commands::partners::answers::inspected(globals.output, &client, &travellers, &plate, answer).await.map(drop)
 }
 

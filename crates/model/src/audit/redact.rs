@@ -4,7 +4,19 @@ use crate::audit::event::{TRAVELLER, Term};
 use crate::records::crossing::is_enhanced;
 
 /// The terms that tell of a document.
-const OF_A_DOCUMENT: [&str; 4] = ["mrz", "document", "document_kind", "document_country"];
+const OF_A_DOCUMENT: [&str; 11] = [
+    "mrz",
+    "document",
+    "document_kind",
+    "document_country",
+    "chip",
+    "chip_mrz",
+    "seal",
+    "visa",
+    "sod_sha256",
+    "data_group_sha256",
+    "seal_sha256",
+];
 
 /// Leaves out of an event's terms the documents that are asked about at primary alone (R19, F55): of each traveller who
 /// showed one that he showed it. His name, where it was typed, stays.

@@ -54,13 +54,14 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
     for term in &payload.terms {
         let value = term.value.as_str();
         match term.field.as_str() {
-            "id" | "lookout" | "record" => subjects.extend(value.parse().ok().map(Subject::Record)),
+            "id" | "lookout" | "record" | "examination" => subjects.extend(value.parse().ok().map(Subject::Record)),
             "name" => subjects.extend(Subject::name(value)),
             "document" | "registration" | "rfid" | "number" => subjects.extend(Subject::number(value)),
             "birth_date" => subjects.extend(born(value.parse().ok())),
             "plate" => subjects.extend(value.split(';').flat_map(Subject::plate)),
             "documents" => subjects.extend(value.split(',').filter_map(Subject::number)),
-            "mrz" => {
+            "visa" if !value.contains('<') => subjects.extend(Subject::number(value)),
+            "mrz" | "chip_mrz" | "visa" => {
                 // What cannot be read was asked by nothing.
                 if let Ok(zone) = mrz::read(value, at) {
                     subjects.extend(zone.number.as_deref().and_then(Subject::number));

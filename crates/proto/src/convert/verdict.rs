@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn an_unknown_reason_is_never_clear() {
         let verdict =
-            v1::Verdict { advice: "refer".into(), reasons: vec!["chip-invalid".into()], ..Default::default() };
+            v1::Verdict { advice: "refer".into(), reasons: vec!["of-a-later-release".into()], ..Default::default() };
         assert_eq!(verdict_to(findings_from(&verdict).verdict()).advice, "ask-again");
     }
 }

@@ -246,6 +246,9 @@ impl Core {
             pending: pending.clone(),
             advice: Arc::default(),
             parties: Arc::default(),
+            examinations: Arc::default(),
+            trust: trust.clone(),
+            work: parts.work,
             pointers: Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone())),
         });
         let dispositions = Arc::new(Dispositions {

@@ -3,6 +3,7 @@
 mod access_requests;
 mod admission;
 mod against_advice;
+mod chips;
 mod corrections;
 mod crossings;
 mod entries;

@@ -4,11 +4,24 @@ use super::State;
 use crate::screening::primary::Referral;
 
 crate::coded! {
-    /// What partners, the manifest or earlier crossings add, the most severe first.
+    /// What partners, the manifest, chips, seals, visas, stays or earlier crossings add, the most severe first.
     #[non_exhaustive]
     pub enum Flag {
         1 "partner-armed-and-dangerous" => PartnerArmed,
         2 "partner-hit" => PartnerHit,
+        12 "chip-invalid" => ChipInvalid,
+        /// The chip's zone is not the printed one, or contradicts the typed details.
+        13 "chip-differs" => ChipDiffers,
+        14 "seal-invalid" => SealInvalid,
+        /// The seal names another holder or passport.
+        15 "seal-differs" => SealDiffers,
+        /// A scan referred somebody at the lane, and the node that screens the party again cannot read whom or why.
+        16 "scan-referred" => ScanReferred,
+        20 "visa-revoked" => VisaRevoked,
+        21 "visa-of-another" => VisaOfAnother,
+        22 "visa-expired" => VisaExpired,
+        23 "visa-not-yet-valid" => VisaNotYetValid,
+        24 "visa-entries-used" => VisaEntriesUsed,
         /// An officer denied boarding for this very journey.
         3 "boarding-denied" => BoardingDenied,
         4 "partner-unchecked" => PartnerUnchecked,
@@ -21,6 +34,16 @@ crate::coded! {
         8 "recent-refusal" => RecentRefusal,
         /// The traveller's manifest entry is not cleared to board.
         9 "manifest-alert" => ManifestAlert,
+        /// A chip, seal or visa was malformed or too large.
+        17 "scan-unreadable" => ScanUnreadable,
+        18 "chip-undetermined" => ChipUndetermined,
+        19 "seal-undetermined" => SealUndetermined,
+        25 "stay-exhausted" => StayExhausted,
+        26 "open-overstay" => OpenOverstay,
+        27 "earlier-overstay" => EarlierOverstay,
+        28 "visa-unknown" => VisaUnknown,
+        29 "visa-class-differs" => VisaClassDiffers,
+        30 "stay-unchecked" => StayUnchecked,
         10 "partner-information" => PartnerInformation,
     }
 }
@@ -40,10 +63,16 @@ impl Flag {
     pub fn state(self) -> State {
         match self {
             Self::PartnerArmed | Self::PartnerHit | Self::BoardingDenied => State::Refer,
+            Self::ChipInvalid | Self::ChipDiffers | Self::SealInvalid | Self::SealDiffers => State::Refer,
+            Self::ScanReferred | Self::VisaRevoked | Self::VisaOfAnother | Self::VisaExpired => State::Refer,
+            Self::VisaNotYetValid | Self::VisaEntriesUsed => State::Refer,
             Self::PartnerUnchecked => State::AskAgain,
             Self::PartnerPending => State::Wait,
             Self::PartnerWarning | Self::ManifestWarning => State::Compare,
             Self::OpenInspection | Self::RecentRefusal | Self::ManifestAlert => State::Compare,
+            Self::ScanUnreadable | Self::ChipUndetermined | Self::SealUndetermined => State::Compare,
+            Self::StayExhausted | Self::OpenOverstay | Self::EarlierOverstay => State::Compare,
+            Self::VisaUnknown | Self::VisaClassDiffers | Self::StayUnchecked => State::Compare,
             Self::PartnerInformation => State::Go,
         }
     }
@@ -64,18 +93,53 @@ impl Flag {
             Self::RecentRefusal => "Entry was refused within the last 30 days",
             Self::ManifestAlert => "The traveller's manifest entry was not cleared to board",
             Self::PartnerInformation => "A partner system has information, which is no reason to refer",
+            Self::ChipInvalid => "The document's chip failed authentication",
+            Self::ChipDiffers => "The chip differs from the printed zone or the typed details",
+            Self::SealInvalid => "A digital seal failed authentication",
+            Self::SealDiffers => "A digital seal names another holder or document",
+            Self::ScanReferred => "A chip, seal or visa in this party was referred at the lane: check each again",
+            Self::ScanUnreadable => "A chip, seal or visa could not be read: read it again, or examine the document",
+            Self::ChipUndetermined => "The chip could not be verified: examine the document",
+            Self::SealUndetermined => "A digital seal could not be verified: examine the document",
+            Self::VisaRevoked => "The visa is revoked, or reported lost or stolen",
+            Self::VisaOfAnother => "The visa was issued to another person",
+            Self::VisaExpired => "The visa has expired",
+            Self::VisaNotYetValid => "The visa is not valid yet",
+            Self::VisaEntriesUsed => "The visa's entries have been used",
+            Self::StayExhausted => "No day of the allowed stay is left",
+            Self::OpenOverstay => "An I-94 has run out, and no departure is recorded",
+            Self::EarlierOverstay => "An earlier stay ended after its admit-until date",
+            Self::VisaUnknown => "The issuer has not reported this visa",
+            Self::VisaClassDiffers => "The visa's class fits no class of admission, or not that of the open stay",
+            Self::StayUnchecked => "The visa or earlier stays could not be checked in full",
         }
     }
 
     /// Whether it comes from partners.
     pub fn is_from_partner(self) -> bool {
-        !matches!(
+        matches!(
             self,
-            Self::BoardingDenied
-                | Self::OpenInspection
-                | Self::RecentRefusal
-                | Self::ManifestAlert
-                | Self::ManifestWarning
+            Self::PartnerArmed
+                | Self::PartnerHit
+                | Self::PartnerUnchecked
+                | Self::PartnerPending
+                | Self::PartnerWarning
+                | Self::PartnerInformation
+        )
+    }
+
+    /// Whether it comes from what a reader returned. No record shows it, so screening again does not find it.
+    pub fn is_from_scan(self) -> bool {
+        matches!(
+            self,
+            Self::ChipInvalid
+                | Self::ChipDiffers
+                | Self::ChipUndetermined
+                | Self::SealInvalid
+                | Self::SealDiffers
+                | Self::SealUndetermined
+                | Self::ScanReferred
+                | Self::ScanUnreadable
         )
     }
 
@@ -89,7 +153,7 @@ impl Flag {
     }
 
     pub(super) fn referral(self) -> Option<Referral> {
-        let to = if self == Self::BoardingDenied { Referral::Immigration } else { Referral::Other };
+        let to = if self.is_from_partner() { Referral::Other } else { Referral::Immigration };
         (self.state() == State::Refer).then_some(to)
     }
 }

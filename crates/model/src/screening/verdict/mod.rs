@@ -54,7 +54,7 @@ impl State {
 pub struct Findings {
     /// From lookouts and documents.
     pub causes: BTreeSet<Cause>,
-    /// From partners, the manifest and earlier crossings.
+    /// From partners, the manifest, chips, seals, visas, stays and earlier crossings.
     pub flags: BTreeSet<Flag>,
     pub instructions: Vec<String>,
     /// The local checks that are incomplete. GO needs none.

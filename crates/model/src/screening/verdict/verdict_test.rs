@@ -45,6 +45,32 @@ fn each_finding_has_its_state_and_warning() {
     assert_eq!((both.reason.as_str(), both.referral), (F::PartnerArmed.line(), Some(Referral::Customs)));
 }
 
+#[test]
+fn a_bad_chip_seal_or_visa_refers_to_immigration_and_a_doubt_is_never_plain_go() {
+    use Flag as F;
+    let scans = [F::ChipInvalid, F::ChipDiffers, F::SealInvalid, F::SealDiffers, F::ScanReferred];
+    let visas = [F::VisaRevoked, F::VisaOfAnother, F::VisaExpired, F::VisaNotYetValid, F::VisaEntriesUsed];
+    for flag in scans.into_iter().chain(visas) {
+        let verdict = findings(&[Cause::Information], &[flag, F::PartnerPending], false).verdict();
+        assert_eq!((verdict.referral, verdict.reason.as_str()), (Some(Referral::Immigration), flag.line()));
+    }
+    let doubts = [F::ScanUnreadable, F::ChipUndetermined, F::SealUndetermined, F::VisaUnknown, F::VisaClassDiffers];
+    for flag in doubts.into_iter().chain([F::StayExhausted, F::OpenOverstay, F::EarlierOverstay, F::StayUnchecked]) {
+        let verdict = findings(&[], &[flag], true).verdict();
+        assert_eq!((verdict.state, verdict.reason.as_str()), (State::Compare, flag.line()));
+    }
+}
+
+/// A follow-up verdict replaces the partners' flags, and must keep all others.
+#[test]
+fn a_flags_source_is_the_one_that_its_code_names() {
+    for flag in Flag::ALL {
+        let source = flag.code().split('-').next();
+        assert_eq!(flag.is_from_partner(), source == Some("partner"), "{flag}");
+        assert_eq!(flag.is_from_scan(), matches!(source, Some("chip" | "seal" | "scan")), "{flag}");
+    }
+}
+
 proptest! {
     #[test]
     fn more_findings_never_make_a_verdict_more_lenient(one in any_findings(), other in any_findings()) {

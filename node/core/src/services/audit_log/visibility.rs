@@ -310,8 +310,9 @@ impl<'a> Redaction<'a> {
     /// Removes an inspection's results from hidden records, and documents that are restricted to primary (R19).
     async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         let mut terms = self.visible_terms(&payload.terms).await?;
-        // These flags come from the crossings and manifest entries that the answer showed.
-        let is_local = |term: &Term| flag_of(term).is_some_and(|(_, flag)| !flag.is_from_partner());
+        // These flags come from the crossings, visas, I-94s and manifest entries that the answer showed.
+        let is_local =
+            |term: &Term| flag_of(term).is_some_and(|(_, flag)| !flag.is_from_partner() && !flag.is_from_scan());
         if terms.iter().any(is_local) {
             for id in payload.beside.iter().flat_map(|beside| &beside.records) {
                 if !self.sees(*id).await? {
@@ -342,6 +343,7 @@ impl<'a> Redaction<'a> {
         without_enhanced_documents(&mut terms);
         let is_of_one = |ground: Ground| ground.record.is_none() && whose.contains(&ground.whom);
         terms.retain(|term| term.field != GROUND || !term.value.parse::<Ground>().is_ok_and(is_of_one));
+        terms.retain(|term| !flag_of(term).is_some_and(|(whom, flag)| flag.is_from_scan() && whose.contains(&whom)));
         payload.terms = terms;
         Ok(())
     }

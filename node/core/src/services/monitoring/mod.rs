@@ -2,6 +2,7 @@
 
 mod cluster;
 mod record_index;
+mod scans;
 
 use std::time::Duration;
 
@@ -67,6 +68,7 @@ pub struct Metrics {
     pub without_pointers: IntGauge,
     #[doc(hidden)]
     pub record_index: RecordIndexMetrics,
+    pub(crate) scans: scans::ScanMetrics,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -127,6 +129,7 @@ impl Metrics {
                 "Records groups that each inspection asks, because their pointers are not complete. 0 in a cluster too small to need pointers.",
             )?,
             record_index: RecordIndexMetrics::new(&registry)?,
+            scans: scans::ScanMetrics::new(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(

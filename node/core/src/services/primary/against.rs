@@ -27,6 +27,7 @@ use crate::services::primary::dispose::Incomplete;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::field_of;
 use crate::services::shards::reach::LANE_WAIT;
+use crate::services::stays::Occasion;
 
 const PARTIES_MAX: usize = 8_192;
 /// Older advice may lack a lookout that was entered since.
@@ -81,11 +82,11 @@ impl Inspector {
     pub(super) async fn screened_advice(
         &self,
         admitted: &Admitted,
-        encounter: RequestId,
+        occasion: Occasion,
         travellers: &[message::Traveller],
         vehicle: Vehicle<'_>,
     ) -> Result<Vec<Advice>, ApiError> {
-        let screening = Box::pin(self.screen_party(admitted, encounter, travellers, vehicle));
+        let screening = Box::pin(self.screen_party(admitted, occasion, travellers, vehicle));
         let screened = tokio::time::timeout((LANE_WAIT * 3 / 2).min(admitted.left()? / 2), screening).await;
         let screened = screened.ok().and_then(Result::ok).map(|party| party.travellers).unwrap_or_default();
         let advice = |place: usize| Advice::from_code(&screened.get(place)?.verdict.advice);
@@ -104,7 +105,7 @@ impl Inspector {
         (id, request, decision): (RequestId, &message::DisposeRequest, &LaneDecision),
         (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
     ) -> Result<Vec<Term>, ApiError> {
-        let Some((_, Crossing { encounter, .. })) =
+        let Some((_, Crossing { encounter, direction, .. })) =
             decision.crossings.iter().find(|(_, it)| it.disposition != REFERRED)
         else {
             return Ok(Vec::new());
@@ -114,7 +115,10 @@ impl Inspector {
         let remembered = self.remembered_advice(*encounter, &self.digests(&travellers, vehicle));
         let advice = match remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_LASTS_MS) {
             Some(advice) => advice,
-            None => self.screened_advice(admitted, *encounter, &travellers, vehicle).await?,
+            None => {
+                let occasion = Occasion { encounter: *encounter, direction: *direction };
+                self.screened_advice(admitted, occasion, &travellers, vehicle).await?
+            }
         };
         let mut against = Vec::from_iter(decision.crossings.iter().zip(advice).enumerate());
         against.retain(|(_, ((_, crossing), advice))| is_against(*advice, &crossing.disposition));

@@ -14,6 +14,7 @@ use search::presented::{Presented, UNREADABLE_ZONE};
 
 use crate::services::manifests::lane::ShownMeeting;
 use crate::services::primary::crossings::{VisibleCrossing, crossing_message};
+use crate::services::primary::evidence::Evidence;
 use crate::services::primary::flags::manifest_instruction;
 use crate::services::primary::lane::Party;
 use crate::services::screening::check_message;
@@ -30,16 +31,18 @@ pub struct LookedUp {
     pub crossings: Option<Vec<VisibleCrossing>>,
     pub manifest: Option<message::ManifestMatch>,
     pub meetings: Vec<ShownMeeting>,
+    pub evidence: Evidence,
 }
 
 impl LookedUp {
-    /// The ids of the document, manifest entries and crossings that are shown.
+    /// The ids of the document, manifest entries, crossings, visa and I-94s that are shown.
     pub fn shown_ids(&self) -> impl Iterator<Item = RecordId> {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
         let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
         let is_other = |id: &RecordId| self.manifest.as_ref().is_none_or(|found| found.passenger != id.to_string());
         let others = Vec::from_iter(self.meetings.iter().map(|it| it.entry).filter(is_other));
-        document.chain(entry).chain(others).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
+        let crossings = self.crossings.iter().flatten().map(|seen| seen.header.id);
+        document.chain(entry).chain(others).chain(crossings).chain(self.evidence.shown_ids())
     }
 }
 
@@ -154,7 +157,7 @@ impl Notes {
     fn add(
         &mut self,
         (whom, presented): (u16, &Presented),
-        LookedUp { hits, standing, crossings, manifest, .. }: LookedUp,
+        LookedUp { hits, standing, crossings, manifest, evidence, .. }: LookedUp,
         more: (bool, bool),
         is_partial: bool,
     ) -> (message::TravellerAnswer, Findings) {
@@ -195,6 +198,10 @@ impl Notes {
             document_checks: presented.document_checks.iter().cloned().map(check_message).collect(),
             warnings: warnings_to(presented.warnings.clone()),
             crossings: crossings.into_iter().flatten().map(crossing_message).collect(),
+            chip: evidence.chip,
+            seals: evidence.seals,
+            visa: evidence.visa,
+            stay: evidence.stay,
             ..Default::default()
         };
         (answer, findings)

@@ -31,6 +31,7 @@ use crate::services::primary::correct_fields::{corrected_fields, traveller_of};
 use crate::services::primary::dispose::Dispositions;
 use crate::services::reference::Codes;
 use crate::services::requests::request_id;
+use crate::services::stays::Occasion;
 use crate::services::writing::handlers::Reply;
 use crate::services::writing::{change_answer, record_id};
 
@@ -167,7 +168,8 @@ impl Dispositions {
             return Ok(None);
         }
         let vehicle = (after.plate.as_deref().unwrap_or_default(), after.conveyance.as_deref().unwrap_or_default());
-        let advice = self.inspector.screened_advice(admitted, after.encounter, &[traveller_of(after)], vehicle).await?;
+        let occasion = Occasion { encounter: after.encounter, direction: after.direction };
+        let advice = self.inspector.screened_advice(admitted, occasion, &[traveller_of(after)], vehicle).await?;
         Ok(advice.into_iter().find(|advice| is_against(*advice, &after.disposition)))
     }
 

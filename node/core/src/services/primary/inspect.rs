@@ -10,7 +10,7 @@ use model::audit::event::{EventHeader, EventPayload, Term};
 use model::base::date::BirthDate;
 use model::base::ids::Purpose;
 use model::cluster::island::DEFERRED;
-use model::records::crossing::Mode;
+use model::records::crossing::Direction;
 use model::records::travel_document::ShownDocument;
 use model::screening::primary::of_document;
 use model::screening::screen::Hit;
@@ -24,6 +24,7 @@ use crate::gate::{Admitted, Gate, PRIMARY};
 use crate::records::notices::Notices;
 use crate::records::store::RecordStore;
 use crate::records::{Records, notices};
+use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::visibility::AuditRedactor;
 use crate::services::cases::write::CaseWriter;
@@ -41,8 +42,10 @@ use crate::services::primary::against::RecentParties;
 use crate::services::primary::answer::{
     Answer, ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of,
 };
+use crate::services::primary::evidence::{Evidence, evidence_flags};
 use crate::services::primary::history::{Histories, Round};
 use crate::services::primary::lane::{Lane, Party, check_count, check_device};
+use crate::services::primary::recall::RecentExaminations;
 use crate::services::requests::Requests;
 use crate::services::requests::shown::Fetched;
 use crate::services::screening::{GroupResults, results};
@@ -51,6 +54,8 @@ use crate::services::search::bands::only_possible;
 use crate::services::search::input::{Freshness, QueryInput};
 use crate::services::shards::Shards;
 use crate::services::shards::reach::{LANE_WAIT, Reach};
+use crate::services::stays::Occasion;
+use crate::services::trust::TrustCache;
 
 /// Screens a party at the lane.
 #[derive(Clone)]
@@ -74,11 +79,14 @@ pub struct Inspector {
     pub(crate) pending: Arc<OfflineDecisions>,
     pub advice: Arc<RecentAdvice>,
     pub(crate) parties: Arc<RecentParties>,
+    pub(crate) examinations: Arc<RecentExaminations>,
+    pub(crate) trust: Arc<TrustCache>,
+    pub(crate) work: Work,
     pub(crate) pointers: Arc<Pointers>,
 }
 
 /// What the groups returned for a party.
-struct Searched {
+pub(super) struct Searched {
     /// Its hits have been charged to the officer's quota.
     answered: GroupResults,
     round: Round,
@@ -102,40 +110,55 @@ impl Inspector {
     ) -> Result<Released<message::InspectResponse>, ApiError> {
         let (lane, party) = self.read_party(admitted, &request)?;
         let rules = self.searcher.rules(Purpose::new(PRIMARY)?)?;
-        let searched = self.search_party(admitted, &party, &rules, (lane.mode, &request.conveyance)).await?;
+        let searched = self.search_party(admitted, &party, &rules, (&lane, &request.conveyance)).await?;
+        self.conclude(admitted, (request, lane.direction), (&party, &rules), (searched, Vec::new())).await
+    }
 
+    /// Steps 3 to 5. An examination gives what it found about each traveller's chip and seals.
+    pub(super) async fn conclude(
+        &self,
+        admitted: &Admitted,
+        (request, direction): (message::InspectRequest, Direction),
+        (party, rules): (&Party, &Rules),
+        (searched, evidence): (Searched, Vec<Evidence>),
+    ) -> Result<Released<message::InspectResponse>, ApiError> {
+        self.remember_party(admitted.request, &request);
         let GroupResults { hits, positions, age, .. } = &searched.answered;
         let as_of = self.searcher.as_of(admitted, positions, *age);
         let notices = hits.iter().flat_map(|hits| notices::requested(admitted, hits, true)).collect();
         let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
-        let mut payload = search_event(admitted, &rules, &searched);
+        let mut payload = search_event(admitted, rules, &searched);
 
-        let findings = self.look_up_documents(admitted, &party, searched);
+        let findings = self.look_up_documents(admitted, (party, direction), searched, evidence).await;
         let header = self.record_findings(admitted, &findings.members, &mut payload);
-        let released = self.release_verdict(admitted, request, (&party, findings), (as_of, header, payload)).await?;
+        let released = self.release_verdict(admitted, request, (party, findings), (as_of, header, payload)).await?;
         self.metrics.overridden(overridden);
         self.notices.send(&admitted.caller.user, notices);
         Ok(released)
     }
 
     /// Step 1: checks the request, and reads what each member presented.
-    fn read_party(&self, admitted: &Admitted, request: &message::InspectRequest) -> Result<(Lane, Party), ApiError> {
+    pub(super) fn read_party(
+        &self,
+        admitted: &Admitted,
+        request: &message::InspectRequest,
+    ) -> Result<(Lane, Party), ApiError> {
         let lane = Lane::read(&request.lane, &request.direction, &request.mode)?;
         check_device(&request.device)?;
         check_count(request.travellers.len())?;
         let party = Party::read(request, admitted.at, &self.tables)?;
-        self.remember_party(admitted.request, request);
         Ok((lane, party))
     }
 
     /// Step 2: searches lookouts, history and manifests in one round.
-    async fn search_party(
+    pub(super) async fn search_party(
         &self,
         admitted: &Admitted,
         party: &Party,
         rules: &Rules,
-        journey: (Mode, &str),
+        (lane, conveyance): (&Lane, &str),
     ) -> Result<Searched, ApiError> {
+        let journey = (lane.mode, conveyance);
         let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
         let queries = Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect());
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
@@ -145,7 +168,7 @@ impl Inspector {
             parked = is_sharded.then(|| admitted.park());
             answered
         };
-        let history = Box::pin(self.party_history(admitted, reach, (party, true)));
+        let history = Box::pin(self.party_history_with(admitted, reach, (party, true), &party.visas));
         let (answered, (round, mut histories)) = join(Box::pin(search), history).await;
         drop(parked);
         let mut manifests = Vec::new();
@@ -158,8 +181,14 @@ impl Inspector {
         Ok(Searched { answered, round, histories, manifests })
     }
 
-    /// Step 3: adds the status of each member's document to their hits, crossings and manifest entry.
-    fn look_up_documents(&self, admitted: &Admitted, party: &Party, searched: Searched) -> Findings {
+    /// Step 3: adds the status of each member's document, visa and stays to their hits, crossings and manifest entry.
+    async fn look_up_documents(
+        &self,
+        admitted: &Admitted,
+        (party, direction): (&Party, Direction),
+        searched: Searched,
+        evidence: Vec<Evidence>,
+    ) -> Findings {
         let Searched { answered, round, histories, manifests } = searched;
         let (mut members, mut fetched) = (Vec::new(), Fetched::new());
         for ((member, hits), crossings) in party.all().zip(answered.hits).zip(histories.crossings) {
@@ -174,6 +203,12 @@ impl Inspector {
         for (member, Announced { found, meetings, records }) in members.iter_mut().zip(manifests) {
             (member.manifest, member.meetings) = (found, meetings);
             fetched.extend(records.into_iter().map(|record| (record.header.id, Some(record))));
+        }
+        members.iter_mut().zip(evidence).for_each(|(member, evidence)| member.evidence = evidence);
+        let occasion = Occasion { encounter: admitted.request, direction };
+        let stays = self.party_stays(admitted, &round, (party, &members), occasion).await;
+        for (member, found) in members.iter_mut().zip(stays) {
+            fetched.extend(member.evidence.add_stay(found).into_iter().map(|record| (record.header.id, Some(record))));
         }
         fetched.extend(round.documents.into_records().map(|record| (record.header.id, Some(record))));
         Findings { members, fetched, reach: round.reach }
@@ -202,6 +237,7 @@ impl Inspector {
         (mut as_of, header, mut payload): (message::AsOf, EventHeader, EventPayload),
     ) -> Result<Released<message::InspectResponse>, ApiError> {
         let mut flags = self.party_flags(admitted, &reach, (party, &members)).await;
+        flags.raised.extend(evidence_flags(&members));
         let for_partners = message::AskPartnersRequest { travellers, plate, ..Default::default() };
         flags.extend(Box::pin(self.consultations.partner_flags(admitted, &for_partners, INSPECT.kind)).await);
         let instructions = self.searcher.instructions(members.iter().flat_map(|member| &member.hits));

@@ -6,12 +6,14 @@ use model::base::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
 use model::base::time::UnixMillis;
 use model::records::crossing::{Direction, Mode};
 use model::records::lookout::{number, text};
+use model::records::travel_document::ShownDocument;
 use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
 use crate::runtime::error::ApiError;
 use crate::services::primary::crossings::given;
+use crate::services::primary::scans::AlsoShown;
 use crate::services::search::input::QueryInput;
 use crate::services::writing::codes;
 
@@ -104,6 +106,9 @@ pub(super) fn traveller(
 pub struct Party {
     pub travellers: Vec<QueryInput>,
     pub vehicle: Option<QueryInput>,
+    /// Of each traveller, as are the visas. Both are empty until [`Self::also_screen`].
+    pub also_shown: Vec<AlsoShown>,
+    pub visas: Vec<Option<ShownDocument>>,
 }
 
 impl Party {
@@ -121,7 +126,7 @@ impl Party {
         let input = Input { plate, registration: rfid, conveyance, ..Input::default() };
         let has_vehicle = [plate, rfid, conveyance].into_iter().any(|text| given(text).is_some());
         let vehicle = has_vehicle.then(|| Presented::read(input, at, tables)).transpose()?.map(QueryInput::from);
-        let party = Self { travellers, vehicle };
+        let party = Self { travellers, vehicle, also_shown: Vec::new(), visas: Vec::new() };
         if party.all().any(|asks| !asks.presented.is_empty()) {
             return Ok(party);
         }
@@ -130,6 +135,13 @@ impl Party {
             Some(error) => error.within(&field_of(0)),
             None => Invalid::new("travellers", "is empty: give at least one traveller or a plate".into()),
         })
+    }
+
+    /// Adds the chips' identities and the visas to the travellers' searches.
+    pub(super) fn also_screen(&mut self, also_shown: Vec<AlsoShown>, at: UnixMillis, tables: &Tables) {
+        let each = self.travellers.iter_mut().zip(&also_shown);
+        self.visas = each.map(|(input, shown)| shown.add_to(&mut input.presented, at, tables)).collect();
+        self.also_shown = also_shown;
     }
 
     /// Whom the grounds of a query, counted from 0, are about.

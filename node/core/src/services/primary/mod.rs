@@ -4,11 +4,14 @@ pub mod advice;
 pub mod against;
 pub mod answer;
 pub mod attachments;
+pub mod authenticity;
 pub mod correct;
 pub mod correct_fields;
 pub mod crossing_versions;
 pub mod crossings;
 pub mod dispose;
+pub mod evidence;
+pub mod examine;
 pub mod flagged;
 pub mod flags;
 pub mod history;
@@ -19,8 +22,10 @@ pub mod open_referrals;
 pub mod party_screening;
 pub mod passages;
 pub mod queries;
+pub mod recall;
 pub mod reconstruct;
 pub mod referral;
+pub mod scans;
 
 use std::sync::Arc;
 
@@ -72,6 +77,10 @@ rpcs! { primary_server::Primary for PrimaryService, |service, admitted, call, it
     inspect as INSPECT: Call::new("inspect", EventKind::Inspect, Function::PrimaryQuery),
         audit (it.terms())
         => service.inspector.inspect(admitted, it).await;
+    // It counts as `inspect`, so that the lanes' alerts and dashboards cover it.
+    examine: INSPECT,
+        audit (it.terms())
+        => service.inspector.examine(admitted, it).await;
     decide: Call { name: "decide", ..DISPOSE },
         audit (it.terms())
         => service.dispositions.decide_at_the_lane(admitted, it).await;

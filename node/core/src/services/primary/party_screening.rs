@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::EventPayload;
-use model::base::ids::{Purpose, RequestId};
+use model::base::ids::Purpose;
 use model::records::crossing::Mode;
 use model::screening::primary::{VEHICLE, of_hits};
 use model::screening::screen::Hit;
@@ -17,6 +17,7 @@ use crate::runtime::error::ApiError;
 use crate::services::partners::consult::{flag_of_hit, unchecked};
 use crate::services::partners::encounter::PartnerFindings;
 use crate::services::primary::answer::{LookedUp, answer_of};
+use crate::services::primary::evidence::evidence_flags;
 use crate::services::primary::flags::manifest_flags;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
@@ -24,6 +25,7 @@ use crate::services::screening::GroupResults;
 use crate::services::search::input::Freshness;
 use crate::services::search::verdict::Instructions;
 use crate::services::shards::reach::LANE_WAIT;
+use crate::services::stays::Occasion;
 
 /// What any lane would be told about a party, without the lookouts' instructions.
 pub struct ScreenedParty {
@@ -46,11 +48,11 @@ fn refers(hit: &Hit) -> bool {
 }
 
 impl Inspector {
-    /// It reads what partners have answered in the encounter, and asks them nothing.
+    /// It reads what the encounter's scans showed and what partners have answered, and asks them nothing.
     pub(super) async fn screen_party(
         &self,
         admitted: &Admitted,
-        encounter: RequestId,
+        occasion: Occasion,
         travellers: &[message::Traveller],
         (plate, conveyance): (&str, &str),
     ) -> Result<ScreenedParty, ApiError> {
@@ -60,8 +62,10 @@ impl Inspector {
             conveyance: conveyance.into(),
             ..Default::default()
         };
-        let (party, rules) =
+        let encounter = occasion.encounter;
+        let (mut party, rules) =
             (Party::read(&request, admitted.at, &self.tables)?, self.searcher.rules(Purpose::new(PRIMARY)?)?);
+        let recalled = Box::pin(self.recall(admitted, encounter, &mut party)).await;
         let lane = self.gate.also_as(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
         // What every lane sees of every lookout on primary.
         let grants = Arc::new(Grants::none(lane.caller.user.clone(), lane.caller.agency.clone()));
@@ -73,7 +77,8 @@ impl Inspector {
         let GroupResults { hits, shortened, partial, .. } =
             Box::pin(self.searcher.search(&lane, &questions, Freshness::Local)).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !conveyance.trim().is_empty());
-        let (round, mut histories) = Box::pin(self.party_history(&lane, reach, (&party, has_conveyance))).await;
+        let (round, mut histories) =
+            Box::pin(self.party_history_with(&lane, reach, (&party, has_conveyance), &party.visas)).await;
         let (mut referring, mut looked_up) = (Vec::new(), Vec::new());
         for ((input, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
             let standing = self.document_status(&lane, &round, &input.presented, &[]).ok().flatten();
@@ -84,6 +89,14 @@ impl Inspector {
         // The party's own referral is no earlier one.
         let is_own = |found: &LookedUp| found.crossings.iter().flatten().any(|it| it.crossing.encounter == encounter);
         flags.raised.retain(|(place, _)| !looked_up.get(usize::from(*place) - 1).is_some_and(is_own));
+        let stays = Box::pin(self.party_stays(&lane, &round, (&party, &looked_up), occasion)).await;
+        for (member, found) in looked_up.iter_mut().zip(stays) {
+            member.evidence.add_stay(found);
+        }
+        for (member, flags) in looked_up.iter_mut().zip(recalled) {
+            member.evidence.flags.extend(flags);
+        }
+        flags.raised.extend(evidence_flags(&looked_up));
         for ((place, input), entries) in (1..).zip(&party.travellers).zip(&round.manifests).filter(|_| has_conveyance) {
             for mode in [Mode::Air, Mode::Sea, Mode::Land] {
                 let (traveller, missing) = ((&input.presented, entries.as_ref()), &mut histories.missing);

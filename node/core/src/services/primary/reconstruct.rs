@@ -1,5 +1,5 @@
 //! Rebuilds a lane's answer. Besides the query and the hits, an inspection's event keeps each traveller's number of
-//! hits, crossings and document status.
+//! hits, crossings, document status and evidence.
 
 use std::sync::Arc;
 
@@ -19,9 +19,11 @@ use crate::services::documents::is_reported;
 use crate::services::primary::answer::{
     ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, WITH_ENHANCED, answer_of, lacked_history,
 };
+use crate::services::primary::evidence::Evidence;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::primary::queries::record_of;
+use crate::services::primary::scans::AlsoShown;
 use crate::services::reading::audit_reference;
 use crate::services::search::input::QueryInput;
 use crate::services::search::verdict::Flags;
@@ -32,7 +34,7 @@ const MEETING_PURGED: &str = "it showed a meeting on arrival, whose manifest ent
 impl LookedUp {
     /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each. After
     /// them each meeting has a row, with the member's position and the entry's version and id. Its place and note
-    /// are not kept, because they must not outlive the entry.
+    /// are not kept, because they must not outlive the entry. The rows of [`Evidence`] come last.
     pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
         let mut kept = Vec::from_iter(party.iter().map(Self::kept));
         if party.iter().any(|found| found.manifest.is_some()) {
@@ -48,6 +50,7 @@ impl LookedUp {
                 });
             }
         }
+        kept.extend(party.iter().enumerate().filter_map(|(member, found)| found.evidence.kept(member)));
         kept
     }
 
@@ -80,6 +83,7 @@ impl Inspector {
         else {
             return Ok(RebuiltAnswer::nothing(INCOMPLETE));
         };
+        let (kept, evidence) = Evidence::split(kept);
         let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
         let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
         for (query, (input, kept)) in party.all().zip(kept).enumerate() {
@@ -115,6 +119,16 @@ impl Inspector {
             found.meetings.push(meeting);
             entries.push(entry);
         }
+        for row in evidence {
+            let Some((member, evidence)) = Evidence::of_row(row).filter(|(member, _)| *member < members) else {
+                return Ok(RebuiltAnswer::nothing(INCOMPLETE));
+            };
+            if evidence.has_unnamed_record() && !reader.visibility.is_ungated() {
+                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+            }
+            entries.extend(evidence.shown_ids());
+            looked_up[member].evidence = evidence;
+        }
         for id in entries {
             // The answer outlasts the entry by many years.
             if !self.redactor.redaction(reader).sees(id).await? && !self.store.was_purged(id).await? {
@@ -147,7 +161,7 @@ impl Inspector {
 
     /// The queries of an inspection: each traveller, then the vehicle.
     pub fn lane_queries_of(&self, given: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
-        let Party { travellers, vehicle } = self.party_of_event(given)?;
+        let Party { travellers, vehicle, .. } = self.party_of_event(given)?;
         Some(travellers.into_iter().chain(vehicle).collect())
     }
 
@@ -196,14 +210,16 @@ impl Inspector {
     }
 
     /// The travellers and vehicle as they were read. None if a number was masked in the event.
-    fn party_of_event(&self, AuditedAnswer { header, payload }: &AuditedAnswer<'_>) -> Option<Party> {
+    pub(super) fn party_of_event(&self, AuditedAnswer { header, payload }: &AuditedAnswer<'_>) -> Option<Party> {
         let (message::QueryRecord { travellers, plate, .. }, at) =
             (record_of(header, payload), UnixMillis(header.at_ms));
         let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
         let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
         let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));
         let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
-        Party::read(&request, at, &self.tables).ok().filter(|_| !is_masked)
+        let mut party = Party::read(&request, at, &self.tables).ok().filter(|_| !is_masked)?;
+        party.also_screen(AlsoShown::from_terms(&payload.terms), at, &self.tables);
+        Some(party)
     }
 
     /// The document status that an event keeps, if there is one that the reader may see.

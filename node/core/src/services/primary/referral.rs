@@ -7,7 +7,9 @@ use model::cluster::level::Level;
 use model::records::case::partner::{PARTNER_HITS_MAX, PartnerHit};
 use model::records::case::party::{Concern, DISCRETION};
 use model::records::case::{Annex, CaseFile, Details, Match};
+use model::records::crossing::Direction;
 use model::screening::primary::{Advice, Cause};
+use model::screening::verdict::{Flag, State};
 use proto::v1 as message;
 
 use crate::gate::Admitted;
@@ -15,6 +17,8 @@ use crate::runtime::error::ApiError;
 use crate::services::partners::encounter::PartnerFindings;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::party_screening::ScreenedMember;
+use crate::services::primary::recall::Mark;
+use crate::services::stays::Occasion;
 
 const PARTNER_HIT: &str = "A partner has a matching record";
 const UNNAMED: &str = "another traveller";
@@ -23,6 +27,7 @@ const UNNAMED: &str = "another traveller";
 #[derive(Clone, PartialEq)]
 pub struct Referred {
     pub encounter: RequestId,
+    pub direction: Direction,
     pub travellers: Vec<message::Traveller>,
     /// Of each traveller; a scanned one has none in its message.
     pub names: Vec<String>,
@@ -50,6 +55,17 @@ fn partner_hit(partner: String, found: message::PartnerMatch) -> (usize, Partner
     (hit.record.reference, hit.record.category, hit.record.agency) = (record.reference, record.category, record.agency);
     (hit.record.name, hit.record.birth_date, hit.record.summary) = (record.name, record.birth_date, record.summary);
     (found.traveller.saturating_sub(1) as usize, hit)
+}
+
+/// A reason, and the scans' reasons to refer that it lacks. Secondary could not find those in any record.
+fn with_scans(reason: &str, codes: &[String]) -> String {
+    let mut lines = Vec::from_iter(Some(reason).filter(|it| !it.is_empty()));
+    for flag in codes.iter().filter_map(|code| Flag::from_code(code)) {
+        if flag.is_from_scan() && flag.state() == State::Refer && flag.line() != reason {
+            lines.push(flag.line());
+        }
+    }
+    lines.join("; ")
 }
 
 impl PartyFindings {
@@ -91,6 +107,7 @@ impl PartyFindings {
             if !is_inherited {
                 concern.reason = verdict.reason;
             }
+            concern.reason = with_scans(&concern.reason, &verdict.reasons);
             concern.safety.extend(verdict.safety);
         }
     }
@@ -140,9 +157,14 @@ impl Inspector {
     /// The lookouts and partners' answers on a party. A failure is marked in the findings.
     pub async fn screen_referred(&self, admitted: &Admitted, party: &Referred) -> PartyFindings {
         let vehicle = (party.plate.as_str(), party.conveyance.as_str());
-        let Ok(screened) = Box::pin(self.screen_party(admitted, party.encounter, &party.travellers, vehicle)).await
-        else {
-            return PartyFindings { incomplete: Some(true), ..self.partners_on(admitted, party, false).await };
+        let occasion = Occasion { encounter: party.encounter, direction: party.direction };
+        let Ok(screened) = Box::pin(self.screen_party(admitted, occasion, &party.travellers, vehicle)).await else {
+            let mut findings = self.partners_on(admitted, party, false).await;
+            if self.mark_of(party.encounter) == Some(Mark::Referred) {
+                let codes = [Flag::ScanReferred.to_string()];
+                findings.travellers.iter_mut().for_each(|it| it.reason = with_scans(&it.reason, &codes));
+            }
+            return PartyFindings { incomplete: Some(true), ..findings };
         };
         let mut findings = PartyFindings::of_partners(party, screened.partners);
         (findings.is_screened, findings.incomplete) = (true, Some(screened.incomplete));
@@ -163,6 +185,7 @@ impl Inspector {
         let Some((_, first)) = annexed.crossings.first().filter(|_| referred > 0) else { return Ok(annexed) };
         let party = Referred {
             encounter: first.encounter,
+            direction: first.direction,
             travellers: request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()).collect(),
             names: annexed.crossings.iter().map(|(_, crossing)| crossing.name.clone().unwrap_or_default()).collect(),
             plate: first.plate.clone().unwrap_or_default(),

@@ -52,6 +52,13 @@ impl AuditTerms for v1::InspectRequest {
     }
 }
 
+/// The handler adds the scans' results and digests, never their bytes.
+impl AuditTerms for v1::ExamineRequest {
+    fn terms(&self) -> Vec<Term> {
+        self.inspection.as_ref().map(AuditTerms::terms).unwrap_or_default()
+    }
+}
+
 impl AuditTerms for v1::DisposeRequest {
     fn terms(&self) -> Vec<Term> {
         let of_all = [

@@ -1,0 +1,227 @@
+//! Finds again what an examination found, when a decision or secondary screens the party without its scans (decision
+//! 134). The encounter's id tells any node whether there is something to find, so other encounters cost no read.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use model::audit::event::{EventKind, Verdict};
+use model::audit::found_by::FoundBy;
+use model::audit::subject::Subject;
+use model::base::date::BirthDate;
+use model::base::ids::{RecordId, RequestId};
+use model::identity::fields::sorted_words;
+use model::identity::number::normalise_number;
+use model::screening::verdict::Flag;
+use raft::group::Group;
+use search::presented::Presented;
+
+use crate::audit::is_in_reach;
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::reads::{LogPage, LogPeriod, Order};
+use crate::services::audit_log::shown::AuditedAnswer;
+use crate::services::offline::query_log;
+use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::Party;
+use crate::services::primary::scans::AlsoShown;
+use crate::services::search::verdict::Flags;
+use crate::services::shards::reach::LANE_WAIT;
+
+/// The audit term by which an examination's event is found. Its value is the encounter.
+pub(super) const EXAMINATION: &str = "examination";
+
+const UNREAD: &str = "what the lane found about chips, seals and visas could not be read";
+const EXAMINATIONS_MAX: usize = 2_048;
+/// The bytes of a marked id that stay as they were drawn. The other four are a keyed digest of them.
+const DRAWN_BYTES: usize = 12;
+/// How far the log's clock may have been behind that of the examining node.
+const CLOCK_SLACK_MS: u64 = 60 * 60 * 1_000;
+
+/// What an encounter's id says about its scans.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mark {
+    /// They added a doubt, a second identity or a visa.
+    Noted = 1,
+    /// A chip or a seal referred somebody.
+    Referred = 2,
+}
+
+/// What the scans added for one traveller.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Noted {
+    number: Option<String>,
+    person: Option<(String, BirthDate)>,
+    also_shown: AlsoShown,
+    flags: Vec<Flag>,
+}
+
+impl Noted {
+    pub fn new(presented: &Presented, also_shown: AlsoShown, flags: Vec<Flag>) -> Self {
+        let query = &presented.main.query;
+        let number = query.document.as_deref().map(normalise_number);
+        Self { number, person: query.name.as_deref().and_then(sorted_words).zip(query.birth_date), also_shown, flags }
+    }
+
+    fn is_same_traveller(&self, other: &Self) -> bool {
+        (self.number.is_some() && self.number == other.number) || (self.person.is_some() && self.person == other.person)
+    }
+
+    fn add(&mut self, other: &Self) {
+        self.flags.extend(&other.flags);
+        if self.also_shown.is_empty() {
+            self.also_shown = other.also_shown.clone();
+        }
+    }
+}
+
+/// This node's newest marked examinations. An offline port cannot read their events. Ids sort by time.
+#[derive(Default)]
+pub struct RecentExaminations(Mutex<BTreeMap<RequestId, Vec<Noted>>>);
+
+impl RecentExaminations {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<RequestId, Vec<Noted>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn remember(&self, encounter: RequestId, travellers: Vec<Noted>) {
+        let mut all = self.lock();
+        all.insert(encounter, travellers);
+        if all.len() > EXAMINATIONS_MAX {
+            all.pop_first();
+        }
+    }
+}
+
+/// Gives each examined traveller's findings to the same traveller now. One who was described anew is known by position,
+/// if the party still has its size.
+fn assigned(examined: &[Noted], mut now: Vec<Noted>) -> Vec<Noted> {
+    let is_whole = examined.len() == now.len();
+    for (position, then) in examined.iter().enumerate() {
+        let mut places = Vec::from_iter((0..now.len()).filter(|at| now[*at].is_same_traveller(then)));
+        if is_whole && (places.is_empty() || places.contains(&position)) {
+            places = vec![position];
+        }
+        places.into_iter().for_each(|at| now[at].add(then));
+    }
+    now
+}
+
+impl Inspector {
+    /// An id with a mark that only the cluster can read.
+    pub(super) fn marked(&self, mut id: RequestId, mark: Mark) -> RequestId {
+        let text = [&b"examination "[..], &[mark as u8], &id.0[..DRAWN_BYTES]].concat();
+        let token = self.records.keys().ring().position(&text);
+        id.0[DRAWN_BYTES..].copy_from_slice(&token.0[DRAWN_BYTES..]);
+        id
+    }
+
+    pub(super) fn mark_of(&self, encounter: RequestId) -> Option<Mark> {
+        [Mark::Referred, Mark::Noted].into_iter().find(|mark| self.marked(encounter, *mark) == encounter)
+    }
+
+    /// Adds to a party's searches what it also showed at the lane, and returns each traveller's flags. If the event
+    /// cannot be read, nobody is clear.
+    pub(super) async fn recall(&self, admitted: &Admitted, encounter: RequestId, party: &mut Party) -> Vec<Vec<Flag>> {
+        let Some(mark) = self.mark_of(encounter) else { return Vec::new() };
+        let mut examined = self.examinations.lock().get(&encounter).cloned();
+        if examined.is_none() {
+            let wait = (LANE_WAIT / 2).min(admitted.left().unwrap_or_default() / 4);
+            let read = Box::pin(self.examination_in_any_log(admitted, encounter, wait));
+            examined = tokio::time::timeout(wait, read).await.ok().flatten();
+        }
+        let Some(examined) = examined else {
+            party.travellers.iter_mut().for_each(|it| it.presented.checklist.fail(EXAMINATION, UNREAD));
+            return vec![
+                Vec::from_iter((mark == Mark::Referred).then_some(Flag::ScanReferred));
+                party.travellers.len()
+            ];
+        };
+        let now = party.travellers.iter().map(|it| Noted::new(&it.presented, AlsoShown::default(), Vec::new()));
+        let (also_shown, flags): (Vec<AlsoShown>, Vec<Vec<Flag>>) =
+            assigned(&examined, now.collect()).into_iter().map(|it| (it.also_shown, it.flags)).unzip();
+        party.also_screen(also_shown, admitted.at, &self.tables);
+        flags
+    }
+
+    async fn examination_in_any_log(
+        &self,
+        admitted: &Admitted,
+        encounter: RequestId,
+        wait: Duration,
+    ) -> Option<Vec<Noted>> {
+        let mut reads = FuturesUnordered::new();
+        for log in self.pending.lane_logs() {
+            reads.push(self.examination_in(log, admitted.on_island, encounter, wait));
+        }
+        while let Some(read) = reads.next().await {
+            match read {
+                Ok(None) => {}
+                Ok(found) => return found,
+                Err(error) => tracing::debug!(code = error.code(), "cannot read an examination's event"),
+            }
+        }
+        None
+    }
+
+    async fn examination_in(
+        &self,
+        log: &Group,
+        is_alone: bool,
+        encounter: RequestId,
+        wait: Duration,
+    ) -> Result<Option<Vec<Noted>>, ApiError> {
+        if !is_alone && is_in_reach(log) {
+            // A replica that stays behind may still have the event.
+            log.linearize(wait / 2).await.ok();
+        }
+        let since = Some(encounter.time().before(CLOCK_SLACK_MS));
+        let (_, range) = query_log(log, is_alone, LogPeriod { since, until: None, with_late: false }).await?;
+        let token = self.records.keys().ring().asked(&Subject::Record(RecordId(encounter.0)));
+        // Later events have the token if somebody looked for the id.
+        let page = LogPage { ways: vec![FoundBy::Token(token)], range, order: Order::OldestFirst, limit: 16 };
+        for (index, stored) in query_log(log, is_alone, page).await?.rows {
+            let (leaf, Some(payload)) = self.redactor.reader.decrypt_event(index, &stored)? else { continue };
+            let header = &leaf.header;
+            if (header.id, header.kind(), header.verdict())
+                == (encounter.0, Some(EventKind::Inspect), Some(Verdict::Answered))
+            {
+                let party = self.party_of_event(&AuditedAnswer { header, payload: &payload });
+                return Ok(party.map(|party| noted_in(party, &Flags::from_terms(&payload.terms))));
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn noted_in(Party { travellers, also_shown, .. }: Party, flags: &Flags) -> Vec<Noted> {
+    let mut noted = Vec::new();
+    for ((place, input), also_shown) in (1_u16..).zip(&travellers).zip(also_shown) {
+        let own = flags.raised.iter().filter(|(whom, flag)| *whom == place && flag.is_from_scan());
+        noted.push(Noted::new(&input.presented, also_shown, own.map(|(_, flag)| *flag).collect()));
+    }
+    noted
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(number: &str, flags: &[Flag]) -> Noted {
+        Noted { number: Some(number.into()), flags: flags.to_vec(), ..Noted::default() }
+    }
+
+    #[test]
+    fn a_finding_follows_its_traveller_and_reaches_no_companion() {
+        let examined = [with("A1", &[]), with("B2", &[Flag::ChipInvalid])];
+        let flagged = |numbers: &[&str]| {
+            let now = assigned(&examined, numbers.iter().map(|number| with(number, &[])).collect());
+            Vec::from_iter(now.iter().map(|it| !it.flags.is_empty()))
+        };
+        assert_eq!(flagged(&["B2", "A1"]), [true, false]);
+        assert_eq!((flagged(&["A1"]), flagged(&["B2"])), (vec![false], vec![true]));
+        assert_eq!(flagged(&["A1", "C3"]), [false, true], "the number was corrected");
+    }
+}

@@ -1,0 +1,209 @@
+//! Reads the scans of an examination as far as the search needs them, without any cryptography.
+
+use model::audit::event::{TRAVELLER, Term};
+use model::base::error::{Invalid, Warning};
+use model::base::limits::MRZ_CHARS_MAX;
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::travel_document::ShownDocument;
+use proto::v1 as message;
+use search::Tables;
+use search::presented::{Input, Presented};
+
+use crate::services::requests::terms::stated;
+use crate::services::stays::read_visa;
+
+const CHIP_ZONE: &str = "chip_mrz";
+const VISA: &str = "visa";
+
+/// What a traveller showed besides the printed zone and the typed details.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct AlsoShown {
+    /// The chip's zone, if it is not the printed one.
+    pub chip_zone: String,
+    /// A zone, or `NUMBER[:COUNTRY]`.
+    pub visa: String,
+}
+
+impl AlsoShown {
+    pub(super) fn is_empty(&self) -> bool {
+        self.chip_zone.is_empty() && self.visa.is_empty()
+    }
+
+    pub(super) fn terms(&self) -> Vec<Term> {
+        stated([(CHIP_ZONE, self.chip_zone.clone()), (VISA, self.visa.clone())])
+    }
+
+    /// Of each traveller in an event.
+    pub(super) fn from_terms(terms: &[Term]) -> Vec<Self> {
+        let mut all: Vec<Self> = Vec::new();
+        for Term { field, value } in terms {
+            match (field.as_str(), all.last_mut()) {
+                (TRAVELLER, _) => all.push(Self::default()),
+                (CHIP_ZONE, Some(Self { chip_zone, .. })) => chip_zone.clone_from(value),
+                (VISA, Some(Self { visa, .. })) => visa.clone_from(value),
+                _ => {}
+            }
+        }
+        all
+    }
+
+    /// Makes a traveller's search cover the chip's identity and the visa, and returns the visa.
+    pub(super) fn add_to(&self, presented: &mut Presented, at: UnixMillis, tables: &Tables) -> Option<ShownDocument> {
+        let read = |input: Input<'_>| Presented::read(input, at, tables).ok().filter(|it| !it.is_empty());
+        if !self.chip_zone.is_empty()
+            && let Some(chip) = read(Input { mrz: &self.chip_zone, ..Input::default() })
+        {
+            presented.others.extend(chip.probes().cloned());
+            for shown in chip.documents {
+                if presented.documents.iter().all(|it| (&it.number, &it.country) != (&shown.number, &shown.country)) {
+                    presented.documents.push(shown);
+                }
+            }
+        }
+        if self.visa.is_empty() {
+            return None;
+        }
+        let visa = match read_visa(&self.visa, at) {
+            Ok(visa) => visa,
+            Err(error) => {
+                presented.warnings.push(Warning::new(VISA, format!("{}: {}", Warning::NOT_CHECKED, error.reason)));
+                return None;
+            }
+        };
+        let input = match self.visa.contains('<') {
+            true => Input { mrz: &self.visa, ..Input::default() },
+            false => Input { document: &self.visa, document_kind: "visa", ..Input::default() },
+        };
+        presented.others.extend(read(input).iter().flat_map(|it| it.probes().cloned()));
+        Some(visa)
+    }
+}
+
+/// Whether a traveller's visa could not be read.
+pub(super) fn has_unreadable_visa(presented: &Presented) -> bool {
+    presented.warnings.iter().any(|warning| warning.field == VISA)
+}
+
+/// One traveller's scan, which is empty if there was none.
+#[derive(Default)]
+pub struct Scan {
+    pub read: message::DocumentScan,
+    /// The zone in DG1, which may be forged.
+    pub chip_zone: Option<String>,
+    /// The zone that the lane read from the page.
+    pub printed: Option<String>,
+    /// Whether the lane gave anything that the chip can be compared with.
+    pub has_details: bool,
+}
+
+impl Scan {
+    /// One for each traveller, in their order. A traveller without a printed zone gets the chip's.
+    pub(super) fn all(
+        travellers: &mut [message::Traveller],
+        scans: Vec<message::DocumentScan>,
+    ) -> Result<Vec<Self>, Invalid> {
+        let mut all = Vec::from_iter(travellers.iter().map(|_| Self::default()));
+        for (index, read) in scans.into_iter().enumerate() {
+            let wrong = |reason: String| Invalid::new(format!("scans[{index}].traveller"), reason);
+            let (place, count) = (read.traveller as usize, all.len());
+            let Some(at) = place.checked_sub(1).filter(|at| *at < count) else {
+                return Err(wrong(format!("is {place}, but the party has {count} travellers, counted from 1")));
+            };
+            if all[at].read.traveller != 0 {
+                return Err(wrong(format!("is {place}, which already has a scan")));
+            }
+            let traveller = &mut travellers[at];
+            let chip_zone = read.data_groups.iter().find_map(|group| zone_in(group));
+            let printed = Some(traveller.mrz.trim().to_string()).filter(|zone| !zone.is_empty());
+            let has_details = [&traveller.mrz, &traveller.name, &traveller.birth_date, &traveller.document]
+                .iter()
+                .any(|text| !text.trim().is_empty());
+            if let (None, Some(zone)) = (&printed, &chip_zone) {
+                traveller.mrz.clone_from(zone);
+            }
+            all[at] = Self { read, chip_zone, printed, has_details };
+        }
+        Ok(all)
+    }
+
+    pub(super) fn has_chip(&self) -> bool {
+        !self.read.sod.is_empty() || !self.read.data_groups.is_empty()
+    }
+
+    /// The chip's zone, if it stands in for the printed one.
+    pub(super) fn only_zone(&self) -> Option<&String> {
+        self.chip_zone.as_ref().filter(|_| self.printed.is_none())
+    }
+
+    pub(super) fn also_shown(&self) -> AlsoShown {
+        let compact = |zone: &str| String::from_iter(zone.split_whitespace());
+        let is_other = |zone: &String| self.printed.as_deref().is_some_and(|it| compact(it) != compact(zone));
+        // One character more than a zone may have, so that an overlong one is still refused.
+        let visa = String::from_iter(self.read.visa.trim().chars().take(MRZ_CHARS_MAX + 1));
+        AlsoShown { chip_zone: self.chip_zone.clone().filter(is_other).unwrap_or_default(), visa: ssn::guarded(&visa) }
+    }
+}
+
+/// Adds terms to those of the traveller at a position from 1. Redaction hides a document's terms by their traveller.
+pub(super) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
+    let place = place.to_string();
+    if let Some(start) = terms.iter().position(|term| term.field == TRAVELLER && term.value == place) {
+        let others = terms.split_off(start + 1);
+        terms.extend(own.into_iter().chain(others));
+    }
+}
+
+/// The zone in a data group, with its lines apart, if the group is DG1.
+fn zone_in(group: &[u8]) -> Option<String> {
+    let text = value_of(value_of(group.strip_prefix(&[0x61])?)?.strip_prefix(&[0x5f, 0x1f])?)?;
+    let width = match text.len() {
+        90 => 30,
+        72 => 36,
+        88 => 44,
+        _ => return None,
+    };
+    let lines = Vec::from_iter(text.chunks(width).map(String::from_utf8_lossy));
+    text.iter().all(u8::is_ascii_graphic).then(|| lines.join("\n"))
+}
+
+/// The value that follows a BER length of less than 256.
+fn value_of(bytes: &[u8]) -> Option<&[u8]> {
+    match bytes {
+        [0x82, 0, length, rest @ ..] | [0x81, length, rest @ ..] | [length @ 0..=0x7f, rest @ ..] => {
+            rest.get(..usize::from(*length))
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use emrtd::specimen::{Authority, ZONE};
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn the_zone_of_dg1_is_read_and_no_other_group_has_one() {
+        let chip = Authority::new("UTO", 1).passport(ZONE, b"face");
+        assert_eq!((zone_in(&chip.dg1).as_deref(), zone_in(&chip.dg2)), (Some(ZONE), None));
+        assert!((0..chip.dg1.len()).all(|end| zone_in(&chip.dg1[..end]).is_none()));
+    }
+
+    #[test]
+    fn what_was_also_shown_is_read_from_its_travellers_terms() {
+        let shown = AlsoShown { chip_zone: ZONE.into(), visa: "V1234567:USA".into() };
+        let mut terms = stated([(TRAVELLER, "1".to_string()), (TRAVELLER, "2".into()), (TRAVELLER, "3".into())]);
+        add_terms(&mut terms, 2, shown.terms());
+        assert_eq!(AlsoShown::from_terms(&terms), [AlsoShown::default(), shown, AlsoShown::default()]);
+    }
+
+    proptest! {
+        #[test]
+        fn any_bytes_in_dg1_give_a_zone_of_limited_length_or_none(length: u8, text: Vec<u8>) {
+            let group = [&[0x61, length.saturating_add(3), 0x5f, 0x1f, length][..], &text[..]].concat();
+            prop_assert!(zone_in(&group).is_none_or(|zone| zone.len() <= MRZ_CHARS_MAX));
+        }
+    }
+}

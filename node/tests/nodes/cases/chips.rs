@@ -1,0 +1,238 @@
+//! Chips, seals and visas at the lane, in the audit log and in secondary.
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use emrtd::specimen::{Authority, Chip, Forgery};
+
+use super::offline::{island, reconnect};
+use super::retention::eventually;
+use super::*;
+use crate::shards::OPERATOR;
+
+const FACE: &[u8] = b"\xff\xd8\xff a photograph";
+const FORGED: &str = "The document's chip failed authentication";
+
+fn state() -> Authority {
+    Authority::new("SWE", 1)
+}
+
+fn checked(field: &str) -> String {
+    let weighted = field.chars().zip([7, 3, 1].into_iter().cycle()).map(|(c, by)| c.to_digit(36).unwrap_or(0) * by);
+    format!("{field}{}", weighted.sum::<u32>() % 10)
+}
+
+/// Birth and expiry, each with its check digit. The document ends in a year.
+fn dates() -> [String; 2] {
+    let expiry = Day(Day::of(new_id().time()).0 + 365).to_string().replace('-', "");
+    [checked("740812"), checked(&expiry[2..])]
+}
+
+fn zone(name: &str, number: &str) -> String {
+    let (number, [born, expiry], optional) = (checked(number), dates(), checked(&"<".repeat(14)));
+    let composite = checked(&format!("{number}{born}{expiry}{optional}")).pop().unwrap();
+    format!("P<SWE{name:<<39}\n{number}SWE{born}F{expiry}{optional}{composite}")
+}
+
+fn visa_zone(name: &str) -> String {
+    let [born, expiry] = dates();
+    format!("V<SWE{name:<<31}\n{}SWE{born}F{expiry}<<<<<<<<", checked("V47110815"))
+}
+
+fn anna() -> String {
+    zone("ERIKSSON<<ANNA<MARIA", "L898902C3")
+}
+
+fn nils() -> String {
+    zone("HOLGERSSON<<NILS", "K55512340")
+}
+
+fn scan(traveller: u32, chip: &Chip) -> Value {
+    let groups = Vec::from_iter(chip.data_groups().iter().map(|group| STANDARD.encode(group)));
+    json!({"traveller": traveller, "sod": STANDARD.encode(&chip.sod), "data_groups": groups})
+}
+
+fn examination(travellers: Value, scans: Value) -> Value {
+    json!({"inspection": {"lane": "1", "travellers": travellers}, "scans": scans})
+}
+
+/// Nils has no chip, and Anna's has another photograph than was signed.
+fn with_a_forgery() -> Value {
+    let chip = state().forged(&anna(), FACE, Forgery::ChangedPhoto);
+    examination(json!([{"mrz": nils()}, {"mrz": anna()}]), json!([scan(2, &chip)]))
+}
+
+fn decision(answer: &Value, zone: &str, disposition: &str) -> Value {
+    let class = if disposition == "admitted" { "WT" } else { "" };
+    let decided = json!({"traveller": {"mrz": zone}, "disposition": disposition, "class_of_admission": class});
+    json!({"encounter": answer["encounter"], "lane": "1", "travellers": [decided]})
+}
+
+fn staffed() -> Cluster {
+    let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
+    Cluster::staffed_by(&[
+        ("ann", General, &[&officer[..], &[LookoutCreate, AuditRead]].concat(), Dataset::ALL),
+        ("auditor", General, &[AuditRead], &[Dataset::Tecs]),
+        (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
+    ])
+}
+
+/// Returns once the officer's node has the state's certificates.
+fn trust(officer: &User) {
+    let files = [state().csca(), state().seal_signer(), state().crl()];
+    officer.0.run(1, async |_| crate::trust::load(officer.0, &files).await);
+    let genuine = scan(1, &state().passport(&anna(), FACE));
+    eventually(|| (outcome(&officer.examine(json!({"mrz": anna()}), &genuine)) == json!(["go", []])).then_some(()));
+}
+
+fn outcome(answer: &Value) -> Value {
+    json!([answer["verdict"]["state"], answer["verdict"]["reasons"]])
+}
+
+impl User<'_> {
+    fn examine(&self, traveller: Value, scan: &Value) -> Value {
+        self.call("Primary/Examine", examination(json!([traveller]), json!([scan])))
+    }
+
+    /// The event of an answer, which must be rebuilt byte for byte.
+    fn rebuilt(&self, answer: &Value) -> Value {
+        let audit = &answer["audit"];
+        let mut shown = self.call("Audit/Shown", json!({"receipt": audit["receipt"], "group": audit["group"]}));
+        assert_eq!(shown["compared"], "same", "{}: {answer}", shown["reason"]);
+        shown["event"].take()
+    }
+}
+
+#[test]
+fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_log() {
+    let cluster = staffed().behind_a_port();
+    let ann = User::signed_on(&cluster, "ann");
+    trust(&ann);
+    let (printed, genuine) = (json!({"mrz": anna()}), state().passport(&anna(), FACE));
+    let forged = |forgery| scan(1, &state().forged(&anna(), FACE, forgery));
+    let changed = |sod: Vec<u8>| scan(1, &Chip { sod, dg1: genuine.dg1.clone(), dg2: genuine.dg2.clone() });
+    let typed = |name: &str, number: &str| json!({"name": name, "birth_date": "1974-08-12", "document": number});
+    let (own, other) = (typed("Eriksson, Anna Maria", "L898902C3"), typed("Anna Maria Eriksson", "K55512340"));
+    for (traveller, read, result, expected) in [
+        (&printed, scan(1, &genuine), "valid", json!(["go", []])),
+        (&json!({}), scan(1, &genuine), "valid", json!(["go", []])),
+        (&own, scan(1, &genuine), "valid", json!(["go", []])),
+        (&other, scan(1, &genuine), "valid", json!(["refer", ["chip-differs"]])),
+        (&json!({"mrz": nils()}), scan(1, &genuine), "valid", json!(["refer", ["chip-differs"]])),
+        (&printed, forged(Forgery::ChangedZone), "invalid", json!(["refer", ["chip-invalid"]])),
+        (&printed, forged(Forgery::Revoked), "invalid", json!(["refer", ["chip-invalid"]])),
+        (&printed, forged(Forgery::UnknownCsca), "undetermined", json!(["compare", ["chip-undetermined"]])),
+        (&printed, changed(b"no SOD".to_vec()), "undetermined", json!(["compare", ["scan-unreadable"]])),
+        (&printed, changed(vec![0x77; 1 << 20]), "undetermined", json!(["compare", ["scan-unreadable"]])),
+    ] {
+        let answer = ann.examine(traveller.clone(), &read);
+        let chip = &answer["travellers"][0]["chip"];
+        assert_eq!((outcome(&answer), &chip["result"], &chip["mrz"]), (expected, &json!(result), &json!(anna())));
+        assert!(result == "valid" || chip["reasons"][0]["text"].is_string(), "{chip}");
+        let event = ann.rebuilt(&answer).to_string();
+        assert!(
+            ["sod_sha256", "data_group_sha256", "trust_store_version"].iter().all(|it| event.contains(it)),
+            "{event}"
+        );
+    }
+
+    let seal = |name: &str| state().visa_seal(&visa_zone(name), "L898902C3", 1, 90);
+    let (sound, mut broken) = (seal("ERIKSSON<<ANNA<MARIA"), seal("ERIKSSON<<ANNA<MARIA"));
+    *broken.last_mut().unwrap() ^= 1;
+    for (traveller, seal, expected) in [
+        (&printed, sound.clone(), json!(["go", []])),
+        (&own, sound.clone(), json!(["go", []])),
+        (&other, sound, json!(["refer", ["seal-differs"]])),
+        (&printed, seal("HOLGERSSON<<NILS"), json!(["refer", ["seal-differs"]])),
+        (&printed, broken, json!(["refer", ["seal-invalid"]])),
+        (&printed, vec![0xdc], json!(["compare", ["scan-unreadable"]])),
+    ] {
+        let answer = ann.examine(traveller.clone(), &json!({"traveller": 1, "seals": [STANDARD.encode(seal)]}));
+        assert_eq!(outcome(&answer), expected, "{answer}");
+        ann.rebuilt(&answer);
+    }
+}
+
+#[test]
+fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
+    let cluster = staffed();
+    let ann = User::signed_on(&cluster, "ann");
+    let wanted = ann.lookout("Nils Holgersson", "armed-and-dangerous", "1");
+    let visa = json!({"subject": "person", "names": [{"kind": "primary", "full": "Ivo Brandt"}], "action": "refer",
+        "reason": "Bought a visa", "documents": [{"kind": "visa", "number": "V47110815"}]});
+    let visa = ann.call("Lookouts/Create", json!({"lookout": visa}))["id"].take();
+    ann.call("Lookouts/Get", json!({"id": visa}));
+    let of_nils = scan(1, &state().passport(&nils(), FACE));
+    for (traveller, read, lookout) in [
+        (json!({"mrz": nils()}), json!({"traveller": 1, "sod": STANDARD.encode("?")}), &wanted),
+        (json!({"mrz": anna()}), of_nils.clone(), &wanted),
+        (json!({}), of_nils.clone(), &wanted),
+        (json!({"mrz": anna()}), json!({"traveller": 1, "visa": "V47110815"}), &visa),
+    ] {
+        let answer = ann.examine(traveller, &read);
+        assert_eq!(each(&answer["travellers"][0]["hits"], "id"), json!([lookout]), "{answer}");
+        ann.rebuilt(&answer);
+    }
+    let overlong = ann.examine(json!({"mrz": anna()}), &json!({"traveller": 1, "visa": "9".repeat(9_000)}));
+    assert_eq!(outcome(&overlong), json!(["compare", ["scan-unreadable"]]));
+    assert_eq!(each(&overlong["travellers"][0]["warnings"], "field"), json!(["visa"]));
+    ann.rebuilt(&overlong);
+    ann.fails("Primary/Examine", examination(json!([{}]), json!([of_nils, of_nils])), "scans[1].traveller");
+    ann.fails("Primary/Examine", examination(json!([{}]), json!([{"traveller": 2}])), "scans[0].traveller");
+
+    // Secondary is warned of the identity that only the chip had.
+    let answer = ann.examine(json!({"mrz": anna()}), &of_nils);
+    let case = ann.get(&ann.call("Primary/Decide", decision(&answer, &anna(), "referred"))["cases"][0]["id"]);
+    let secondary = &case["details"]["secondary"];
+    assert_eq!(secondary["safety"], json!(["armed-and-dangerous"]));
+    assert!(secondary["reason"].as_str().unwrap().contains("The chip differs"), "{secondary}");
+}
+
+#[test]
+fn a_node_that_never_saw_the_chip_keeps_its_referral() {
+    let cluster = staffed();
+    let [ann, auditor] = ["ann", "auditor"].map(|user| User::signed_on(&cluster, user));
+    let elsewhere =
+        |call: &str, request: Value| cluster.call_json(cluster.channel_with(2, None), &ann.1, call, request);
+    eventually(|| elsewhere("Primary/Referrals", json!({})).ok());
+    let answer = ann.call("Primary/Examine", with_a_forgery());
+    assert_eq!(each(&answer["travellers"], "referral"), json!(["", "immigration"]));
+
+    let admitted = decision(&answer, &anna(), "admitted");
+    ann.fails("Primary/Decide", admitted.clone(), "against the advice");
+    assert!(elsewhere("Primary/Decide", admitted).unwrap_err().contains("against the advice"));
+    let companion = elsewhere("Primary/Decide", decision(&answer, &nils(), "admitted")).unwrap();
+    assert!(!companion["warnings"].to_string().contains("advice"), "{companion}");
+    let id = elsewhere("Primary/Decide", decision(&answer, &anna(), "referred")).unwrap()["cases"][0]["id"].take();
+    let taken = ann.change("Secondary/Change", &id, json!([{"take": ""}]));
+    assert_eq!(taken["details"]["secondary"]["reason"], FORGED);
+    assert_eq!(each(&ann.call("Primary/Referrals", json!({}))["referrals"], "reason"), json!([FORGED]));
+    let history = ann.call("Primary/Queries", json!({"document": "L898902C3"}))["queries"].take();
+    assert_eq!((each(&history, "referred"), each(&history, "reason")), (json!([true]), json!([FORGED])));
+
+    // The chip's finding comes from no record, so a reader who may not see the party's crossings still sees it.
+    let again = eventually(|| {
+        Some(ann.call("Primary/Examine", with_a_forgery())).filter(|it| it["travellers"][0]["crossings"][0].is_object())
+    });
+    let event = auditor.call("Audit/Read", json!({"receipt": again["audit"]["receipt"]})).to_string();
+    assert!(event.contains("chip-invalid 2") && event.contains("hash-mismatch"), "{event}");
+    ann.rebuilt(&again);
+}
+
+#[test]
+fn an_offline_port_catches_a_forgery_and_keeps_the_referral_through_a_restart() {
+    let (mut cluster, session) = island(true);
+    let ann = User(&cluster, session.clone());
+    let answer = ann.call("Primary/Examine", with_a_forgery());
+    assert_eq!((&answer["as_of"]["mode"], &answer["reason"]), (&json!("island"), &json!(FORGED)));
+    assert_eq!(ann.call("Primary/Decide", decision(&answer, &anna(), "referred"))["pending"], true);
+    let waiting = ann.call("Primary/Referrals", json!({}))["referrals"].take();
+    assert_eq!(waiting.as_array().unwrap().last().unwrap()["reason"], FORGED);
+    let undecided = ann.call("Primary/Examine", with_a_forgery());
+
+    reconnect(&mut cluster);
+    let (ann, chief) = (User(&cluster, session), User::signed_on(&cluster, "chief"));
+    let id = ann.call("Primary/Decide", decision(&undecided, &anna(), "referred"))["cases"][0]["id"].take();
+    assert_eq!(ann.get(&id)["details"]["secondary"]["reason"], FORGED);
+    let history = chief.call("Primary/Queries", json!({"document": "L898902C3"}))["queries"].take();
+    assert_eq!(each(&history, "referred"), json!([true, true]));
+}

@@ -38,7 +38,7 @@ impl Visit {
     /// Each traveller, then the vehicle. None if the caller may see nothing of what was presented.
     pub fn of_inspection(inspection: &PastInspection, tables: &Tables) -> Vec<Self> {
         let PastInspection { encounter, at, port, request, .. } = inspection;
-        let Ok(Party { travellers, vehicle }) = Party::read(request, *at, tables) else { return Vec::new() };
+        let Ok(Party { travellers, vehicle, .. }) = Party::read(request, *at, tables) else { return Vec::new() };
         let members = (1_u16..).zip(travellers).chain(vehicle.map(|input| (VEHICLE, input)));
         let visit = |(place, input): (u16, QueryInput)| Self {
             encounter: *encounter,

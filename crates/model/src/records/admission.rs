@@ -11,10 +11,13 @@ use crate::identity::country;
 use crate::records::case::Day;
 use crate::records::case::i94::{AdmitUntil, Form, I94};
 use crate::records::crossing::{Crossing, Direction};
+use crate::records::stay_limit::StayLimit;
 
-/// Code, the four [`FIELDS`], and text.
+/// Code, the [`FIELDS`], and text.
 const BUILT_IN: &str = include_str!("../../data/classes-of-admission.csv");
-const FIELDS: [&str; 4] = ["i94-form", "i94-term", "i94-exempt", "nationalities"];
+const FIELDS: [&str; 5] = ["i94-form", "i94-term", "i94-exempt", "nationalities", "visa-classes"];
+/// A field that no built-in class has.
+const STAY_LIMIT: &str = "stay-limit";
 /// The value that clears a built-in field.
 const NONE: &str = "none";
 
@@ -24,7 +27,7 @@ const PAROLEE: &str = "PAR";
 const ADMITTED: &str = "admitted";
 const PAROLED: &str = "paroled";
 
-type Fields = [(&'static str, &'static str); 4];
+type Fields = [(&'static str, &'static str); FIELDS.len()];
 
 /// The code, text and fields of each built-in class.
 pub(crate) fn built_in_classes() -> impl Iterator<Item = (&'static str, &'static str, Fields)> {
@@ -138,6 +141,14 @@ pub struct ClassRules {
     exempt: Vec<&'static str>,
     /// The nationalities that the class is limited to; empty for all.
     nationalities: Vec<&'static str>,
+    /// The classes of visa that allow an admission in this class; empty if it takes no visa.
+    visa_classes: Vec<String>,
+    limit: Option<StayLimit>,
+}
+
+/// The classes in a text such as `B-1/B-2`, in one spelling.
+fn classes_in(text: &str) -> impl Iterator<Item = String> {
+    text.split(['/', ',', ' ']).map(|class| class.replace('-', "").to_ascii_uppercase()).filter(|it| !it.is_empty())
 }
 
 impl ClassRules {
@@ -145,7 +156,7 @@ impl ClassRules {
     pub fn read(code: &str, fields: &BTreeMap<String, String>) -> Result<Self, Invalid> {
         let built_in = built_in_classes().find(|(known, ..)| known.eq_ignore_ascii_case(code));
         let defaults = built_in.map_or(FIELDS.map(|name| (name, "")), |(.., fields)| fields);
-        let [form, term, exempt, nationalities] =
+        let [form, term, exempt, nationalities, visas] =
             defaults.map(|(name, default)| (name, fields.get(name).map_or(default, |value| value.trim())));
         let countries = |(name, list): (&str, &str)| {
             let unknown = || Invalid::new(name, "expected country codes separated by spaces, or none".into());
@@ -153,6 +164,10 @@ impl ClassRules {
             codes.map(|code| country::code_of(code).ok_or_else(unknown)).collect::<Result<Vec<_>, _>>()
         };
         let wrong = |name: &str, expected: &str| Invalid::new(name, format!("expected {expected} or none"));
+        let limit = match fields.get(STAY_LIMIT).map_or(NONE, |value| value.trim()) {
+            "" | NONE => None,
+            text => Some(StayLimit::read(text).ok_or_else(|| wrong(STAY_LIMIT, "a limit such as `90 days in 180`,"))?),
+        };
         Ok(Self {
             form: match form.1 {
                 "" => Some(Form::Standard),
@@ -160,18 +175,50 @@ impl ClassRules {
                 code => Some(Form::from_code(code).ok_or_else(|| wrong(form.0, "i-94, i-94w, i-95"))?),
             },
             term: match term.1 {
-                "" | NONE => None,
+                "" | NONE => limit.and_then(|it| u16::try_from(it.days).ok()).map(Term::Days),
                 text => Some(Term::read(text).ok_or_else(|| wrong(term.0, "`90 days`, `6 months`, D/S"))?),
             },
             exempt: countries(exempt)?,
             nationalities: countries(nationalities)?,
+            visa_classes: match visas.1 {
+                "" => classes_in(code).collect(),
+                NONE => Vec::new(),
+                list => classes_in(list).collect(),
+            },
+            limit,
         })
     }
 
     /// The rules of a class in the built-in table. Any other class gets an I-94 without a usual term.
     pub fn built_in(code: &str) -> Self {
-        let plain = Self { form: Some(Form::Standard), term: None, exempt: Vec::new(), nationalities: Vec::new() };
-        Self::read(code, &BTreeMap::new()).unwrap_or(plain)
+        Self::read(code, &BTreeMap::new()).unwrap_or_else(|_| Self {
+            form: Some(Form::Standard),
+            term: None,
+            exempt: Vec::new(),
+            nationalities: Vec::new(),
+            visa_classes: classes_in(code).collect(),
+            limit: None,
+        })
+    }
+
+    /// The limit on the days of all stays in this class.
+    pub fn stay_limit(&self) -> Option<StayLimit> {
+        self.limit
+    }
+
+    /// Whether an admission in this class uses a visa that the traveller shows.
+    pub fn takes_visa(&self) -> bool {
+        !self.visa_classes.is_empty()
+    }
+
+    /// Whether a visa of a class such as `B1/B2` allows an admission in this class.
+    pub fn fits_visa(&self, visa_class: &str) -> bool {
+        classes_in(visa_class).any(|class| self.visa_classes.contains(&class))
+    }
+
+    /// Whether a national of a country gets an I-94 without a term of the officer's.
+    pub fn issues_i94(&self, nationality: Option<&str>) -> bool {
+        self.form.is_some() && nationality.is_none_or(|own| !self.exempt.contains(&own))
     }
 
     /// The usual end of a stay, counting the day of arrival.
@@ -293,15 +340,36 @@ pub(crate) mod tests {
             ("B2", "i94-term", "30 days", "-"),
             ("B2", "i94-exempt", "none", "i-94 2026-07-14"),
             ("X9", "i94-form", "none", "-"),
+            ("X9", "stay-limit", "10 days in 30", "i-94 2026-01-24"),
         ] {
             let rules = read(class, name, value).expect(value);
             assert_eq!(issued(&rules, &admitted("CAN", class), ""), expected, "{class} {name} {value}");
         }
-        for (name, value) in
-            [("i94-term", "0 days"), ("i94-term", "6"), ("i94-form", "i-99"), ("i94-exempt", "CAN ZZZZ")]
-        {
+        for (name, value) in [
+            ("i94-term", "0 days"),
+            ("i94-term", "6"),
+            ("i94-form", "i-99"),
+            ("i94-exempt", "CAN ZZZZ"),
+            ("stay-limit", "90"),
+        ] {
             assert_eq!(read("B2", name, value).expect_err(value).field, name);
         }
+    }
+
+    #[test]
+    fn a_visa_fits_its_own_classes_and_those_that_the_table_names() {
+        for (class, visa, fits) in [
+            ("B2", "B1/B2", true),
+            ("H1B", "h-1b", true),
+            ("D1", "C1/D", true),
+            ("BCC", "B1/B2", true),
+            ("F1", "B1/B2", false),
+            ("WT", "WT", false),
+        ] {
+            assert_eq!(ClassRules::built_in(class).fits_visa(visa), fits, "{class} {visa}");
+        }
+        let short_stay = ClassRules::read("X9", &[("visa-classes".into(), "C".into())].into()).expect("valid");
+        assert!(short_stay.fits_visa("C") && !short_stay.fits_visa("X9"));
     }
 
     #[test]

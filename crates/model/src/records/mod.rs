@@ -23,5 +23,6 @@ mod record_v1;
 pub mod report;
 pub mod retention;
 pub mod source;
+pub mod stay_limit;
 pub mod subject;
 pub mod travel_document;

@@ -8,5 +8,7 @@ pub mod overrides;
 pub mod policy;
 pub mod primary;
 pub mod screen;
+#[doc(hidden)]
+pub mod stays;
 pub mod subscription;
 pub mod verdict;

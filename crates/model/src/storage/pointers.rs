@@ -1,4 +1,4 @@
-//! Pointers: the slot of a token lists the crossings, documents or manifest entries that have it (decision 86).
+//! Pointers: the slot of a token lists the crossings, documents, manifest entries or I-94s that have it (decision 86).
 //!
 //! A pointer only says where to look. It stays until its record is purged, so a reader checks the record.
 
@@ -22,7 +22,7 @@ use crate::records::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::Timed;
 
 /// The datasets whose records can have pointers, in key order.
-pub const DATASETS: [Dataset; 3] = [Dataset::Tecs, Dataset::Apis, Dataset::Bci];
+pub const DATASETS: [Dataset; 4] = [Dataset::Tecs, Dataset::Apis, Dataset::Niis, Dataset::Bci];
 /// A brief pointer is of no use to a lane this many days after its record was made. It is part of the stored format.
 pub const BRIEF_DAYS: u32 = 14;
 /// The cost of reading a record, where a row of the change log costs 1.
@@ -31,7 +31,7 @@ pub const RECORD_COST: usize = 32;
 /// Whether a lane finds records of this kind by pointers.
 pub fn has_pointers(kind: RecordKind) -> bool {
     use RecordKind as K;
-    matches!(kind, K::Crossing | K::Manifest | K::TravelDocument | K::EnhancedDocument)
+    matches!(kind, K::Crossing | K::Manifest | K::TravelDocument | K::EnhancedDocument | K::I94)
 }
 
 /// The slot that holds a token's pointers.

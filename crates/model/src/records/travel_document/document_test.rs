@@ -70,6 +70,9 @@ fn what_is_wrong_is_named_with_its_field_and_rule() {
     }
     let ahead = TravelDocument { status_since: date("2026-11-28"), ..passport() };
     assert_eq!(ahead.validate_at(NOW), Ok(()), "east of here it is tomorrow");
+    let visa = |issued| TravelDocument { kind: TravelDocumentKind::Visa, issued: date(issued), ..passport() };
+    assert_eq!(visa("2027-06-01").validate_at(NOW), Ok(()), "a visa can be valid from a later day");
+    assert_eq!(visa("2028").validate_at(NOW).expect_err("too far ahead").field, "issued");
 }
 
 #[test]

@@ -71,6 +71,7 @@ pub struct TravelDocument {
     pub nationality: Option<String>,
     pub birth_date: Option<PartialDate>,
     pub sex: Option<Sex>,
+    /// Of a visa, the first day on which it is valid.
     pub issued: Option<PartialDate>,
     pub expires: Option<PartialDate>,
     pub status: DocumentStatus,
@@ -90,6 +91,8 @@ impl Stored for TravelDocument {
 
 /// How far a port may be ahead of UTC.
 const DAY_AHEAD_MS: u64 = 24 * 60 * 60 * 1_000;
+/// How long after it is reported a visa may become valid.
+const VISA_AHEAD_MS: u64 = 366 * DAY_AHEAD_MS;
 
 impl TravelDocumentKind {
     /// Whether it is asked for at primary alone and never shared (R19).
@@ -162,11 +165,21 @@ impl TravelDocument {
     /// Checks that nothing is to come which must have been: by UTC, with a day for who is ahead of it.
     pub fn validate_at(&self, now: UnixMillis) -> Result<(), Invalid> {
         let Some(tomorrow) = now.after(DAY_AHEAD_MS).day() else { return Ok(()) };
-        let past = [("birth_date", self.birth_date), ("issued", self.issued), ("status_since", self.status_since)];
+        if self.is_not_yet_valid(now.after(VISA_AHEAD_MS)) {
+            return Err(Invalid::new("issued", "is more than a year in the future".into()));
+        }
+        let issued = self.issued.filter(|_| self.kind != TravelDocumentKind::Visa);
+        let past = [("birth_date", self.birth_date), ("issued", issued), ("status_since", self.status_since)];
         match past.iter().find(|(_, date)| date.is_some_and(|date| date.first_day() > tomorrow.last_day())) {
             Some((field, _)) => Err(Invalid::new(*field, "is in the future".into())),
             None => Ok(()),
         }
+    }
+
+    /// Whether it is a visa whose first day comes after the day of a time.
+    pub fn is_not_yet_valid(&self, now: UnixMillis) -> bool {
+        self.kind == TravelDocumentKind::Visa
+            && now.day().zip(self.issued).is_some_and(|(today, first)| today.is_over(first))
     }
 
     /// Whether both describe one document.

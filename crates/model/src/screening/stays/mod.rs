@@ -1,0 +1,50 @@
+//! What a traveller's visa, I-94s and crossings mean for the verdict and for the next admission.
+//!
+//! Only a fact that the records establish refers. A departure that was never recorded, or a crossing that may be a
+//! namesake's, asks the officer to compare.
+
+mod allowance;
+#[cfg(test)]
+mod stays_test;
+mod travels;
+mod visa;
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+pub use self::allowance::Allowance;
+pub use self::travels::{Passage, Stay, Travels};
+pub use self::visa::{Issuer, VisaCheck, VisaState, entries_allowed};
+use crate::records::admission::ClassRules;
+use crate::records::stay_limit::StayLimit;
+
+/// The rules of every class in the table `classes-of-admission`.
+#[derive(Debug, Clone)]
+pub struct Terms(BTreeMap<String, ClassRules>);
+
+impl Terms {
+    /// From each class's code and fields. Wrong fields, which an earlier release may have stored, are ignored.
+    pub fn new<'a>(classes: impl IntoIterator<Item = (&'a str, &'a BTreeMap<String, String>)>) -> Self {
+        let mut all = BTreeMap::new();
+        for (code, fields) in classes {
+            let rules = ClassRules::read(code, fields).unwrap_or_else(|_| ClassRules::built_in(code));
+            all.insert(code.to_ascii_uppercase(), rules);
+        }
+        Self(all)
+    }
+
+    /// The rules of a class, even one that the table no longer lists.
+    pub fn of(&self, class: &str) -> Cow<'_, ClassRules> {
+        self.0.get(&class.to_ascii_uppercase()).map_or_else(|| Cow::Owned(ClassRules::built_in(class)), Cow::Borrowed)
+    }
+
+    /// The limit of a class.
+    pub fn limit(&self, class: &str) -> Option<StayLimit> {
+        self.of(class).stay_limit()
+    }
+
+    /// The classes in which a visa of some class allows an admission.
+    pub fn classes_of_visa(&self, visa_class: &str) -> Vec<&str> {
+        self.0.iter().filter(|(_, rules)| rules.fits_visa(visa_class)).map(|(code, _)| code.as_str()).collect()
+    }
+}

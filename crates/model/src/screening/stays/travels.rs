@@ -1,0 +1,107 @@
+//! One traveller's crossings and I-94s, and which stays are open or ended late.
+
+use std::cmp::Reverse;
+
+use crate::base::ids::{RecordId, RequestId};
+use crate::base::time::UnixMillis;
+use crate::records::admission::is_entry;
+use crate::records::case::i94::{AdmitUntil, I94, RESIDENT_CLASSES};
+use crate::records::case::{Day, Person};
+use crate::records::crossing::Crossing;
+
+/// The newest version of a crossing that is not void.
+#[derive(Debug, Clone)]
+pub struct Passage {
+    pub id: RecordId,
+    pub at: UnixMillis,
+    /// The date at its port.
+    pub day: Day,
+    pub crossing: Crossing,
+}
+
+/// One of the traveller's I-94s that is not void, with its departure if that is known.
+#[derive(Debug, Clone)]
+pub struct Stay {
+    pub id: RecordId,
+    pub number: String,
+    pub encounter: Option<RequestId>,
+    pub i94: I94,
+    /// The date at the admitting port, by which its term ends.
+    pub today: Day,
+}
+
+impl Stay {
+    /// Days past the term, until the departure or today.
+    pub fn days_over(&self) -> u32 {
+        self.i94.days_over(self.today)
+    }
+
+    /// The days of an open stay that remain, with today. It is 0 if the stay has no last day.
+    pub fn days_left(&self) -> u32 {
+        match (self.i94.until, self.i94.departure) {
+            (Some(AdmitUntil::Day(last)), None) => last.plus(1).0.saturating_sub(self.today.0),
+            _ => 0,
+        }
+    }
+
+    /// Whether it records an admission. A paper form names no crossing, so its date decides.
+    pub(super) fn is_of(&self, entry: &Passage) -> bool {
+        self.i94.crossing.map_or(self.i94.arrived == entry.day, |id| id == entry.id)
+    }
+}
+
+fn is_resident(class: &str) -> bool {
+    RESIDENT_CLASSES.iter().any(|it| it.eq_ignore_ascii_case(class))
+}
+
+/// What is known of a traveller's earlier journeys.
+#[derive(Debug, Clone)]
+pub struct Travels {
+    pub(super) traveller: Person,
+    /// Oldest first. Some may be other people's.
+    pub(super) passages: Vec<Passage>,
+    /// Newest first.
+    pub(super) stays: Vec<Stay>,
+    /// False if a record that could change a count was not read.
+    pub(super) is_complete: bool,
+}
+
+impl Travels {
+    /// The crossings and I-94s may be in any order.
+    pub fn new(traveller: Person, mut passages: Vec<Passage>, mut stays: Vec<Stay>, is_complete: bool) -> Self {
+        passages.sort_by_key(|it| (it.at, it.id));
+        passages.dedup_by_key(|it| it.id);
+        stays.sort_by_key(|it| Reverse((it.i94.arrived, it.id)));
+        Self { traveller, passages, stays, is_complete }
+    }
+
+    pub(super) fn is_own(&self, passage: &Passage) -> bool {
+        self.traveller.is(&Person::of(&passage.crossing))
+    }
+
+    /// The day of the last admission as a citizen or resident, or of a stay during which the traveller became one.
+    /// What came before it is settled.
+    pub(super) fn settled_until(&self) -> Option<Day> {
+        let as_resident = |it: &&Passage| {
+            is_entry(&it.crossing) && it.crossing.class_of_admission.as_deref().is_some_and(is_resident)
+        };
+        let admitted = self.passages.iter().filter(as_resident).filter(|it| self.is_own(it)).map(|it| it.day);
+        admitted.chain(self.stays.iter().filter(|it| is_resident(&it.i94.class)).map(|it| it.i94.arrived)).max()
+    }
+
+    pub(super) fn stays_as_visitor(&self) -> impl Iterator<Item = &Stay> {
+        let settled = self.settled_until();
+        self.stays.iter().filter(move |it| Some(it.i94.arrived) > settled)
+    }
+
+    /// The I-94s without a departure. A later I-94 shows that an earlier stay has ended, although not when.
+    pub fn open(&self) -> Vec<&Stay> {
+        let newest = self.stays.first().map(|it| it.i94.arrived);
+        self.stays_as_visitor().filter(|it| it.i94.departure.is_none() && Some(it.i94.arrived) == newest).collect()
+    }
+
+    /// The stays with a recorded departure after their term, newest first.
+    pub fn overstays(&self) -> Vec<&Stay> {
+        self.stays_as_visitor().filter(|it| it.i94.departure.is_some() && it.days_over() > 0).collect()
+    }
+}

@@ -14,6 +14,7 @@ use node_core::services::cases::stays::class_warning;
 use node_core::services::cases::summary::is_at_hand;
 use node_core::services::cases::write::follow_up;
 use node_core::services::reference::Codes;
+use node_core::services::stays::Entry;
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
 
@@ -56,13 +57,17 @@ impl CaseService {
         // The stay counts from the officer's decision, however late the sign-off is.
         let decided =
             case.log.iter().rfind(|entry| entry.step == StepKind::Conclude).map_or(admitted.at, |it| it.stamp.at);
-        let (i94, mut warnings) = self.case_reader.stay_of(
+        let (mut i94, mut warnings) = self.case_reader.stay_of(
             &mut Codes::new(&self.groups, &self.gate),
             (crossing_id, &crossing),
             outcome.admit_until,
             decided,
         )?;
         warnings.extend(class_warning(&crossing));
+        let entry =
+            Entry { id: crossing_id, crossing: &crossing, at: decided, has_own_term: outcome.admit_until.is_some() };
+        let notes = Box::pin(self.inspector.stays.check_entry(admitted, entry, i94.as_mut())).await?;
+        warnings.extend(notes.into_iter().map(|note| note.warning));
         let Some(i94) = i94 else { return Ok((drafts, warnings)) };
         let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));
         let i94 = Case { encounter: case.encounter, parent: Some(header.id), ..i94 };

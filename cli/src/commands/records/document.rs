@@ -189,7 +189,8 @@ const CHECK_HELP: &str = r#"Examples:
 JSON: {"state","id","kind","expires","holder_differs","document_checks":[{"field","value","result","note"}]?,
 "warnings":[{"field","text"}]?,"audit"}; ? marks fields omitted when empty. `state` is valid, lost, stolen, revoked,
 expired, or unknown: no issuer has reported it, which does not imply that it is valid. With the purpose `primary` this is
-a primary query, otherwise a subject query."#;
+a primary query, otherwise a subject query.
+A visa can also be not-yet-valid."#;
 
 /// Flags of `document import`.
 #[derive(Debug, clap::Args)]

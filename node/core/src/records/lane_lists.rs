@@ -29,7 +29,7 @@ const FILTERED_MIN: usize = 16;
 /// The places that it reads at a time.
 const FILTER_STEP: usize = 128;
 
-/// The newest active documents, manifest entries or crossings that have any of some tokens.
+/// The newest active documents, manifest entries, I-94s or crossings that have any of some tokens.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct List {
     pub dataset: Dataset,
@@ -65,7 +65,7 @@ pub struct Listed {
     pub records: Vec<StoredRecord>,
     /// The place after which the list may have more.
     pub continues_after: Option<Timed>,
-    /// Set for manifest entries that did not fit a group's answer.
+    /// Set for manifest entries or I-94s that did not fit a group's answer.
     pub is_unknown: bool,
 }
 
@@ -93,15 +93,15 @@ impl Listed {
 
 queries! {
     /// The group's own part of each list. With `labels`, it has only the crossings and manifest entries that have one
-    /// of them, and says that more may follow only if those fill the answer. Manifest entries are left out once the
-    /// answer has `bytes`.
+    /// of them, and says that more may follow only if those fill the answer. Manifest entries and I-94s are left out
+    /// once the answer has `bytes`.
     light LaneLists { lists: Vec<List>, with_documents: bool, labels: Option<Vec<String>>, bytes: usize } -> Vec<Listed>
         = |state, slots| {
         let (mut all, mut size) = (Vec::with_capacity(lists.len()), 0);
         for list in lists {
             let listed = match list.dataset {
                 DATASET if !*with_documents => Listed::default(),
-                Dataset::Apis if size > *bytes => Listed { is_unknown: true, ..Listed::default() },
+                Dataset::Apis | Dataset::Niis if size > *bytes => Listed { is_unknown: true, ..Listed::default() },
                 _ => own_part(state, slots, list, labels.as_deref())?,
             };
             size += listed.records.iter().map(|it| it.sealed.ciphertext.len()).sum::<usize>();
@@ -160,6 +160,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
                 listed.records.extend(documents_in(state, *token)?);
             }
         }
+        (Dataset::Niis, _) => listed = i94s(state, list, labels)?,
         (_, Some(labels)) => listed = with_labels(state, list, labels)?,
         _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
         _ => {
@@ -171,6 +172,19 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
         }
     }
     Ok(listed)
+}
+
+/// The first I-94s of a list. A traveller's other cases have the same tokens, and are passed over unread.
+fn i94s(state: State<'_>, list: &List, labels: Option<&[String]>) -> Result<Listed> {
+    let mut found = Vec::new();
+    for place in timeline(state, list, LIST_LOOKED_AT_MAX)?.into_iter().filter(|it| it.dataset == list.dataset) {
+        let record = state.record(place.dataset, place.id)?;
+        found.extend(record.filter(|it| labels.is_none_or(|labels| has_any(it, labels))));
+        if found.len() == list.limit {
+            return Ok(Listed { continues_after: Some(place), ..found.into() });
+        }
+    }
+    Ok(found.into())
 }
 
 /// The first records of a list that have one of the labels.

@@ -33,6 +33,7 @@ use crate::services::screening::calibration::Calibrator;
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
 use crate::services::shards::health::Health;
+use crate::services::stays::StayReader;
 use crate::services::writing::RecordWriter;
 use crate::services::writing::handlers::RecordHandlers;
 use crate::services::writing::operations::Operations;
@@ -226,6 +227,16 @@ impl Core {
             writer: writer.clone(),
             operations: operations.clone(),
         });
+        let stays = Arc::new(StayReader {
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            shards: shards.clone(),
+            documents: documents.clone(),
+            crossings: crossings.clone(),
+            case_reader: case_reader.clone(),
+            terms: Default::default(),
+            visas: Default::default(),
+        });
         let inspector = Arc::new(Inspector {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
@@ -243,6 +254,7 @@ impl Core {
             redactor: redactor.clone(),
             case_writer: case_writer.clone(),
             manifests: manifests.clone(),
+            stays,
             pending: pending.clone(),
             advice: Arc::default(),
             parties: Arc::default(),

@@ -15,6 +15,7 @@ use model::records::travel_document::ShownDocument;
 use model::screening::manifest::{Document, Finding, Passenger, Screening, Traveller};
 use model::screening::primary::{Cause, of_document, of_hits};
 use model::screening::screen::Hit;
+use model::screening::stays::VisaState;
 use node_core::audit::Pipeline;
 use node_core::gate::cut::Visibility;
 use node_core::gate::{Admitted, Gate, PRIMARY};
@@ -220,7 +221,7 @@ impl ManifestScreening {
                 self.note_expiry(&mut screened.screening, entry, &traveller);
                 let has_hits_noted = self.note_hits(&mut screened).is_ok();
                 let has_documents_noted = issued.as_ref().is_some_and(|issued| {
-                    self.note_documents(&mut screened.screening, round, &documents, issued).is_ok()
+                    self.note_documents(&mut screened.screening, round, (entry, &documents), issued).is_ok()
                 });
                 screened.screening.is_complete = is_searched && has_hits_noted && has_documents_noted;
                 all.push(screened);
@@ -260,13 +261,19 @@ impl ManifestScreening {
         &self,
         screening: &mut Screening,
         round: &Round<'_>,
-        documents: &[ShownDocument],
+        (entry, documents): (&Passenger, &[ShownDocument]),
         issued: &IssuerRecords,
     ) -> Result<()> {
         let (mut standings, mut outcome) = (Vec::new(), Ok(()));
         for shown in documents {
+            let standing_at = |at| self.documents.document_standing_among((&round.visibility, true), shown, at, issued);
+            let mut standing = standing_at(round.admitted.at);
+            // A visa need not be valid before the arrival.
+            if standing.as_ref().is_ok_and(|it| it.state == VisaState::NotYetValid.code()) {
+                standing = standing_at(entry.journey.last_day().start());
+            }
             // A document that cannot be checked must not conceal another that is reported.
-            match self.documents.document_standing_among((&round.visibility, true), shown, round.admitted.at, issued) {
+            match standing {
                 Ok(standing) => standings.push((shown.number.as_str(), standing)),
                 Err(error) => outcome = Err(error),
             }

@@ -11,8 +11,9 @@ use model::base::time::UnixMillis;
 use model::cluster::slots::SlotSet;
 use model::records::record::{RecordHeader, RecordKind, StoredRecord};
 use model::records::travel_document::{
-    DocumentStatus, ShownDocument, StandingState, TravelDocument, key_of, meant, standing,
+    DocumentStatus, ShownDocument, StandingState, TravelDocument, TravelDocumentKind, key_of, meant, standing,
 };
+use model::screening::stays::VisaState;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::groups::Groups;
@@ -27,11 +28,14 @@ use crate::runtime::error::ApiError;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::{Fresh, is_up, out_of_reach};
 
+/// How far the earliest time zone is ahead of UTC. A visa is not yet valid only if that holds at every port.
+const EARLIEST_ZONE_MS: u64 = 14 * 60 * 60 * 1_000;
+
 /// A document that a group holds, as much of it as the caller may be told at the lane.
-struct Held {
+pub(super) struct Held {
     /// Set if the caller may read the record.
-    id: Option<RecordId>,
-    document: TravelDocument,
+    pub id: Option<RecordId>,
+    pub document: TravelDocument,
 }
 
 /// Whether the caller may be told of an enhanced document.
@@ -325,13 +329,38 @@ impl DocumentLookup {
             return Err(error);
         }
         let document = found.map(|held| &held.document);
+        let is_early = stands.state == StandingState::Valid
+            && document.is_some_and(|it| it.is_not_yet_valid(at.after(EARLIEST_ZONE_MS)));
         Ok(message::DocumentStanding {
-            state: stands.state.to_string(),
+            state: if is_early { VisaState::NotYetValid.to_string() } else { stands.state.to_string() },
             id: found.and_then(|held| held.id).map(|id| id.to_string()).unwrap_or_default(),
             kind: document.map(|document| document.kind.to_string()).unwrap_or_default(),
             expires: document.and_then(|document| document.expires).map(|date| date.to_string()).unwrap_or_default(),
             holder_differs: stands.holder_differs,
         })
+    }
+
+    /// The issuer's record of a visa among documents that have been read. It is an error if a group that did not answer
+    /// could change the result.
+    pub(super) fn visa_among(
+        &self,
+        admitted: &Admitted,
+        shown: &ShownDocument,
+        known: &Documents,
+    ) -> Result<Option<Held>, ApiError> {
+        let mut held = Vec::new();
+        for record in &known.records {
+            held.extend(self.document_held(&admitted.visibility, &|_| false, record.clone())?);
+        }
+        held.retain(|it| it.document.kind == TravelDocumentKind::Visa);
+        let place = meant(&Vec::from_iter(held.iter().map(|it| &it.document)), shown);
+        let found = place.map(|place| held.swap_remove(place));
+        let gap = match &found {
+            Some(it) if it.document.status != DocumentStatus::Valid => None,
+            Some(_) => known.silent.clone(),
+            None => known.silent.clone().or(known.unchecked.map(out_of_reach)),
+        };
+        gap.map_or(Ok(found), Err)
     }
 
     /// A document, if the caller may be told of it.

@@ -16,7 +16,7 @@ use model::cluster::level::Level;
 use model::command::Outcome;
 use model::command::later::Later;
 use model::command::pointers::{Change, ROWS_MAX};
-use model::records::case::Day;
+use model::records::case::{Case, Day};
 use model::records::crossing::{Crossing, Way};
 use model::records::record::{RecordKind, StoredRecord};
 use model::records::travel_document::TravelDocument;
@@ -196,6 +196,12 @@ fn pointers_of(records: &Records, generation: u32, record: &StoredRecord) -> Vec
                     Vec::from_iter(people.iter().flat_map(ManifestReader::manifest_keys).map(|it| ring.case(&it)));
                 tokens.retain(|token| own.contains(token));
                 is_brief = entry.journey.over_on(header.created.at) <= Day::of(header.created.at).plus(BRIEF_DAYS);
+            }
+        }
+        RecordKind::I94 => {
+            if let Ok(case) = records.open_as::<Case>(record) {
+                let own = Vec::from_iter(case.people.iter().flat_map(|holder| records.stay_tokens(holder)));
+                tokens.retain(|token| own.contains(token));
             }
         }
         _ => {

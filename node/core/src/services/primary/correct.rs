@@ -214,7 +214,8 @@ impl Dispositions {
         let related = self.related_cases(admitted, correction).await?;
         related.inspection.as_ref().map_or(Ok(()), |(_, case)| check_inspection(case, correction))?;
         let (mut drafts, mut warnings) = (Vec::new(), Vec::new());
-        if let Some((heading, version, case)) = self.corrected_i94(correction, &related, &mut warnings)? {
+        let i94 = self.corrected_i94(admitted, correction, &related, &mut warnings).await?;
+        if let Some((heading, version, case)) = i94 {
             drafts.push((self.case_writer.case_draft(admitted, heading, &case).await?, version));
         }
         let inspection = related.inspection.filter(|(header, _)| header.id.slot() == correction.header.id.slot());
@@ -222,8 +223,9 @@ impl Dispositions {
         Ok((drafts, warnings))
     }
 
-    fn corrected_i94(
+    async fn corrected_i94(
         &self,
+        admitted: &Admitted,
         correction: &Correction,
         Related { i94, inspection }: &Related,
         warnings: &mut Vec<message::Warning>,
@@ -244,12 +246,20 @@ impl Dispositions {
         // After secondary inspection, the stay counts from the officer's decision.
         let concluded = inspection.iter().flat_map(|(_, case)| &case.log).rfind(|it| it.step == StepKind::Conclude);
         let arrived = concluded.map_or(header.created.at, |entry| entry.stamp.at);
-        let (wanted, own_warnings) =
+        let (mut wanted, own_warnings) =
             self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), (header.id, after), *until, arrived)?;
         // The same class keeps the term that an officer set or extended.
         let keeps_term = i94.is_some() && until.is_none() && before.class_of_admission == after.class_of_admission;
         if !keeps_term {
             warnings.extend(own_warnings);
+            let entry = crate::services::stays::Entry {
+                id: header.id,
+                crossing: after,
+                at: arrived,
+                has_own_term: until.is_some(),
+            };
+            let notes = Box::pin(self.inspector.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
+            warnings.extend(notes.into_iter().map(|note| note.warning));
         }
         Ok(match (i94, wanted) {
             (None, None) => None,

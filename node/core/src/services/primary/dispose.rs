@@ -1,9 +1,11 @@
 //! Records the officer's decision: a crossing for each traveller, a secondary inspection for each referral, and an I-94
 //! for each nonimmigrant admission. All are one log entry, so a retry finds all of them or none.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use model::access::reference::TableName;
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
@@ -48,6 +50,7 @@ use crate::services::requests::{Requests, request_id};
 use crate::services::search::input::redress_number;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::LANE_WAIT;
+use crate::services::stays::{Entry, Note};
 use crate::services::writing::RecordWriter;
 
 /// What happens to a decision that lacks a class or a reason.
@@ -115,13 +118,15 @@ impl Dispositions {
             id = self.gate.request_id();
         }
         let mut warnings = Vec::new();
-        let decision = self.prepare_disposition(admitted, id, &request, (incomplete, &mut warnings)).await?;
+        let mut decision = self.prepare_disposition(admitted, id, &request, (incomplete, &mut warnings)).await?;
         let compared = self.inspector.compare_with_advice(
             admitted,
             (id, &request, &decision.decision),
             (incomplete, &mut warnings),
         );
         let marks = Box::pin(compared).await?;
+        // After the comparison, which recalls the visas of an inspection on another node.
+        Box::pin(self.check_entries(admitted, &request, &mut decision.decision, (incomplete, &mut warnings))).await?;
         let flagged = (!marks.is_empty()).then(|| {
             let mut flagged = Box::new(admitted.clone());
             flagged.terms.extend(marks);
@@ -253,6 +258,39 @@ impl Dispositions {
         let (i94, mut warnings) = self.case_reader.stay_of(codes, (id, &*crossing), until, at)?;
         warnings.extend(fault.map(|fault| warning("class_of_admission", fault.warning())));
         Ok((i94, warnings))
+    }
+
+    /// Applies each traveller's visa and days left to their I-94. An admission against either needs a reason.
+    async fn check_entries(
+        &self,
+        admitted: &Admitted,
+        request: &message::DisposeRequest,
+        LaneDecision { crossings, cases, .. }: &mut LaneDecision,
+        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+    ) -> Result<(), ApiError> {
+        let (mut i94s, mut checks) = (BTreeMap::new(), Vec::new());
+        for (_, case) in cases {
+            if let Details::I94(i94) = &mut case.details {
+                i94s.insert(i94.crossing, i94);
+            }
+        }
+        for ((id, crossing), decided) in crossings.iter().zip(&request.travellers) {
+            let has_own_term = given(&decided.admit_until).is_some();
+            let entry = Entry { id: *id, crossing, at: admitted.at, has_own_term };
+            checks.push(self.inspector.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
+        }
+        let checked = join_all(checks).await;
+        for (place, (notes, (_, crossing))) in checked.into_iter().zip(crossings.iter()).enumerate() {
+            for Note { warning: own, needs_reason } in notes? {
+                let field = field_of(place);
+                if needs_reason && incomplete == Incomplete::Refuse && crossing.comment.is_none() {
+                    let reason = format!("give a reason for this admission: {}", own.text);
+                    return Err(Invalid::new(format!("{field}.comment"), reason).into());
+                }
+                warnings.push(warning(&format!("{field}.{}", own.field), own.text));
+            }
+        }
+        Ok(())
     }
 
     /// The case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.

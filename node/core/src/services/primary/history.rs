@@ -1,4 +1,4 @@
-//! The earlier crossings, issuer records and manifest entries of a whole party, read together.
+//! The earlier crossings, issuer records, manifest entries and I-94s of a whole party, read together.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -9,6 +9,8 @@ use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
+use model::records::record::Dataset;
+use model::records::travel_document::ShownDocument;
 use model::screening::verdict::history_flags;
 use model::storage::pointers::Sight;
 use model::storage::view::Timed;
@@ -24,16 +26,18 @@ use crate::runtime::error::ApiError;
 use crate::services::documents::IssuerRecords;
 use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, name_gap};
 use crate::services::pointers::lists::Reading;
+use crate::services::primary::answer::LookedUp;
 use crate::services::primary::crossings::VisibleCrossing;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
 use crate::services::shards::reach::{Reach, out_of_reach};
+use crate::services::stays::{AtTheLane, Occasion, StayRows, TravellerStay};
 
 /// The most records that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
 /// The tick when groups must read each record to tell whether it is hidden: a commuter has thousands.
-const FILTER_TICK: Duration = Duration::from_millis(200);
+pub(crate) const FILTER_TICK: Duration = Duration::from_millis(200);
 
 /// What the groups returned about a party.
 pub struct Round {
@@ -42,6 +46,8 @@ pub struct Round {
     pub documents: IssuerRecords,
     /// Of each traveller, the entries that may be theirs and current. None: they were not or could not be read.
     pub manifests: Vec<Option<Entries>>,
+    /// Of each traveller.
+    pub stays: Vec<StayRows>,
 }
 
 /// A party's history.
@@ -79,29 +85,29 @@ fn may_have_others(list: &List, listed: &Listed, found: &[VisibleCrossing]) -> b
         || listed.records.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
 }
 
-/// Adds the crossings that a traveller made with other documents, if they raise a further flag.
-fn add_if_flagged(found: &mut Vec<VisibleCrossing>, mut others: Vec<VisibleCrossing>, now: UnixMillis) {
+/// Moves the crossings that a traveller made with other documents to those found, if they raise a further flag.
+fn add_if_flagged(found: &mut Vec<VisibleCrossing>, others: &mut Vec<VisibleCrossing>, now: UnixMillis) {
     others.retain(|other| found.iter().all(|it| it.header.id != other.header.id));
     let flags = |others: &[VisibleCrossing]| {
         history_flags(&Vec::from_iter(found.iter().chain(others).map(|it| (it.header.created.at, &it.crossing))), now)
     };
-    if !flags(&others).is_subset(&flags(&[])) {
-        found.append(&mut others);
+    if !flags(others).is_subset(&flags(&[])) {
+        found.append(others);
         found.sort_by_key(|it| Reverse(it.header.created.at));
     }
 }
 
 /// None if no crossing or document is hidden from a caller who has their datasets: all crossings are of level 1.
-fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight> {
+pub(crate) fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight> {
     let Visibility::Gated { grants, .. } = &admitted.visibility else { return None };
     let labels = grants.labels();
     let is_partial = !with_enhanced || !labels.contains(&Label::LevelOne);
     is_partial.then(|| Sight { labels: labels.iter().map(Label::to_string).collect(), with_enhanced })
 }
 
-fn has_crossings(admitted: &Admitted) -> bool {
+pub(crate) fn has_dataset(admitted: &Admitted, dataset: Dataset) -> bool {
     let Visibility::Gated { grants, .. } = &admitted.visibility else { return true };
-    grants.datasets().contains(&Label::Dataset(CROSSINGS))
+    grants.datasets().contains(&Label::Dataset(dataset))
 }
 
 fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
@@ -149,18 +155,43 @@ impl Inspector {
             by_number: numbers.into_iter().zip(listed.drain(count..).map(|it| it.records)).collect(),
             may_lag: true,
         };
-        (Round { reach, documents, manifests: Vec::new() }, listed)
+        (Round { reach, documents, manifests: Vec::new(), stays: Vec::new() }, listed)
     }
 
-    /// The newest visible crossings of a party.
+    /// The visa and stays of each traveller. `members` must have their crossings and their document's status.
+    pub(super) async fn party_stays(
+        &self,
+        admitted: &Admitted,
+        round: &Round,
+        (party, members): (&Party, &[LookedUp]),
+        occasion: Occasion,
+    ) -> Vec<TravellerStay> {
+        let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
+        for ((input, found), rows) in party.travellers.iter().zip(members).zip(&round.stays) {
+            let traveller = AtTheLane { presented: &input.presented, found, rows, round, occasion };
+            let plain = self.stays.without_reading(admitted, traveller);
+            if plain.is_none() {
+                places.push(all.len());
+                checks.push(Box::pin(self.stays.check(admitted, traveller)));
+            }
+            all.push(plain.unwrap_or_default());
+        }
+        for (place, checked) in places.into_iter().zip(join_all(checks).await) {
+            all[place] = checked;
+        }
+        all
+    }
+
+    /// The newest visible crossings of a party, whose travellers may each show a visa beside their document.
     ///
     /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So the groups
     /// filter records and pointers by the caller's sight, and the result is held until the next tick.
-    pub(super) async fn party_history(
+    pub(super) async fn party_history_with(
         &self,
         admitted: &Admitted,
         reach: Reach,
         (party, with_manifests): (&Party, bool),
+        visas: &[Option<ShownDocument>],
     ) -> (Round, Histories) {
         let (begun, ring) = (Instant::now(), self.records.keys().ring());
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
@@ -168,7 +199,7 @@ impl Inspector {
         let (may_have_hidden, sight) = (sight.is_some(), sight.filter(|_| self.pointers.has_level()));
         let hides_owners = sight.as_ref().is_some_and(|it| !it.labels.contains(&Label::LevelOne.to_string()));
         let tick = if hides_owners && !self.pointers.cover_all(&reach) { FILTER_TICK } else { TICK };
-        let (has_crossings, limit) = (has_crossings(admitted), CROSSINGS_AT_THE_LANE_MAX);
+        let (has_crossings, limit) = (has_dataset(admitted, CROSSINGS), CROSSINGS_AT_THE_LANE_MAX);
         let all: Vec<Wanted> = party.all().map(|input| wanted(&input.presented)).collect();
         let people = Vec::from_iter(party.all().map(|input| wanted_as_person(&input.presented)));
         let mut lists = Vec::new();
@@ -189,9 +220,25 @@ impl Inspector {
             has_manifest_list.push(list.is_some());
             lists.extend(list);
         }
-        let (mut round, mut listed) = self
-            .read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers_of(party.presented()))
-            .await;
+        let (manifests, mut stays, mut has_stay_list) = (lists.len(), Vec::new(), Vec::new());
+        let (has_level, by_pointers) = (self.pointers.has_level(), self.pointers.cover_any(&reach));
+        for (place, input) in party.travellers.iter().enumerate() {
+            let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented, by_pointers)).flatten();
+            has_stay_list.push(list.is_some());
+            lists.extend(list);
+            stays.push(StayRows { visa: visas.get(place).cloned().flatten(), by_pointers, ..StayRows::default() });
+        }
+        let mut numbers = numbers_of(party.presented());
+        numbers.extend(visas.iter().flatten().map(|visa| visa.number.as_str()));
+        let (mut round, mut listed) =
+            self.read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers).await;
+        let mut i94s = listed.split_off(manifests).into_iter();
+        // Pointers may have come into use meanwhile, and they have other tokens.
+        let is_missed = !by_pointers && self.pointers.cover_any(&round.reach);
+        for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
+            let own = has_list.then(|| i94s.next()).flatten();
+            rows.i94s = own.map(|it| Listed { is_unknown: it.is_unknown || is_missed, ..it });
+        }
 
         let reader = Reader { admitted, with_enhanced, sight: sight.as_ref() };
         let entries = listed.split_off(histories);
@@ -212,7 +259,13 @@ impl Inspector {
                 let mut others = Vec::new();
                 read =
                     read.and(Box::pin(self.visible_history(reader, &round, (person, list, listed), &mut others)).await);
-                add_if_flagged(&mut found, others, admitted.at);
+                add_if_flagged(&mut found, &mut others, admitted.at);
+                if let Some(rows) = stays.get_mut(crossings.len()) {
+                    rows.other_crossings = others;
+                }
+            }
+            if let Some(rows) = stays.get_mut(crossings.len()) {
+                rows.has_gap = read.is_err() || !reach.missing.is_empty();
             }
             let read = read.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a crossing history"));
             if read.is_err() && reach.may_defer && missing.is_empty() {
@@ -221,12 +274,13 @@ impl Inspector {
             crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
         // After the crossings, which must not lose their time to a long list of journeys.
-        let entries = self.manifest_entries(reader, reach, &lists[histories..], entries).await;
+        let entries = self.manifest_entries(reader, reach, &lists[histories..manifests], entries).await;
         if entries.iter().any(|it| !it.is_complete) {
             name_gap(&mut missing);
         }
         let mut entries = entries.into_iter();
         round.manifests.extend(has_manifest_list.into_iter().map(|has_list| has_list.then(|| entries.next())?));
+        round.stays = stays;
         if may_have_hidden && (has_crossings || lists.len() > histories) {
             let _parked = admitted.park();
             sleep_until(tick_after(begun, Instant::now(), tick)).await;

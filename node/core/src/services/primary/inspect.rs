@@ -71,6 +71,7 @@ pub struct Inspector {
     pub(crate) redactor: Arc<AuditRedactor>,
     pub(crate) case_writer: Arc<CaseWriter>,
     pub(crate) manifests: Arc<ManifestReader>,
+    pub stays: Arc<crate::services::stays::StayReader>,
     pub(crate) pending: Arc<OfflineDecisions>,
     pub advice: Arc<RecentAdvice>,
     pub(crate) parties: Arc<RecentParties>,

@@ -1,0 +1,142 @@
+//! Applies a traveller's visa and days left to an admission: at the lane, at a sign-off and in a correction.
+
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::admission::is_entry;
+use model::records::case::i94::I94;
+use model::records::case::{Day, Person};
+use model::records::crossing::{Crossing, Direction};
+use model::records::stay_limit::StayLimit;
+use model::records::travel_document::{ShownDocument, TravelDocumentKind};
+use model::screening::stays::{Allowance, Terms};
+use proto::v1 as message;
+
+use super::StayReader;
+use super::travels::{Current, Gathered};
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::cases::stays::warning;
+use crate::services::shards::reach::LANE_WAIT;
+
+/// A crossing that is being recorded.
+#[derive(Clone, Copy)]
+pub struct Entry<'a> {
+    pub id: RecordId,
+    pub crossing: &'a Crossing,
+    /// When the stay begins.
+    pub at: UnixMillis,
+    /// Whether the officer gave an admit-until date.
+    pub has_own_term: bool,
+}
+
+/// What the officer is told about an admission.
+pub struct Note {
+    pub warning: message::Warning,
+    /// Whether the admission goes against the visa or the limit.
+    pub needs_reason: bool,
+}
+
+fn note(field: &str, text: String, needs_reason: bool) -> Note {
+    Note { warning: warning(field, text), needs_reason }
+}
+
+impl StayReader {
+    /// Names the visa on an admission's I-94, and shortens its usual term to the days left. It succeeds without any
+    /// other node.
+    pub async fn check_entry(
+        &self,
+        admitted: &Admitted,
+        entry: Entry<'_>,
+        mut i94: Option<&mut I94>,
+    ) -> Result<Vec<Note>, ApiError> {
+        let (crossing, mut notes) = (entry.crossing, Vec::new());
+        let Some(class) = crossing.class_of_admission.as_deref().filter(|_| is_entry(crossing)) else {
+            return Ok(notes);
+        };
+        let terms = self.terms()?;
+        let rules = terms.of(class);
+        if rules.takes_visa()
+            && let Some((number, visa_class)) = self.visa_of(admitted, crossing).await
+        {
+            if let Some(visa_class) = visa_class.filter(|it| !rules.fits_visa(it)) {
+                let text = format!("a visa of class {visa_class} does not allow class {class}");
+                notes.push(note("class_of_admission", text, true));
+            }
+            if let Some(i94) = &mut i94 {
+                i94.visa = ssn::guarded(&number);
+            }
+        }
+        if let Some(limit) = rules.stay_limit() {
+            let allowance = Box::pin(self.allowance_at(admitted, entry, (&terms, limit))).await?;
+            notes.extend(limit_term(&allowance, i94, entry.has_own_term));
+        }
+        Ok(notes)
+    }
+
+    /// The number of the visa that a traveller showed, and its class if the caller may know it.
+    async fn visa_of(&self, admitted: &Admitted, crossing: &Crossing) -> Option<(String, Option<String>)> {
+        if let Some(seen) = self.seen_visa(crossing.encounter, &Person::of(crossing)) {
+            return Some((seen.number, seen.class.filter(|_| seen.officer == admitted.caller.user)));
+        }
+        let used =
+            crossing.document.as_ref().filter(|it| it.kind.as_deref() == Some(TravelDocumentKind::Visa.code()))?;
+        let shown = ShownDocument { number: used.number.clone(), country: used.country.clone(), ..Default::default() };
+        let class = Box::pin(self.visa_class(admitted, &shown)).await.ok().flatten();
+        Some((shown.number, class))
+    }
+
+    async fn visa_class(&self, admitted: &Admitted, shown: &ShownDocument) -> Result<Option<String>, ApiError> {
+        let (reach, numbers) = (self.shards.reach(admitted, LANE_WAIT)?, [shown.number.as_str()]);
+        let fetched = reach.of_all(self.documents.issuer_records(&numbers)).await?;
+        let known = self.documents.known_documents(&shown.number, None, &fetched)?;
+        let held = self.documents.visa_among(admitted, shown, &known)?;
+        Ok(held.filter(|it| it.id.is_some()).and_then(|it| it.document.visa_class))
+    }
+
+    async fn allowance_at(
+        &self,
+        admitted: &Admitted,
+        entry: Entry<'_>,
+        (terms, limit): (&Terms, StayLimit),
+    ) -> Result<Allowance, ApiError> {
+        let today = self.case_reader.port_zones()?.day(&entry.crossing.port, entry.at);
+        let reach = self.shards.reach(admitted, LANE_WAIT)?;
+        let mut gathered = Gathered::new(self, admitted, &reach, Person::of(entry.crossing));
+        gathered.forget_restricted_document().await;
+        gathered.read_i94s().await;
+        gathered.read_crossings(limit.window_start(today), None).await;
+        gathered.confirm_overdue().await?;
+        // Another node's clock may be ahead, so only an admission of an earlier day leaves out what came after it.
+        let until = if Day::of(entry.at) < Day::of(admitted.at) { entry.at } else { UnixMillis(u64::MAX) };
+        let (travels, _) = gathered.finish(until, Current::Crossing(entry.id)).await?;
+        Ok(travels.allowance(terms, limit, (today, Direction::Inbound)))
+    }
+}
+
+/// Shortens a usual term. The officer's own is kept.
+fn limit_term(allowance: &Allowance, i94: Option<&mut I94>, has_own_term: bool) -> Vec<Note> {
+    let (Allowance { limit, used, left, .. }, mut notes) = (*allowance, Vec::new());
+    let asked = i94.as_ref().and_then(|it| it.until);
+    let mut until = asked;
+    if let Some(i94) = i94.filter(|_| !has_own_term) {
+        until = Some(allowance.shortened(asked));
+        i94.until = until;
+    }
+    let count = format!("the limit is {limit}, of which {used} are used");
+    match allowance.last_day() {
+        None => notes.push(note("admit_until", format!("no day is left: {count}"), true)),
+        Some(last) if !allowance.allows(until) => {
+            notes.push(note("admit_until", format!("the days left end on {last}: {count}"), true));
+        }
+        Some(last) if until != asked || (asked.is_none() && left < limit.days) => {
+            notes.push(note("admit_until", format!("the stay ends on {last}: {count}"), false));
+        }
+        Some(_) => {}
+    }
+    if !allowance.is_exact {
+        let text = "fewer days may be left: an earlier stay has no departure, or could not be read";
+        notes.push(note("admit_until", text.into(), false));
+    }
+    notes
+}

@@ -1,0 +1,329 @@
+//! What a lane is told about a traveller's visa and stays.
+
+use std::collections::BTreeSet;
+
+use model::base::date::PartialDate;
+use model::base::ids::{RecordId, RequestId};
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::admission::is_entry;
+use model::records::case::{CaseKey, Day};
+use model::records::crossing::Direction;
+use model::records::record::{Dataset, StoredRecord};
+use model::records::stay_limit::StayLimit;
+use model::records::travel_document::{ShownDocument, TravelDocumentKind};
+use model::screening::stays::{Issuer, Stay, Terms, Travels, VisaCheck, entries_allowed};
+use model::screening::verdict::Flag;
+use proto::v1 as message;
+use search::presented::Presented;
+
+use super::travels::{Current, Gathered};
+use super::visas::SeenVisa;
+use super::{StayReader, is_citizen, person_of};
+use crate::gate::Admitted;
+use crate::records::CROSSINGS;
+use crate::records::lane_lists::{List, Listed};
+use crate::runtime::error::ApiError;
+use crate::services::documents::{Earlier, Held};
+use crate::services::primary::answer::LookedUp;
+use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::primary::history::{Round, has_dataset};
+
+/// The I-94s of a traveller that the first round reads.
+const FIRST_READ: usize = 32;
+/// The open stays, and the overstays, that are shown.
+const LINES_MAX: usize = 8;
+
+/// Why a party is checked.
+#[derive(Clone, Copy)]
+pub struct Occasion {
+    pub encounter: RequestId,
+    pub direction: Direction,
+}
+
+/// What the first round has for the check of one traveller.
+#[derive(Default)]
+pub struct StayRows {
+    /// The visa that was shown beside the document.
+    pub visa: Option<ShownDocument>,
+    /// None if they were not asked for.
+    pub i94s: Option<Listed>,
+    /// Whether they were found by pointers, which the I-94s of earlier releases lack.
+    pub by_pointers: bool,
+    /// The newest crossings with other documents.
+    pub other_crossings: Vec<VisibleCrossing>,
+    /// Whether a group or a slot is missing from the lists.
+    pub has_gap: bool,
+}
+
+/// The result for one traveller.
+#[derive(Default)]
+pub struct TravellerStay {
+    pub visa: Option<message::VisaStanding>,
+    pub stay: Option<message::StayStanding>,
+    pub flags: BTreeSet<Flag>,
+    /// Those that the two messages name.
+    pub records: Vec<StoredRecord>,
+}
+
+/// The records that an answer shows.
+pub fn shown_ids(visa: Option<&message::VisaStanding>, stay: Option<&message::StayStanding>) -> Vec<RecordId> {
+    let lines = stay.into_iter().flat_map(|it| it.open.iter().chain(&it.overstays));
+    visa.map(|it| &it.id).into_iter().chain(lines.map(|it| &it.id)).filter_map(|id| id.parse().ok()).collect()
+}
+
+/// One traveller of an inspection.
+#[derive(Clone, Copy)]
+pub(crate) struct AtTheLane<'a> {
+    pub presented: &'a Presented,
+    pub found: &'a LookedUp,
+    pub rows: &'a StayRows,
+    pub round: &'a Round,
+    pub occasion: Occasion,
+}
+
+impl<'a> AtTheLane<'a> {
+    /// The visa beside the document, or else the document if the reader or its issuer says that it is a visa.
+    fn visa(self) -> Option<&'a ShownDocument> {
+        let (visa, own) = (TravelDocumentKind::Visa.code(), self.presented.documents.first());
+        let is_on_record = self.found.standing.as_ref().is_some_and(|it| it.kind == visa);
+        self.rows.visa.as_ref().or(own.filter(|it| is_on_record || it.kind.as_deref() == Some(visa)))
+    }
+
+    fn crossings(self) -> Vec<&'a VisibleCrossing> {
+        self.found.crossings.iter().flatten().chain(&self.rows.other_crossings).collect()
+    }
+
+    /// The class and nationality of each admission among the newest crossings.
+    fn admissions(self) -> Vec<(&'a str, Option<&'a str>)> {
+        let entries = self.crossings().into_iter().map(|it| &it.crossing).filter(|it| is_entry(it));
+        entries.filter_map(|it| Some((it.class_of_admission.as_deref()?, it.nationality.as_deref()))).collect()
+    }
+
+    /// Whether the traveller has, or may have, I-94s that the first round lacks.
+    fn has_more_i94s(self, terms: &Terms) -> bool {
+        let Some(listed) = &self.rows.i94s else { return false };
+        let expects_one = || self.admissions().iter().any(|(class, nation)| terms.of(class).issues_i94(*nation));
+        listed.is_unknown
+            || listed.continues_after.is_some()
+            || (self.rows.by_pointers && listed.records.is_empty() && expects_one())
+    }
+}
+
+fn incomplete() -> Option<message::StayStanding> {
+    Some(message::StayStanding { incomplete: true, ..Default::default() })
+}
+
+fn text(value: Option<impl ToString>) -> String {
+    value.map(|it| it.to_string()).unwrap_or_default()
+}
+
+fn first_day(date: PartialDate) -> Option<Day> {
+    let (year, month, day) = date.first_day();
+    UnixMillis::of_day(&format!("{year:04}-{month:02}-{day:02}")).map(Day::of)
+}
+
+impl StayReader {
+    /// The list of a traveller's I-94s for the first round. Groups answer from memory that there are none.
+    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented, by_pointers: bool) -> Option<List> {
+        if is_citizen(presented) || !has_dataset(admitted, Dataset::Niis) {
+            return None;
+        }
+        let person = person_of(presented);
+        let tokens = match by_pointers {
+            true => self.records.stay_tokens(&person),
+            false => person.ways().iter().map(|way| self.records.case_token(&CaseKey::traveller(way))).collect(),
+        };
+        let list = List { dataset: Dataset::Niis, tokens, after: None, limit: FIRST_READ, is_by_document: false };
+        (!list.tokens.is_empty()).then_some(list)
+    }
+
+    /// The result for a traveller who shows no visa, and has no I-94 and no stay under a limit. None for any other.
+    pub(crate) fn without_reading(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> Option<TravellerStay> {
+        if traveller.visa().is_some() {
+            return None;
+        }
+        if is_citizen(traveller.presented) {
+            return Some(TravellerStay::default());
+        }
+        if traveller.rows.i94s.as_ref().is_some_and(|it| *it != Listed::default()) {
+            return None;
+        }
+        let admissions = traveller.admissions();
+        if !admissions.is_empty() {
+            let terms = self.terms().ok()?;
+            if admissions.iter().any(|(class, _)| terms.limit(class).is_some()) || traveller.has_more_i94s(&terms) {
+                return None;
+            }
+        }
+        let could_see = traveller.rows.i94s.is_some() || has_dataset(admitted, CROSSINGS);
+        let has_gap = admitted.on_island || (traveller.rows.has_gap && could_see);
+        Some(TravellerStay { stay: incomplete().filter(|_| has_gap), ..TravellerStay::default() })
+    }
+
+    /// Checks a traveller's visa and stays. A failure is reported as a gap.
+    pub(crate) async fn check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> TravellerStay {
+        self.try_check(admitted, traveller).await.unwrap_or_else(|error| {
+            tracing::debug!(code = error.code(), "cannot check a visa or a stay");
+            TravellerStay { stay: incomplete(), flags: [Flag::StayUnchecked].into(), ..TravellerStay::default() }
+        })
+    }
+
+    /// The issuer's record of a visa, from the first round. The stored record comes only if the caller may read it.
+    fn issued(
+        &self,
+        admitted: &Admitted,
+        round: &Round,
+        shown: &ShownDocument,
+    ) -> Result<Option<(Held, Option<StoredRecord>)>, ApiError> {
+        let earlier = Earlier { fresh: round.reach.fresh.as_ref(), read: &[] };
+        let known = self.documents.known_documents_after(&shown.number, Some(admitted), &round.documents, earlier)?;
+        let Some(held) = self.documents.visa_among(admitted, shown, &known)? else { return Ok(None) };
+        let record = known.records.into_iter().find(|it| Some(it.header.id) == held.id);
+        Ok(Some((held, record)))
+    }
+
+    async fn try_check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> Result<TravellerStay, ApiError> {
+        let AtTheLane { presented, round, occasion, .. } = traveller;
+        let (terms, shown) = (self.terms()?, traveller.visa());
+        let clock = self.case_reader.port_zones()?.wall_clock(&admitted.caller.port, admitted.at);
+        let issued = shown.map(|shown| self.issued(admitted, round, shown));
+        let (issuer, record) = match &issued {
+            Some(Ok(Some((held, Some(record))))) => (Issuer::Visible(&held.document), Some(record)),
+            Some(Ok(Some((held, None)))) => (Issuer::Hidden(&held.document), None),
+            Some(Err(_)) => (Issuer::OutOfReach, None),
+            Some(Ok(None)) | None => (Issuer::NoRecord, None),
+        };
+        let class = issuer.visible().and_then(|visa| visa.visa_class.as_deref());
+        let of_visa = class.map(|class| terms.classes_of_visa(class)).unwrap_or_default();
+
+        let gathered = self.gather(admitted, traveller, (&terms, &of_visa), (issuer, Day::of(clock))).await?;
+        let is_complete = gathered.is_complete();
+        let (travels, mut records) =
+            gathered.finish(UnixMillis(u64::MAX), Current::Encounter(occasion.encounter)).await?;
+
+        let (mut checked, is_visitor) = (TravellerStay::default(), !is_citizen(presented));
+        if is_visitor {
+            checked = stays_of(&travels, (&terms, &of_visa), (Day::of(clock), occasion.direction), is_complete);
+        }
+        if let Some(shown) = shown {
+            let is_needed = is_visitor && occasion.direction == Direction::Inbound;
+            let visa = travels.check_visa(&terms, (shown, issuer), (clock, is_needed));
+            checked.visa = Some(visa_message((shown, issuer), record.map(|it| it.header.id), &visa));
+            checked.flags.extend(visa.flags);
+            let officer = admitted.caller.user.clone();
+            let seen = SeenVisa { officer, number: shown.number.clone(), class: class.map(String::from) };
+            self.remember_visa(occasion.encounter, &person_of(presented), seen);
+        }
+        let ids = shown_ids(None, checked.stay.as_ref());
+        records.retain(|it| ids.contains(&it.header.id));
+        records.extend(record.cloned());
+        Ok(TravellerStay { records, ..checked })
+    }
+
+    /// Adds to the first round as far back as the visa's entries and the limits of the traveller's classes need.
+    async fn gather<'a>(
+        &'a self,
+        admitted: &'a Admitted,
+        traveller: AtTheLane<'a>,
+        (terms, of_visa): (&Terms, &[&str]),
+        (issuer, today): (Issuer<'_>, Day),
+    ) -> Result<Gathered<'a>, ApiError> {
+        let mut gathered = Gathered::new(self, admitted, &traveller.round.reach, person_of(traveller.presented));
+        if traveller.rows.has_gap {
+            gathered.mark_incomplete();
+        }
+        gathered.forget_restricted_document().await;
+        for seen in traveller.crossings() {
+            gathered.add_crossing(seen);
+        }
+        if let Some(listed) = &traveller.rows.i94s {
+            gathered.add_i94s(&listed.records);
+        }
+        if traveller.has_more_i94s(terms) {
+            gathered.read_i94s().await;
+        }
+        let counted = issuer.visible().filter(|visa| entries_allowed(visa).is_some());
+        let mut starts = Vec::from_iter(counted.map(|visa| visa.issued.and_then(first_day).unwrap_or(Day(0))));
+        for class in gathered.classes().iter().chain(of_visa) {
+            starts.extend(terms.limit(class).map(|limit| limit.window_start(today)));
+        }
+        if let Some(since) = starts.iter().min().copied() {
+            gathered.read_crossings(since, counted.map(|visa| visa.number.as_str())).await;
+        }
+        gathered.confirm_overdue().await?;
+        Ok(gathered)
+    }
+}
+
+/// A visitor's stays and their flags. `of_visa` has the classes that the visa allows.
+fn stays_of(
+    travels: &Travels,
+    (terms, of_visa): (&Terms, &[&str]),
+    (today, direction): (Day, Direction),
+    is_complete: bool,
+) -> TravellerStay {
+    let (open, overstays, mut flags) = (travels.open(), travels.overstays(), BTreeSet::new());
+    flags.extend(open.iter().any(|it| it.days_over() > 0).then_some(Flag::OpenOverstay));
+    flags.extend((!overstays.is_empty()).then_some(Flag::EarlierOverstay));
+    let mut stay = message::StayStanding {
+        open: open.into_iter().take(LINES_MAX).map(line).collect(),
+        overstays: overstays.into_iter().take(LINES_MAX).map(line).collect(),
+        allowances: Vec::new(),
+        incomplete: !is_complete,
+    };
+    let offered = Vec::from_iter(of_visa.iter().filter_map(|class| Some((*class, terms.limit(class)?))));
+    let mut limits = BTreeSet::<StayLimit>::new();
+    for (class, limit) in travels.limited_classes(terms).into_iter().chain(offered.iter().copied()) {
+        if !limits.insert(limit) {
+            continue;
+        }
+        let (allowance, is_offered) =
+            (travels.allowance(terms, limit, (today, direction)), offered.iter().any(|it| it.1 == limit));
+        stay.incomplete |= !allowance.is_exact;
+        // The days of the earlier class do not bind someone who now has a visa for another.
+        flags.extend((allowance.left == 0 && (is_offered || of_visa.is_empty())).then_some(Flag::StayExhausted));
+        stay.allowances.push(message::StayAllowance {
+            class_of_admission: class.into(),
+            days: limit.days,
+            window_days: limit.window,
+            days_used: allowance.used,
+            days_left: allowance.left,
+            last_day: text(allowance.last_day()),
+        });
+    }
+    flags.extend(stay.incomplete.then_some(Flag::StayUnchecked));
+    let stay = Some(stay).filter(|it| *it != message::StayStanding::default());
+    TravellerStay { stay, flags, ..TravellerStay::default() }
+}
+
+fn line(stay: &Stay) -> message::StayLine {
+    message::StayLine {
+        id: stay.id.to_string(),
+        number: stay.number.clone(),
+        class_of_admission: stay.i94.class.clone(),
+        admitted: stay.i94.arrived.to_string(),
+        admit_until: text(stay.i94.until),
+        departed: text(stay.i94.departure.map(|(day, _)| day)),
+        days_left: stay.days_left(),
+        days_over: stay.days_over(),
+    }
+}
+
+fn visa_message(
+    (shown, issuer): (&ShownDocument, Issuer<'_>),
+    id: Option<RecordId>,
+    checked: &VisaCheck,
+) -> message::VisaStanding {
+    let visible = issuer.visible();
+    message::VisaStanding {
+        state: checked.state.to_string(),
+        id: text(id),
+        number: ssn::guarded(&shown.number),
+        visa_class: text(visible.and_then(|it| it.visa_class.as_ref())),
+        valid_from: text(visible.and_then(|it| it.issued)),
+        expires: text(issuer.record().and_then(|it| it.expires).or(shown.expires)),
+        entries: text(visible.and_then(|it| it.visa_entries)),
+        entries_used: checked.entries_used,
+    }
+}

@@ -1,0 +1,75 @@
+//! Visas and stays at a lane and at an admission (decision 135). The rules are in `model::screening::stays`.
+
+mod entry;
+mod lane;
+mod travels;
+mod visas;
+
+use std::sync::Arc;
+
+use model::access::reference::{TableName, built_in};
+use model::base::ids::GroupId;
+use model::records::admission::class_of_nationality;
+use model::records::case::Person;
+use model::records::crossing::{DocumentUsed, is_enhanced};
+use model::screening::stays::Terms;
+use model::storage::tables::REFERENCE;
+use raft::groups::Groups;
+use search::presented::Presented;
+
+pub use self::entry::{Entry, Note};
+pub(crate) use self::lane::AtTheLane;
+pub use self::lane::{Occasion, StayRows, TravellerStay, shown_ids};
+use self::visas::RecentVisas;
+pub use self::visas::read_visa;
+use crate::records::Records;
+use crate::runtime::decoded::Decoded;
+use crate::runtime::error::ApiError;
+use crate::services::cases::visibility::CaseReader;
+use crate::services::crossings::CrossingReader;
+use crate::services::documents::DocumentLookup;
+use crate::services::shards::Shards;
+
+/// Reads a traveller's visa, I-94s and crossings with the visibility of the caller.
+pub struct StayReader {
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) crossings: Arc<CrossingReader>,
+    pub(crate) case_reader: Arc<CaseReader>,
+    pub(crate) terms: Decoded<Terms>,
+    pub(crate) visas: RecentVisas,
+}
+
+impl StayReader {
+    /// The classes of admission, from this node's copy of the directory.
+    fn terms(&self) -> Result<Arc<Terms>, ApiError> {
+        let (directory, name) = (self.groups.get(GroupId::Directory)?, TableName::ClassesOfAdmission);
+        Ok(self.terms.read(directory, &REFERENCE.key(&name), |state| {
+            let table = state.table(name)?.unwrap_or_else(|| built_in(name));
+            Ok(Terms::new(table.entries.iter().map(|it| (it.code.as_str(), &it.fields))))
+        })?)
+    }
+}
+
+/// The traveller as their I-94 would name them.
+fn person_of(presented: &Presented) -> Person {
+    let query = &presented.main.query;
+    let shown = presented.documents.first().filter(|it| !it.kind.as_deref().is_some_and(is_enhanced));
+    Person {
+        name: query.name.clone().unwrap_or_default(),
+        birth_date: query.birth_date,
+        nationality: query.nationality.clone(),
+        document: shown.map(|it| DocumentUsed {
+            number: it.number.clone(),
+            kind: it.kind.clone(),
+            country: it.country.clone(),
+        }),
+        address: String::new(),
+    }
+}
+
+fn is_citizen(presented: &Presented) -> bool {
+    presented.main.query.nationality.as_deref().and_then(class_of_nationality).is_some()
+}

@@ -1,0 +1,269 @@
+//! Reads the I-94s and crossings of one traveller beyond the lane's first round.
+
+use model::base::ids::{RecordId, RequestId};
+use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::base::time::UnixMillis;
+use model::records::admission::passes;
+use model::records::case::i94::{AdmitUntil, I94};
+use model::records::case::{CaseState, Day, Details, Person};
+use model::records::crossing::Way;
+use model::records::labels::Label;
+use model::records::record::{Dataset, RecordState, StoredRecord};
+use model::screening::stays::{Passage, Stay, Travels};
+use tokio::time::{Instant, sleep_until};
+
+use super::StayReader;
+use crate::gate::Admitted;
+use crate::records::CROSSINGS;
+use crate::runtime::error::ApiError;
+use crate::services::cases::visibility::{Rights, SeenCase};
+use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::primary::history::{FILTER_TICK, has_dataset, sight_of};
+use crate::services::requests::{TICK, tick_after};
+use crate::services::shards::reach::Reach;
+
+/// The I-94s, and the crossings, that are read for one traveller.
+const RECORDS_MAX: usize = 2_000;
+/// The overdue I-94s of one traveller that are compared with all later crossings.
+const CONFIRMED_MAX: usize = 8;
+
+fn i94_of(seen: &SeenCase) -> Option<&I94> {
+    if let Details::I94(i94) = &seen.case.details { Some(i94) } else { None }
+}
+
+/// One traveller's records as they are gathered. A step that fails keeps what was known, and marks it incomplete.
+pub(super) struct Gathered<'a> {
+    reader: &'a StayReader,
+    admitted: &'a Admitted,
+    reach: &'a Reach,
+    traveller: Person,
+    /// Each with its record.
+    i94s: Vec<(SeenCase, StoredRecord)>,
+    passages: Vec<Passage>,
+    is_complete: bool,
+    /// When the first read began that could meet hidden records.
+    begun: Option<Instant>,
+}
+
+impl<'a> Gathered<'a> {
+    pub fn new(reader: &'a StayReader, admitted: &'a Admitted, reach: &'a Reach, traveller: Person) -> Self {
+        let (i94s, passages, is_complete) = (Vec::new(), Vec::new(), !admitted.on_island);
+        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, begun: None }
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.is_complete
+    }
+
+    pub fn mark_incomplete(&mut self) {
+        self.is_complete = false;
+    }
+
+    fn keep<T>(&mut self, result: Result<T, ApiError>) -> Option<T> {
+        self.is_complete &= result.is_ok();
+        result.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a traveller's stays")).ok()
+    }
+
+    /// Forgets the traveller's document if its issuer restricts it and the caller may not know of such documents (R19).
+    pub async fn forget_restricted_document(&mut self) {
+        let Self { reader, admitted, reach, .. } = *self;
+        let Some(number) = self.traveller.document.as_ref().map(|it| it.number.clone()) else { return };
+        if !reader.crossings.sees_enhanced_documents(admitted) {
+            let is_restricted = reach.of_all(Box::pin(reader.documents.is_primary_only(&number))).await;
+            if self.keep(is_restricted).unwrap_or(true) {
+                self.traveller.document = None;
+            }
+        }
+    }
+
+    /// Adds the traveller's visible I-94s among some records.
+    pub fn add_i94s(&mut self, records: &[StoredRecord]) {
+        let rights = Rights::default();
+        for record in records.iter().filter(|it| it.header.state == RecordState::Active) {
+            let seen = match self.reader.case_reader.see_case(self.admitted, &rights, Some(record.clone())) {
+                Err(ApiError::NoRecord | ApiError::Hidden(_)) => None,
+                seen => self.keep(seen),
+            };
+            let Some(seen) = seen.filter(|it| it.case.state != CaseState::Void && i94_of(it).is_some()) else {
+                continue;
+            };
+            let is_new = self.i94s.iter().all(|(known, _)| known.header.id != seen.header.id);
+            if is_new && seen.case.people.iter().any(|holder| self.traveller.is(holder)) {
+                self.i94s.push((seen, record.clone()));
+            }
+        }
+    }
+
+    pub fn add_crossing(&mut self, VisibleCrossing { header, crossing, .. }: &VisibleCrossing) {
+        // `finish` gives it its port's date.
+        let (id, at) = (header.id, header.created.at);
+        self.passages.push(Passage { id, at, day: Day::of(at), crossing: crossing.clone() });
+    }
+
+    /// The classes of the admissions that are known so far.
+    pub fn classes(&self) -> Vec<&str> {
+        let of_crossings = self.passages.iter().filter_map(|it| it.crossing.class_of_admission.as_deref());
+        of_crossings.chain(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.class.as_str())).collect()
+    }
+
+    /// Reads all of the traveller's I-94s, from every group.
+    pub async fn read_i94s(&mut self) {
+        let Self { reader, admitted, reach, .. } = *self;
+        if !has_dataset(admitted, Dataset::Niis) || self.traveller.ways().is_empty() {
+            return;
+        }
+        self.begun.get_or_insert_with(Instant::now);
+        let read = reach.of_all(Box::pin(reader.i94s_of(admitted, &self.traveller))).await;
+        if let Some((records, is_all)) = self.keep(read) {
+            self.is_complete &= is_all;
+            self.add_i94s(&records);
+        }
+    }
+
+    /// Reads the crossings of the traveller and of their visa since a day, from every group.
+    pub async fn read_crossings(&mut self, since: Day, visa: Option<&str>) {
+        let Self { reader, admitted, reach, .. } = *self;
+        if !has_dataset(admitted, CROSSINGS) || (self.traveller.ways().is_empty() && visa.is_none()) {
+            return self.mark_incomplete();
+        }
+        self.begun.get_or_insert_with(Instant::now);
+        // A port's date can be a day ahead.
+        let from = Day(since.0.saturating_sub(1)).start();
+        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, (&self.traveller, visa), from))).await;
+        if let Some((crossings, is_all)) = self.keep(read) {
+            self.is_complete &= is_all;
+            self.passages.clear();
+            crossings.iter().for_each(|seen| self.add_crossing(seen));
+        }
+    }
+
+    /// Gives each open I-94 whose term has ended the departure that its own page shows. That can follow from a crossing
+    /// which is hidden, or older than those at hand.
+    pub async fn confirm_overdue(&mut self) -> Result<(), ApiError> {
+        let Self { reader, admitted, reach, .. } = *self;
+        if self.i94s.is_empty() {
+            return Ok(());
+        }
+        let zones = reader.case_reader.port_zones()?;
+        let arrivals = Vec::from_iter(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.arrived));
+        let mut overdue = Vec::new();
+        for (place, (seen, _)) in self.i94s.iter().enumerate() {
+            // Whoever arrived again within the term had left in time.
+            if let Some(I94 { arrived, until: Some(AdmitUntil::Day(last)), departure: None, .. }) = i94_of(seen)
+                && *last < zones.day(&seen.case.port, admitted.at)
+                && !arrivals.iter().any(|later| arrived < later && later <= last)
+            {
+                overdue.push(place);
+            }
+        }
+        self.is_complete &= overdue.len() <= CONFIRMED_MAX;
+        for place in overdue.into_iter().take(CONFIRMED_MAX) {
+            self.begun.get_or_insert_with(Instant::now);
+            let seen = self.i94s[place].0.clone();
+            let matched = reach.of_all(Box::pin(reader.case_reader.with_departure(admitted, seen))).await;
+            if let Some(matched) = self.keep(matched) {
+                self.i94s[place].0 = matched;
+            }
+        }
+        Ok(())
+    }
+
+    /// The travels until a time, and the records of their I-94s. It leaves out the crossings and I-94s of the admission
+    /// that is being decided.
+    pub async fn finish(self, until: UnixMillis, current: Current) -> Result<(Travels, Vec<StoredRecord>), ApiError> {
+        let Self { reader, admitted, traveller, i94s, mut passages, is_complete, begun, .. } = self;
+        // As in the first round, the time taken must not show hidden records.
+        if let Some(begun) = begun
+            && let Some(sight) = sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted))
+        {
+            let tick = if sight.labels.contains(&Label::LevelOne.to_string()) { TICK } else { FILTER_TICK };
+            let _parked = admitted.park();
+            sleep_until(tick_after(begun, Instant::now(), tick)).await;
+        }
+        let zones = reader.case_reader.port_zones()?;
+        passages.retain(|it| it.at <= until && !current.has(Some(it.id), Some(it.crossing.encounter)));
+        passages.iter_mut().for_each(|it| it.day = zones.day(&it.crossing.port, it.at));
+        let crossings = Vec::from_iter(passages.iter().map(|it| (it.at, it.crossing.clone())));
+        let (mut stays, mut records) = (Vec::new(), Vec::new());
+        for (SeenCase { header, mut case, .. }, record) in i94s {
+            let mut matched = case.clone();
+            matched.match_local_departure(header.created.at, &crossings, |port, at| zones.day(port, at));
+            let today = zones.day(&case.port, admitted.at);
+            // An earlier departure may not be at hand, so a late one counts only if it was confirmed.
+            if matches!(&matched.details, Details::I94(it) if it.days_over(today) == 0) {
+                case = matched;
+            }
+            if let Details::I94(i94) = case.details
+                && !current.has(i94.crossing, case.encounter)
+                && (i94.crossing.is_none() || header.created.at <= until)
+            {
+                stays.push(Stay { id: header.id, number: case.number, encounter: case.encounter, i94, today });
+                records.push(record);
+            }
+        }
+        Ok((Travels::new(traveller, passages, stays, is_complete), records))
+    }
+}
+
+/// The admission that is being decided. A retry must not count its first attempt.
+#[derive(Clone, Copy)]
+pub(super) enum Current {
+    Encounter(RequestId),
+    Crossing(RecordId),
+}
+
+impl Current {
+    fn has(self, crossing: Option<RecordId>, encounter: Option<RequestId>) -> bool {
+        match self {
+            Self::Encounter(own) => encounter == Some(own),
+            Self::Crossing(own) => crossing == Some(own),
+        }
+    }
+}
+
+impl StayReader {
+    /// The I-94s that may be a person's, under no access rule, and whether that is all of them.
+    async fn i94s_of(&self, admitted: &Admitted, person: &Person) -> Result<(Vec<StoredRecord>, bool), ApiError> {
+        let (mut walk, mut found) = (self.case_reader.walk_person(admitted, person), Vec::new());
+        while let Some(row) = walk.next_row().await? {
+            if found.len() == RECORDS_MAX || walk.taken > LIST_LOOKED_AT_MAX {
+                return Ok((found, false));
+            }
+            if row.dataset == Dataset::Niis {
+                found.extend(walk.record(row).await?);
+            }
+        }
+        Ok((found, true))
+    }
+
+    /// The visible crossings of a person and a visa from a time on, and whether that is all of them. They include the
+    /// person's last entry or departure before that time, because a stay may span it.
+    async fn crossings_of(
+        &self,
+        admitted: &Admitted,
+        (person, visa): (&Person, Option<&str>),
+        from: UnixMillis,
+    ) -> Result<(Vec<VisibleCrossing>, bool), ApiError> {
+        let mut walk = self.case_reader.walk_cases(admitted, &[], (None, None));
+        for way in person.ways().into_iter().chain(visa.map(Way::document).unwrap_or_default()) {
+            walk.tokens.push(self.records.keys().ring().crossing(&way));
+        }
+        walk.tokens.sort_unstable();
+        walk.tokens.dedup();
+        let mut found = Vec::new();
+        while let Some(row) = walk.next_row().await? {
+            if found.len() == RECORDS_MAX || walk.taken > LIST_LOOKED_AT_MAX {
+                return Ok((found, false));
+            }
+            let record = walk.record(row).await?;
+            // Their documents are only compared with the traveller's, and never shown.
+            let Some(seen) = self.crossings.open_crossing(admitted, record, true).await? else { continue };
+            let is_last = row.at < from && passes(&seen.crossing.disposition) && person.is(&Person::of(&seen.crossing));
+            found.push(seen);
+            if is_last {
+                break;
+            }
+        }
+        Ok((found, true))
+    }
+}

@@ -17,6 +17,7 @@ mod record_index;
 mod redress;
 pub mod retention;
 mod secondary;
+mod stays;
 mod subscriptions;
 
 use model::access::function::Function::{self, *};

@@ -73,6 +73,10 @@ fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
     let passed = call(&cluster, "Primary/Inspect", party(&valid));
     let gaps = json!(["traveller 1: issuer record not checked", "history: records-1 could not be read"]);
     assert!(passed["advice"] == "go" && passed["unchecked"] == gaps, "{passed}");
+    assert_eq!(passed["travellers"][0]["stay"]["incomplete"], true);
+    let with_visa = json!({ "inspection": party("Z9900001"), "scans": [{ "traveller": 1, "visa": "N4471902:USA" }] });
+    let unchecked = call(&cluster, "Primary/Examine", with_visa);
+    assert!(unchecked["advice"] == "go" && unchecked["travellers"][0]["visa"]["state"] == "unchecked", "{unchecked}");
     let id = std::iter::repeat_with(new_id).find(|id| is_lost(&cluster, RecordId::of_request(*id))).unwrap();
     let decision = json!({ "request_id": id.to_string(), "encounter": passed["encounter"], "lane": "1",
         "travellers": [{ "traveller": impostor(&valid), "disposition": "admitted" }] });

@@ -1,0 +1,94 @@
+//! Finds the barcodes in a text that may also hold machine readable zones and typed lines.
+
+use crate::elements::{self, Element, Shape};
+use crate::header::{self, Header};
+use crate::{read, scanner};
+
+/// Of eyes and hair, where an issuer spells them out.
+const COLOURS: [&str; 9] = ["BLACK", "BLOND", "BLUE", "BROWN", "GRAY", "GREEN", "GREY", "HAZEL", "WHITE"];
+
+/// Replaces each barcode with the line of [`crate::Card::condensed`]. Other lines stay as they are.
+pub fn condense_all(text: &str) -> String {
+    let mut starts = header::starts(text).map(|(at, _)| start_of_barcode(text, at)).peekable();
+    let (mut all, mut done) = (String::new(), 0);
+    while let Some(start) = starts.next() {
+        let start = start.max(done);
+        let rest = &text[start..starts.peek().map_or(text.len(), |next| start.max(*next))];
+        let barcode = &rest[..length_of_barcode(rest)];
+        let Some(card) = read(barcode) else { continue };
+        all.push_str(&text[done..start]);
+        all.extend((!all.is_empty() && !all.ends_with('\n')).then_some('\n'));
+        all.push_str(&card.condensed());
+        done = start + barcode.len();
+        all.extend((!text[done..].starts_with(['\n', '\r'])).then_some('\n'));
+    }
+    all + &text[done..]
+}
+
+/// The `@` shortly before a file type, or else the file type.
+fn start_of_barcode(text: &str, file_type: usize) -> usize {
+    let before = text[..file_type].char_indices().rev().take(24);
+    let mut marks = before.filter(|(_, c)| *c == '@').map(|(at, _)| at);
+    let is_only_controls =
+        |at: &usize| scanner::normalised(&text[*at..file_type]).matches(char::is_alphabetic).count() < 3;
+    marks.next().filter(is_only_controls).unwrap_or(file_type)
+}
+
+/// Up to the end of the last line that can only be an element. DANIEL on the next line is a traveller, not a city.
+fn length_of_barcode(text: &str) -> usize {
+    let file_type = header::starts(text).next().map_or(0, |(at, _)| at);
+    let header_line = scanner::normalised(text[file_type..].lines().next().unwrap_or_default());
+    let own_subfiles = Header::read(&header_line).0.own_subfiles;
+    let (mut at, mut end, mut seen, mut last_own) = (0, 0, Vec::new(), None);
+    for line in text.split_inclusive(['\n', '\r']) {
+        let plain = scanner::normalised(line);
+        let plain = plain.trim();
+        let own = own_subfiles.iter().find(|kind| plain.starts_with(**kind) || plain.contains(&kind.repeat(2)));
+        let is_sure = match (elements::at(plain.strip_prefix("DL").unwrap_or(plain)), own) {
+            _ if at <= file_type => true,
+            _ if plain.is_empty() || plain == "DL" => false,
+            // Padding.
+            _ if plain.len() > 8 && plain.bytes().all(|byte| byte == plain.as_bytes()[0]) => true,
+            _ if plain.contains("<<") => break,
+            (Some(element), _) if last_own.is_some() || seen.contains(&element.id) => break,
+            (Some(element), None) => {
+                seen.push(element.id);
+                is_no_traveller(plain, element)
+            }
+            // Its first element repeats the type, and the others are lettered in order.
+            (_, Some(kind)) => {
+                let first = plain.find(&kind.repeat(2)).map(|at| &plain[at + 2..]).filter(|_| last_own.is_none());
+                let letter = first.unwrap_or(plain).chars().nth(2);
+                if first.is_none() && letter.is_some() && last_own.is_none_or(|last| letter <= last && plain.len() > 4)
+                {
+                    break;
+                }
+                last_own = Some(letter);
+                first.is_some() || !may_be_typed(line.trim())
+            }
+            // An element of a later version.
+            (None, None) if plain.starts_with("DD") => false,
+            (None, None) => break,
+        };
+        if is_sure {
+            end = at + line.trim_end_matches(['\n', '\r']).len();
+        }
+        at += line.len();
+    }
+    end
+}
+
+/// Whether a line starts with two words, or with one before further fields.
+fn may_be_typed(line: &str) -> bool {
+    let is_word = |word: &str| word.len() > 1 && word.chars().all(|c| c.is_alphabetic() || "-'.".contains(c));
+    line.split_once([' ', ',', ';']).is_some_and(|(first, _)| first.len() > 3 && is_word(first))
+}
+
+fn is_no_traveller(line: &str, element: &Element) -> bool {
+    let value = line.get(3..).unwrap_or_default().trim();
+    match element.shape {
+        _ if value.is_empty() || !element.id[1..].starts_with('A') => true,
+        Shape::Text(_) => ["DAJ", "DAY", "DAZ"].contains(&element.id) && (value.len() <= 3 || COLOURS.contains(&value)),
+        shape => shape.fits(value) && !may_be_typed(line),
+    }
+}

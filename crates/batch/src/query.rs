@@ -4,6 +4,7 @@ use client::v1;
 use model::base::date::BirthDate;
 use model::base::error::Invalid;
 use model::base::limits::MRZ_CHARS_MAX;
+use model::identity::licence;
 use model::screening::screen::{Query, Score, THRESHOLD_DEFAULT};
 
 /// The fields of a query as typed. An empty field counts as absent.
@@ -92,8 +93,9 @@ impl QueryInput {
             limit: options.limit as usize,
             ..Query::default()
         };
-        let mrz = given(&self.mrz);
-        if let Some(count) = mrz.as_ref().map(|text| text.chars().count()).filter(|count| *count > MRZ_CHARS_MAX) {
+        let mrz = given(&self.mrz).map(|text| licence::condensed(&text));
+        let zone = mrz.as_ref().filter(|text| !licence::is_barcode(text));
+        if let Some(count) = zone.map(|text| text.chars().count()).filter(|count| *count > MRZ_CHARS_MAX) {
             return Err(Invalid::new("mrz", format!("has {count} characters, at most {MRZ_CHARS_MAX} are allowed")));
         }
         // A zone is enough to identify a traveller; the node parses it.

@@ -103,7 +103,7 @@ pub const DOCUMENT_COUNTRY: Field = Field::new(
     "document country|issuing country|issuing state|issue country|country of issue|country of issuance|passport country",
 );
 
-pub const MRZ: Field = Field::new("mrz", Kind::Zone, "machine readable zone");
+pub const MRZ: Field = Field::new("mrz", Kind::Zone, "machine readable zone|licence barcode|license barcode");
 
 pub const PLATE: Field = Field::new(
     "plate",

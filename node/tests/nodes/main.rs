@@ -16,6 +16,7 @@ mod federation;
 mod feeds;
 mod imports;
 mod interfaces;
+mod licences;
 mod life;
 mod lookout_edits;
 mod lookouts;

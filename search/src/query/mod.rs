@@ -1,6 +1,7 @@
 //! Turns input into queries, and prepares queries and records for comparison.
 
 pub mod entity;
+mod licence;
 pub mod prepared;
 pub mod presented;
 pub mod travel_document;

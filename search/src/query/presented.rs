@@ -8,10 +8,12 @@ use model::base::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
 use model::base::time::UnixMillis;
 use model::identity::check_digit;
 use model::identity::country;
+use model::identity::licence::{self, Licence, LicenceKind};
 use model::identity::mrz::{self, CheckResult, DocumentCheck, Scan};
 use model::identity::number::{normalise_number, plate_with_state};
 use model::identity::written;
 use model::identity::{birth_date, number_readings, reader};
+use model::records::crossing::is_enhanced;
 use model::records::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
 use model::screening::primary::{Checklist, LANE_HITS};
@@ -142,10 +144,18 @@ impl Presented {
         }
         this.check_name();
         this.add_number_readings();
-        let scan = this.zone(mrz.trim(), at, tables)?;
+        let mut licence = licence::read(mrz, at);
+        let scan = match &mut licence {
+            Some(licence) => {
+                licence.kind.is_enhanced |= is_enhanced(document_kind.trim());
+                super::licence::add(&mut this, licence, tables);
+                None
+            }
+            None => this.zone(mrz.trim(), at, tables)?,
+        };
         this.check_birth_date(at);
         this.add_single_name();
-        this.list_documents(scan, TravelDocumentKind::from_code(document_kind.trim()));
+        this.list_documents(scan, licence.as_ref(), TravelDocumentKind::from_code(document_kind.trim()));
         if this.is_empty() && this.errors.is_empty() || !this.main.is_empty() {
             this.check_breadth();
         }
@@ -269,8 +279,13 @@ impl Presented {
         let parsed = written::document(text).and_then(|parsed| number("document", parsed.number).map(|()| parsed));
         let bare = match parsed {
             Ok(parsed) => {
-                let countries = parsed.country.map(|text| self.country("document", text)).into_iter().collect();
-                self.main.issued = Issued { kind: parsed.kind, countries };
+                self.main.issued = match LicenceKind::of_written(&parsed).filter(|it| it.state().is_some()) {
+                    Some(licence) => Issued::of_licence(licence),
+                    None => {
+                        let countries = parsed.country.map(|text| self.country("document", text)).into_iter().collect();
+                        Issued { kind: parsed.kind, countries }
+                    }
+                };
                 parsed.number
             }
             Err(error) => {
@@ -284,6 +299,14 @@ impl Presented {
     }
 
     fn document_kind(&mut self, text: &str) -> Result<(), Invalid> {
+        if let Some(licence) = LicenceKind::from_code(text) {
+            self.main.issued = Issued::of_licence(licence);
+            return Ok(());
+        }
+        if let Some(mut licence) = self.main.issued.licence().filter(|_| is_enhanced(text)) {
+            licence.is_enhanced = true;
+            self.main.issued = Issued::of_licence(licence);
+        }
         if TravelDocumentKind::from_code(text).is_none() {
             let kinds: Vec<&str> = TravelDocumentKind::ALL.iter().map(|kind| kind.code()).collect();
             return Err(Invalid::new("document_kind", format!("unknown code; use one of {}", kinds.join(", "))));
@@ -294,7 +317,9 @@ impl Presented {
 
     fn document_country(&mut self, text: &str) -> Result<(), Invalid> {
         let code = self.country("document_country", text);
-        self.main.issued.countries.push(code);
+        if self.main.issued.licence().is_none() {
+            self.main.issued.countries.push(code);
+        }
         Ok(())
     }
 
@@ -432,18 +457,25 @@ impl Presented {
     }
 
     /// Lists the documents to look up in the issuers' feeds, and probes the zone's further numbers.
-    fn list_documents(&mut self, scan: Option<Scan>, typed_kind: Option<TravelDocumentKind>) {
+    fn list_documents(
+        &mut self,
+        scan: Option<Scan>,
+        barcode: Option<&Licence>,
+        typed_kind: Option<TravelDocumentKind>,
+    ) {
         let exact = |date: BirthDate| (!date.circa && date.to.is_none()).then_some(date.from);
         let kind_of =
             |kind: DocumentKind| TravelDocumentKind::from_code(kind.code()).unwrap_or(TravelDocumentKind::Other);
         let shown = |Probe { query, issued, .. }: &Probe| {
+            let kind = || typed_kind.or(issued.kind.map(kind_of)).map(|kind| kind.to_string());
+            let zone = scan.as_ref().map(|scan| &scan.zone).or(issued.licence().and(barcode).map(|it| &it.zone));
             Some(ShownDocument {
                 number: query.document.clone()?,
-                country: issued.countries.first().cloned(),
-                kind: typed_kind.or(issued.kind.map(kind_of)).map(|kind| kind.to_string()),
+                country: issued.country().map(str::to_string),
+                kind: issued.licence().map(|licence| licence.to_string()).or_else(kind),
                 holder: query.name.clone(),
                 birth_date: query.birth_date.and_then(exact),
-                expires: scan.as_ref().and_then(|scan| scan.zone.expiry),
+                expires: zone.and_then(|zone| zone.expiry),
             })
         };
         self.documents = self.probes().filter_map(shown).collect();

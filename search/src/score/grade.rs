@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 
 use model::base::date::BirthDate;
 use model::identity::country::may_be_one_issuer;
+use model::identity::licence::LicenceKind;
 use model::identity::number::NumberKind;
 use model::records::lookout::{Document, DocumentKind, Lookout, SubjectKind};
 use model::screening::calibration::ListSize;
@@ -53,13 +54,35 @@ const POSSIBLE_SHARE: u32 = 65;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Issued {
     pub kind: Option<DocumentKind>,
-    /// The countries that may have issued it; empty if unknown.
+    /// The countries that may have issued it; empty if unknown. A licence has the code of its [`LicenceKind`] instead.
     pub countries: Vec<String>,
 }
 
 impl Issued {
+    pub(crate) fn of_licence(licence: LicenceKind) -> Self {
+        Self { kind: Some(DocumentKind::DriverLicence), countries: vec![licence.to_string()] }
+    }
+
+    /// Set for a licence that was scanned, or typed with its state.
+    pub fn licence(&self) -> Option<LicenceKind> {
+        LicenceKind::from_code(self.countries.first()?)
+    }
+
+    /// The likeliest country.
+    pub fn country(&self) -> Option<&str> {
+        match self.licence() {
+            Some(licence) => licence.country(),
+            None => self.countries.first().map(String::as_str),
+        }
+    }
+
     fn doubt(&self, held: &Document) -> Option<Doubt> {
         use DocumentKind as Kind;
+        if let Some(licence) = self.licence() {
+            let is_other_issuer = held.country.as_deref().is_some_and(|held| !licence.may_be_issued_by(held));
+            let other_kind = (!LicenceKind::may_be_listed_as(held)).then_some(Doubt::OtherKind);
+            return other_kind.or(is_other_issuer.then_some(Doubt::OtherIssuer));
+        }
         // A listed number without a kind is stored as a passport, so only the other kinds can contradict.
         let is_other_kind = match (self.kind, held.kind) {
             (

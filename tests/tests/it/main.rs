@@ -57,6 +57,7 @@ mod join;
 mod keys;
 mod kill;
 mod kill_audit;
+mod licences;
 mod links;
 mod lookout_life;
 mod lookouts;

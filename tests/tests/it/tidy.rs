@@ -8,8 +8,9 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
-    ("model", &[]),
+const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
+    ("aamva", &[]),
+    ("model", &["aamva"]),
     ("table", &[]),
     ("edifact", &[]),
     ("gateway", &["channel", "client", "edifact", "model", "proto", "rest", "table"]),

@@ -160,8 +160,8 @@ JSON: {"id","version","change","request_id"}"#;
 #[command(after_help = CHECK_HELP)]
 pub struct Check {
     /// Machine readable zone: a file, `-` for standard input, or the text including its `<`. Supplies the fields that
-    /// no other flag sets.
-    #[arg(long, value_name = "FILE|-|TEXT")]
+    /// no other flag sets. The barcode text of a driver's licence is read in the same way.
+    #[arg(long, visible_alias = "barcode", value_name = "FILE|-|TEXT")]
     pub mrz: Option<String>,
     /// The number.
     #[arg(long, value_name = "NO", required_unless_present = "mrz")]

@@ -10,6 +10,7 @@ use model::access::function::Function;
 use model::base::error::Warning;
 use model::base::ids::check_code;
 use model::base::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
+use model::identity::licence;
 
 use crate::context::Globals;
 use crate::view::decision::Recorded;
@@ -62,16 +63,21 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
     let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
     let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
-    let (mut stands, mut lines) = (nobody.clone(), 0);
+    let (mut stands, mut entered) = (nobody.clone(), Vec::<String>::new());
     note("\nNext:");
     while let Some(line) = next_line().await? {
-        lines = if line.is_empty() { 0 } else { lines + 1 };
-        if lines > PARTY_LINES_MAX {
-            return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
+        // The header of a barcode has empty lines after its `@`.
+        let is_in_header =
+            entered.iter().rfind(|it| it.contains(|c: char| !c.is_control())).is_some_and(|it| it == "@");
+        if !line.is_empty() || is_in_header {
+            entered.push(line);
+            if entered.len() > PARTY_LINES_MAX {
+                return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
+            }
+            continue;
         }
-        if !line.is_empty() {
-            model::identity::reader::lines(&line).iter().for_each(|line| take(&mut stands, line));
-        } else if stands != nobody {
+        take_all(&mut stands, &std::mem::take(&mut entered));
+        if stands != nobody {
             match serve(globals, (&asks, &records), std::mem::replace(&mut stands, nobody.clone()), strict).await {
                 // Each further attempt would count towards a suspension.
                 Err(CliError::Client(error)) if error.counts_against_account() => {
@@ -83,6 +89,7 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
             note("\nNext:");
         }
     }
+    take_all(&mut stands, &entered);
     if stands != nobody {
         return Err(CliError::Failed(
             "NOT CHECKED: the input ended before the empty line that submits the query".into(),
@@ -106,6 +113,19 @@ async fn next_line() -> Result<Option<String>, CliError> {
         return Err(too_much(&format!("a line is larger than the limit of {} KiB", LINE_BYTES_MAX >> 10)));
     }
     Ok((!line.is_empty()).then(|| String::from_utf8_lossy(&line).trim().to_string()))
+}
+
+/// Adds the lines of a party, of which a barcode has many.
+fn take_all(stands: &mut v1::InspectRequest, entered: &[String]) {
+    let text = licence::condense_all(&entered.join("\n"));
+    for line in text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty()) {
+        if licence::is_barcode(line) {
+            stands.device = "scanner".into();
+            stands.travellers.push(v1::Traveller { mrz: licence::condensed(line), ..Default::default() });
+        } else {
+            model::identity::reader::lines(line).iter().for_each(|line| take(stands, line));
+        }
+    }
 }
 
 /// Adds a line to the party.

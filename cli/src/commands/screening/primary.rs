@@ -39,8 +39,8 @@ pub struct PartyArgs {
     #[arg(long, value_parser = ["land", "air", "sea"], default_value = "land")]
     pub mode: String,
     /// Machine readable zone of a traveller's document (repeatable): a file, `-` for the standard input, or the text
-    /// with its `<`.
-    #[arg(long, value_name = "FILE|-|TEXT")]
+    /// with its `<`. The barcode text of a driver's licence is read in the same way.
+    #[arg(long, visible_alias = "barcode", value_name = "FILE|-|TEXT")]
     pub mrz: Vec<String>,
     /// Traveller's name (repeatable), listed after --mrz travellers. The flags below pair with names in order.
     #[arg(long, value_name = "N")]

@@ -32,8 +32,9 @@ pub struct Args {
     #[arg(long, value_name = "NO")]
     pub registration: Option<String>,
     /// Machine readable zone of a passport, card or visa: a file, `-` for the standard input, or the text with its `<`.
-    /// Other flags override its fields; its check digits and expiry are part of the answer.
-    #[arg(long, value_name = "FILE|-|TEXT")]
+    /// Other flags override its fields; its check digits and expiry are part of the answer. The barcode text of a US or
+    /// Canadian driver's licence is read in the same way.
+    #[arg(long, visible_alias = "barcode", value_name = "FILE|-|TEXT")]
     pub mrz: Option<String>,
     /// `local`: read the node's replica and report its staleness; `linearizable`: include every acknowledged write.
     #[arg(long, value_enum, default_value_t)]
@@ -55,6 +56,7 @@ const HELP: &str = r#"Examples:
   portcullis screen --mrz 'P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<
 L898902C36UTO7408122F1204159ZE184226B<<<<<10'
   reader | portcullis screen --mrz - --plate "TX ABC1234"
+  portcullis screen --barcode licence.txt
 JSON: {"hits":[{"id","source","source_ref","name","score","action","reason","explanation":[{"field","asked","found",
 "agreement","weight","note",
 "words":[{"asked","found","how","edits","bits","swapped"}]}],"version","sentence","overridden"?,"document_state"?}],

@@ -1,10 +1,11 @@
-//! Reads the machine readable zone of a travel document from a file, standard input or the argument itself.
+//! Reads a machine readable zone or the barcode of a licence from a file, standard input or the argument itself.
 
 use std::io::Read;
 
 use cli_base::error::CliError;
 use model::base::error::Invalid;
 use model::base::limits::MRZ_CHARS_MAX;
+use model::identity::licence::{self, BARCODE_CHARS_MAX};
 
 /// A longer input must exceed the limit on characters.
 const BYTES_MAX: u64 = 4 * MRZ_CHARS_MAX as u64;
@@ -14,6 +15,9 @@ pub fn text_of(value: &str) -> Result<String, CliError> {
     if value == "-" {
         let stdin = std::io::stdin();
         return read(stdin.lock()).map_err(|error| CliError::Failed(format!("standard input: {error}")))?;
+    }
+    if licence::is_barcode(value) && !std::path::Path::new(value).is_file() {
+        return Ok(licence::condensed(value));
     }
     if value.contains(['<', '«', '\u{ff1c}', '\n']) {
         return Ok(value.to_string());
@@ -25,7 +29,11 @@ pub fn text_of(value: &str) -> Result<String, CliError> {
 
 fn read(input: impl Read) -> std::io::Result<Result<String, CliError>> {
     let mut bytes = Vec::new();
-    input.take(BYTES_MAX + 1).read_to_end(&mut bytes)?;
+    input.take(4 * BARCODE_CHARS_MAX as u64 + 4).read_to_end(&mut bytes)?;
+    let text = licence::decode(&bytes);
+    if licence::is_barcode(&text) {
+        return Ok(Ok(licence::condensed(&text)));
+    }
     if bytes.len() as u64 > BYTES_MAX {
         let text = format!("has more than {MRZ_CHARS_MAX} characters, which no machine readable zone has");
         return Ok(Err(Invalid::new("mrz", text).into()));

@@ -58,6 +58,7 @@ pub fn request(task: &v1::PartnerTask) -> Value {
             ("nationality", &it.nationality),
             ("document", &it.document),
             ("document_country", &it.document_country),
+            ("document_kind", &it.document_kind),
             ("plate", &it.plate),
             ("registration", &it.registration),
             ("employee", &it.employee),

@@ -61,7 +61,11 @@ impl Screened {
 
 async fn screen(partner: &Partner, it: &v1::PartnerSubject, end: Instant) -> Result<Screened, Failure> {
     let has_issuer = !it.document.is_empty() && !it.document_country.is_empty();
-    let document = if has_issuer { format!("{}:{}", it.document, it.document_country) } else { it.document.clone() };
+    let document = match model::identity::licence::LicenceKind::from_code(&it.document_kind) {
+        Some(licence) => licence.written(&it.document),
+        None if has_issuer => format!("{}:{}", it.document, it.document_country),
+        None => it.document.clone(),
+    };
     let request = json!({
         "name": it.name, "birth_date": it.birth_date, "nationality": it.nationality, "document": document,
         "plate": it.plate, "registration": it.registration, "freshness": "linearizable", "limit": HITS_MAX,

@@ -1,17 +1,27 @@
 //! What events of the lane keep of those who stood there, for whoever may not read all of it.
 
 use crate::audit::event::{TRAVELLER, Term};
+use crate::identity::licence::is_enhanced_barcode;
 use crate::records::crossing::is_enhanced;
 
 /// The terms that tell of a document.
 const OF_A_DOCUMENT: [&str; 4] = ["mrz", "document", "document_kind", "document_country"];
+
+/// Whether a term says that its traveller showed a document that is for primary alone.
+pub fn declares_enhanced(term: &Term) -> bool {
+    match term.field.as_str() {
+        "document_kind" => is_enhanced(&term.value),
+        "mrz" => is_enhanced_barcode(&term.value),
+        _ => false,
+    }
+}
 
 /// Leaves out of an event's terms the documents that are asked about at primary alone (R19, F55): of each traveller who
 /// showed one that he showed it. His name, where it was typed, stays.
 pub fn without_enhanced_documents(terms: &mut Vec<Term>) {
     let mut kept = Vec::with_capacity(terms.len());
     for of_one in terms.chunk_by(|_, next| next.field != TRAVELLER) {
-        let is_shown = !of_one.iter().any(|term| term.field == "document_kind" && is_enhanced(&term.value));
+        let is_shown = !of_one.iter().any(declares_enhanced);
         let stays = |term: &&Term| is_shown || !OF_A_DOCUMENT.contains(&term.field.as_str());
         kept.extend(of_one.iter().filter(stays).cloned());
     }

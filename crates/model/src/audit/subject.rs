@@ -10,8 +10,8 @@ use crate::base::date::BirthDate;
 use crate::base::ids::RecordId;
 use crate::base::time::UnixMillis;
 use crate::identity::fields::sorted_words;
-use crate::identity::mrz;
 use crate::identity::number::{Number, NumberKind, normalise_number, plate_with_state};
+use crate::identity::{licence, mrz};
 
 /// What an event is found by.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -66,6 +66,10 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
                     subjects.extend(zone.number.as_deref().and_then(Subject::number));
                     subjects.extend(zone.name.as_deref().and_then(Subject::name));
                     subjects.extend(born(zone.birth_date.map(BirthDate::exact)));
+                }
+                if let Some(licence) = licence::read(value, at) {
+                    subjects.extend(licence.other_numbers.iter().filter_map(|number| Subject::number(number)));
+                    subjects.extend(licence.other_names.iter().filter_map(|name| Subject::name(name)));
                 }
             }
             _ => {}

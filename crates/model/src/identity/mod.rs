@@ -5,6 +5,7 @@ pub mod check_digit;
 pub mod country;
 pub mod fields;
 pub mod identifiers;
+pub mod licence;
 pub mod mrz;
 pub mod number;
 pub mod number_readings;

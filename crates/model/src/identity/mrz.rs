@@ -19,7 +19,7 @@ use crate::base::error::{Invalid, Warning};
 use crate::base::limits::MRZ_CHARS_MAX;
 use crate::base::time::UnixMillis;
 use crate::identity::fields::{DocumentKind, Sex};
-use crate::identity::{country, reader};
+use crate::identity::{country, licence, reader};
 
 crate::coded! {
     /// What came of a field of a zone.
@@ -128,8 +128,11 @@ const TD2: Layout = two_lines(36, None, Some((1, 35)));
 const MRV_A: Layout = two_lines(44, None, None);
 const MRV_B: Layout = two_lines(36, None, None);
 
-/// Reads a zone, written as lines or as one text, on the day of the question.
+/// Reads a zone, written as lines or as one text, or the barcode of a licence, on the day of the question.
 pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
+    if let Some(licence) = licence::read(text, at) {
+        return Ok(licence.zone);
+    }
     scan_with(text, at, |_| Vec::new()).map(|scan| scan.zone)
 }
 
@@ -577,6 +580,7 @@ impl Mrz {
             CheckResult::Ok if check.field == "expiry" && self.expired => {
                 Some(Warning::new("expiry", format!("the document {}", check.note)))
             }
+            CheckResult::Ok if check.field == licence::BARCODE => Some(Warning::new(check.field, check.note.clone())),
             CheckResult::Wrong | CheckResult::Unreadable => {
                 let value = if check.value.is_empty() { String::new() } else { format!("{}: ", check.value) };
                 let unasked = matches!(check.field, "birth_date" | "nationality").then_some(", so it is not asked for");

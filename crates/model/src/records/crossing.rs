@@ -15,6 +15,7 @@ use crate::base::limits::{COMMENT_CHARS_MAX, NUMBER_CHARS_MAX};
 use crate::base::text::text;
 use crate::identity::fields::number;
 use crate::identity::fields::sorted_words;
+use crate::identity::licence::{self, LicenceKind};
 use crate::identity::number::{Likeness, Number, NumberKind, normalise_number, plate_with_state};
 use crate::identity::{country, written};
 use crate::records::correction::Corrected;
@@ -40,13 +41,14 @@ crate::coded! {
 /// Whether a kind of document, by its code, is asked about at primary alone (R19).
 pub fn is_enhanced(kind: &str) -> bool {
     TravelDocumentKind::from_code(kind).is_some_and(TravelDocumentKind::is_enhanced)
+        || LicenceKind::from_code(kind).is_some_and(|licence| licence.is_enhanced)
 }
 
 /// The document that somebody showed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DocumentUsed {
     pub number: String,
-    /// The code of a [`TravelDocumentKind`].
+    /// The code of a [`TravelDocumentKind`], or of the [`LicenceKind`] of an ordinary licence.
     pub kind: Option<String>,
     /// ISO 3166-1 alpha-3 of the issuing country.
     pub country: Option<String>,
@@ -234,9 +236,14 @@ impl Wanted {
         let Self { document, plate, person, port, encounter } = self;
         let of_document = |asked: &str| {
             let held = crossing.document.as_ref();
-            let (number, issuer) = written::document(asked).map_or((asked, None), |it| (it.number, it.country));
+            let parsed = written::document(asked).ok();
+            let (number, issuer) = parsed.as_ref().map_or((asked, None), |it| (it.number, it.country));
+            let as_licence = parsed.as_ref().and_then(LicenceKind::of_written);
+            let kind = as_licence.map(|it| it.to_string()).or_else(|| Some(parsed.as_ref()?.kind?.to_string()));
+            let issuer = as_licence.and_then(LicenceKind::country).or(issuer);
             held.is_some_and(|held| {
                 normalise_number(&held.number) == normalise_number(number)
+                    && !licence::are_different(kind.as_deref(), held.kind.as_deref())
                     && issuer
                         .zip(held.country.as_deref())
                         .is_none_or(|(one, other)| country::may_be_one_issuer(one, other))

@@ -13,10 +13,13 @@ use model::base::ids::RecordId;
 use model::base::limits::{NAME_CHARS_MAX, PAGE_BYTES_MAX, PAGE_MAX};
 use model::base::time::UnixMillis;
 use model::identity::mrz::Mrz;
-use model::identity::{mrz, ssn, written};
+use model::identity::number::normalise_number;
+use model::identity::{licence, mrz, ssn, written};
 use model::records::lookout::text;
 use model::records::record::{RecordKind, StoredRecord};
-use model::records::travel_document::{ShownDocument, TravelDocument, TravelDocumentKind, key_of, state_of};
+use model::records::travel_document::{
+    ShownDocument, StandingState, TravelDocument, TravelDocumentKind, key_of, state_of,
+};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::cut::Visibility;
 use node_core::gate::{Admitted, Need};
@@ -73,8 +76,13 @@ fn shown_of(request: &message::CheckDocumentRequest, at: UnixMillis) -> Result<(
         text("name", name, NAME_CHARS_MAX, true)?;
     }
     let zone = typed(&request.mrz).map(|text| mrz::read(&text, at)).transpose()?;
-    let read = zone.as_ref().map(ShownDocument::of).unwrap_or_default();
+    let mut read = zone.as_ref().map(ShownDocument::of).unwrap_or_default();
     let given = written::document(&request.number).map_err(|error| Invalid::new("number", error.reason))?;
+    // Another number that was typed may be of any kind of document.
+    let is_scanned = given.number.is_empty() || normalise_number(given.number) == normalise_number(&read.number);
+    if let Some(licence) = licence::read(&request.mrz, at).filter(|_| is_scanned) {
+        read.kind = Some(licence.kind.to_string());
+    }
     let issuer = given.country.map(|text| state_of("number", text).map(str::to_string)).transpose()?;
     let shown = ShownDocument {
         number: typed(given.number).unwrap_or(read.number),
@@ -130,7 +138,7 @@ rpcs! { documents_server::Documents for DocumentService, |service, admitted, cal
         => service.find_documents(admitted, it).await;
     check as CHECK: Call { name: "document_check", kind: EventKind::DocumentView, need: Need::Question },
         audit [
-            "mrz" = it.mrz.trim().to_string(),
+            "mrz" = licence::condensed(&it.mrz),
             "document" = ssn::guarded(it.number.trim()),
             "document_country" = it.country.clone(),
             "document_kind" = it.kind.clone(),
@@ -235,7 +243,15 @@ impl DocumentService {
         request: message::CheckDocumentRequest,
     ) -> Result<Released<message::CheckDocumentResponse>, ApiError> {
         let (shown, zone) = shown_of(&request, admitted.at)?;
-        let document = self.documents.document_standing(admitted, &shown).await?;
+        let mut document = self.documents.document_standing(admitted, &shown).await?;
+        // A barcode without separators may have several readings of its number. A report on any of them counts.
+        let is_reported = |state: &str| StandingState::from_code(state).is_some_and(StandingState::is_reported);
+        for number in licence::read(&request.mrz, admitted.at).map(|it| it.other_numbers).unwrap_or_default() {
+            let other = self.documents.document_standing(admitted, &ShownDocument { number, ..shown.clone() }).await?;
+            if !is_reported(&document.state) && is_reported(&other.state) {
+                document = other;
+            }
+        }
         let told: Vec<RecordId> = document.id.parse::<RecordId>().into_iter().collect();
         let warnings = zone.as_ref().map(Mrz::warnings).unwrap_or_default();
         let checks = zone.map(|zone| zone.checks).unwrap_or_default();

@@ -5,6 +5,7 @@ use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 use model::command::Changed;
+use model::identity::licence;
 use model::records::case::Day;
 use model::records::lookout::{bounded, text};
 use model::screening::subscription::{NAME_CHARS_MAX, PART_BYTES_MAX, PART_QUERIES_MAX, PARTS_MAX, ROWS_MAX};
@@ -91,9 +92,11 @@ impl SubscriptionService {
     pub(super) async fn add_subscription_rows(
         &self,
         admitted: &Admitted,
-        request: message::AddSubscriptionRowsRequest,
+        mut request: message::AddSubscriptionRowsRequest,
     ) -> Reply<message::ChangeResponse> {
         check_size(&request.rows)?;
+        let queries = request.rows.iter_mut().flat_map(|row| &mut row.queries);
+        queries.filter(|it| licence::is_barcode(&it.mrz)).for_each(|it| it.mrz = licence::condensed(&it.mrz));
         let (mut warnings, mut unchecked) = (Vec::new(), 0);
         for row in &request.rows {
             let gaps = self.subscription_gaps(row, admitted.at);

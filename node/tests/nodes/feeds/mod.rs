@@ -72,7 +72,11 @@ fn take_off(user: &Caller, id: &Value) {
 
 /// Adds a document through an issuer's feed, the only way for an enhanced one.
 fn issue(hub: &Hub, kind: &str, number: &str) {
-    let (ann, names) = (hub.user("ann").1, vec!["Mia Solano".into()]);
+    issue_as(hub, "ann", kind, number);
+}
+
+pub fn issue_as(hub: &Hub, user: &str, kind: &str, number: &str) {
+    let (ann, names) = (hub.user(user).1, vec!["Mia Solano".into()]);
     let document = v1::TravelDocument {
         kind: kind.into(),
         number: number.into(),

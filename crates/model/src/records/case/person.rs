@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::date::BirthDate;
 use crate::identity::country;
 use crate::identity::fields::sorted_words;
+use crate::identity::licence::are_different;
 use crate::identity::number::normalise_number;
 use crate::records::crossing::{Crossing, DocumentUsed, Way};
 
@@ -51,6 +52,7 @@ impl Person {
         self.document.as_ref().zip(other.document.as_ref()).is_some_and(|(one, other)| {
             let issuers = one.country.as_deref().zip(other.country.as_deref());
             normalise_number(&one.number) == normalise_number(&other.number)
+                && !are_different(one.kind.as_deref(), other.kind.as_deref())
                 && issuers.is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
         })
     }

@@ -4,6 +4,7 @@ use super::{DocumentStatus, TravelDocument, TravelDocumentKind, holder};
 use crate::base::date::PartialDate;
 use crate::base::time::UnixMillis;
 use crate::identity::country;
+use crate::identity::licence::LicenceKind;
 use crate::identity::mrz::Mrz;
 
 crate::coded! {
@@ -89,9 +90,18 @@ pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usi
     let of = shown.country.as_deref().map(|text| country::code_of(text).unwrap_or(text));
     let kind = shown.kind.as_deref().and_then(TravelDocumentKind::from_code);
     let own = documents.iter().enumerate().filter(|(_, document)| of.is_none_or(|of| document.country == of));
+    let licence = shown.kind.as_deref().and_then(LicenceKind::from_code);
+    let own = own.filter(|(_, document)| licence.is_none_or(|licence| may_be_licence(document, licence, shown)));
     let rank = |document: &TravelDocument| {
         let expires = document.expires.map(PartialDate::last_day);
         (Some(document.kind) == kind, document.status != DocumentStatus::Valid, expires)
     };
     own.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
+}
+
+/// A record names no state, so a valid one of another holder is taken for another state's, unless the card itself is
+/// enhanced. A report counts whoever shows the card.
+fn may_be_licence(document: &TravelDocument, licence: LicenceKind, shown: &ShownDocument) -> bool {
+    !licence.contradicts(document.kind.code())
+        && (licence.is_enhanced || document.status != DocumentStatus::Valid || !holder::differs(document, shown))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 use model::identity::country;
+use model::identity::licence;
 use model::identity::mrz;
 use model::identity::ssn;
 use model::identity::written;
@@ -62,6 +63,8 @@ fn announced(word: &str) -> Option<&'static str> {
 impl Reading {
     pub fn of(form: &Form, now: UnixMillis) -> Result<Self, Error> {
         let (mut reading, text) = (Self::default(), form.get(BOX));
+        let condensed = licence::is_barcode(text).then(|| licence::condensed(text));
+        let text = condensed.as_deref().unwrap_or(text);
         if let Some(alone) = Self::alone(text).filter(|_| form.get("read_as").is_empty()) {
             return match FIELDS.into_iter().find(|field| !form.get(field).is_empty()) {
                 Some(field) => {
@@ -70,7 +73,8 @@ impl Reading {
                 None => Ok(alone),
             };
         }
-        if let Some(field) = FIELDS.into_iter().chain([BOX]).find(|field| form.get(field).contains(['*', '?', '%'])) {
+        let typed = condensed.is_none().then_some(BOX);
+        if let Some(field) = FIELDS.into_iter().chain(typed).find(|field| form.get(field).contains(['*', '?', '%'])) {
             return Err(Error::invalid(field, "wildcards are not supported; similar spellings are found without them"));
         }
         match form.get("read_as") {
@@ -78,7 +82,7 @@ impl Reading {
             "name" => reading.set(BOX, "name", text)?,
             "number" => reading.number(text)?,
             _ if text.parse::<RecordId>().is_ok() => reading.record = Some(text.into()),
-            _ if looks_like_zone(text) => reading.zone(text, now)?,
+            _ if condensed.is_some() || looks_like_zone(text) => reading.zone(text, now)?,
             _ => {
                 reading.words(text)?;
                 reading.case_number = references::is_case_number(text).then(|| text.into());
@@ -153,7 +157,8 @@ impl Reading {
 
     fn zone(&mut self, text: &str, now: UnixMillis) -> Result<(), Error> {
         // Pasting into the box turns line breaks into spaces.
-        let lines = text.split_whitespace().collect::<Vec<_>>().join("\n");
+        let between = if licence::is_barcode(text) { " " } else { "\n" };
+        let lines = text.split_whitespace().collect::<Vec<_>>().join(between);
         let zone = mrz::read(&lines, now)
             .map_err(|error| Error::invalid(BOX, format!("the machine readable zone {}", error.reason)))?;
         let doubt = |field: &str| {

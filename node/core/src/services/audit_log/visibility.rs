@@ -10,12 +10,11 @@ use model::audit::beside::Beside;
 use model::audit::denied::Denied;
 use model::audit::event::{EventHeader, EventKind, EventPayload, GROUND, ResultRef, TRAVELLER, Term};
 use model::audit::leaf::StoredLeaf;
-use model::audit::redact::without_enhanced_documents;
+use model::audit::redact::{declares_enhanced, without_enhanced_documents};
 use model::audit::subject::{Subject, subjects};
 use model::base::error::RefusalCode;
 use model::base::ids::{RecordId, UserId};
 use model::base::time::UnixMillis;
-use model::records::crossing::is_enhanced;
 use model::records::travel_document::TravelDocumentKind;
 use model::screening::primary::Ground;
 
@@ -346,9 +345,9 @@ impl<'a> Redaction<'a> {
         Ok(())
     }
 
-    /// Whether terms name an enhanced document, by the entered kind or by the issuer's record of the number.
+    /// Whether terms name an enhanced document, by the entered kind, by a barcode or by the issuer's record of the number.
     async fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
-        if terms.iter().any(|term| term.field == DOCUMENT_KIND && is_enhanced(&term.value)) {
+        if terms.iter().any(declares_enhanced) {
             return Ok(true);
         }
         for subject in subjects(&EventPayload { terms: terms.to_vec(), ..EventPayload::default() }, at) {

@@ -57,11 +57,13 @@ pub(crate) fn name_gap(missing: &mut Vec<String>) {
 
 fn person_of(presented: &Presented) -> Person {
     let query = &presented.main.query;
+    let is_ordinary_licence = presented.main.issued.licence().is_some_and(|licence| !licence.is_enhanced);
     Person {
         name: query.name.clone().unwrap_or_default(),
         birth_date: query.birth_date,
         nationality: query.nationality.clone(),
-        document: presented.documents.first().map(|it| DocumentUsed {
+        // A manifest lists travel documents, so the holder of an ordinary licence is found by name and date of birth.
+        document: presented.documents.first().filter(|_| !is_ordinary_licence).map(|it| DocumentUsed {
             number: it.number.clone(),
             kind: None,
             country: it.country.clone(),

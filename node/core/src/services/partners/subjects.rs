@@ -3,6 +3,7 @@
 use model::base::error::Invalid;
 use model::base::limits::TRAVELLERS_MAX;
 use model::identity::birth_date::is_impossible;
+use model::identity::licence::is_enhanced_barcode;
 use model::identity::number::normalise_number;
 use model::identity::ssn;
 use model::records::crossing::is_enhanced;
@@ -34,7 +35,12 @@ fn subject_of(Probe { query, issued, .. }: &Probe) -> message::PartnerSubject {
             .unwrap_or_default(),
         nationality: query.nationality.clone().unwrap_or_default(),
         document: query.document.clone().unwrap_or_default(),
-        document_country: issued.countries.first().cloned().unwrap_or_default(),
+        document_country: issued.country().unwrap_or_default().to_string(),
+        document_kind: issued
+            .licence()
+            .filter(|_| query.document.is_some())
+            .map(|it| it.to_string())
+            .unwrap_or_default(),
         plate: query.plate.clone().unwrap_or_default(),
         registration: query.registration.clone().unwrap_or_default(),
         employee: String::new(),
@@ -149,12 +155,15 @@ impl Consultations {
         Ok(())
     }
 
-    /// By the kind that the officer typed, or by the issuer's record.
+    /// By the kind that the officer typed, by a barcode, or by the issuer's record.
     async fn has_enhanced_number(&self, input: Input<'_>, numbers: &[String]) -> Result<bool, ApiError> {
         let is_kind = |text: &str| {
             is_enhanced(&text.trim().to_lowercase().replace([' ', '_'], "-").replace("license", "licence"))
         };
-        if is_kind(input.document_kind) || input.document.split(':').any(is_kind) {
+        if input.document_kind.split(':').any(is_kind)
+            || input.document.split(':').any(is_kind)
+            || is_enhanced_barcode(input.mrz)
+        {
             return Ok(true);
         }
         for number in numbers {

@@ -3,10 +3,11 @@
 use model::access::reference::TableName;
 use model::base::error::Invalid;
 use model::base::time::UnixMillis;
+use model::identity::licence::LicenceKind;
 use model::records::admission::{ClassFault, class_of_nationality, is_entry, settle_class};
 use model::records::case::secondary::REFERRED;
 use model::records::correction::is_same_admission;
-use model::records::crossing::{Crossing, DocumentUsed};
+use model::records::crossing::{Crossing, DocumentUsed, is_enhanced};
 use proto::v1 as message;
 
 use crate::runtime::error::ApiError;
@@ -141,9 +142,11 @@ impl Dispositions {
         if document.is_some() {
             // A corrected number is still that of the same kind of document, which may be for the lane alone.
             let (kind, country) = before.document.clone().map(|it| (it.kind, it.country)).unwrap_or_default();
+            let is_licence = shown.as_ref().and_then(|it| LicenceKind::from_code(it.kind.as_deref()?)).is_some();
             after.document = shown.map(|it| DocumentUsed {
                 number: it.number,
-                kind: it.kind.or(kind),
+                // A licence that is written with its state may be an enhanced one.
+                kind: kind.clone().filter(|kind| is_licence && is_enhanced(kind)).or(it.kind).or(kind),
                 country: it.country.or(country),
             });
         }

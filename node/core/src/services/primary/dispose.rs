@@ -346,7 +346,7 @@ impl Dispositions {
             nationality: query.nationality,
             document: document.map(|shown| DocumentUsed {
                 number: shown.number,
-                kind: shown.kind,
+                kind: shown.kind.map(model::identity::licence::stored_kind),
                 country: shown.country,
             }),
             plate: together.plate.map(str::to_string),

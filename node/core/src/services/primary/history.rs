@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
+use model::identity::licence::LicenceKind;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
 use model::screening::verdict::history_flags;
@@ -58,7 +59,16 @@ pub(super) fn wanted(presented: &Presented) -> Wanted {
     match presented.documents.first() {
         Some(shown) => {
             let issuer = shown.country.as_deref().and_then(model::identity::country::code_of).unwrap_or_default();
-            Wanted { document: Some(format!("{}:{issuer}", shown.number)), ..Wanted::default() }
+            // The kind tells a licence from a travel document with its number.
+            let kind = shown.kind.as_deref().unwrap_or_default();
+            let document = match LicenceKind::from_code(kind) {
+                Some(licence) => licence.written(&shown.number),
+                None if ["passport", "visa", "residence-permit"].contains(&kind) && !shown.number.contains(':') => {
+                    format!("{kind}:{}:{issuer}", shown.number)
+                }
+                None => format!("{}:{issuer}", shown.number),
+            };
+            Wanted { document: Some(document), ..Wanted::default() }
         }
         None => {
             Wanted { person: query.name.clone().zip(query.birth_date), plate: query.plate.clone(), ..Wanted::default() }

@@ -197,8 +197,9 @@ impl Inspector {
 
     /// The travellers and vehicle as they were read. None if a number was masked in the event.
     fn party_of_event(&self, AuditedAnswer { header, payload }: &AuditedAnswer<'_>) -> Option<Party> {
-        let (message::QueryRecord { travellers, plate, .. }, at) =
+        let (message::QueryRecord { mut travellers, plate, .. }, at) =
             (record_of(header, payload), UnixMillis(header.at_ms));
+        travellers.iter_mut().for_each(|one| one.mrz = model::identity::licence::as_then_read(&one.mrz));
         let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
         let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
         let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));

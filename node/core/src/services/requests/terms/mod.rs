@@ -27,7 +27,7 @@ use model::access::session::LogOnPath;
 use model::audit::event::Term;
 use model::base::ids::to_hex;
 use model::base::limits::TERM_CHARS_MAX;
-use model::identity::ssn;
+use model::identity::{licence, ssn};
 use prost::Message;
 use proto::v1;
 use sha2::{Digest, Sha256};
@@ -115,7 +115,7 @@ pub(crate) fn query_from_terms(terms: &[Term]) -> Result<v1::ScreenRequest, Stri
             "document" => question.document = value.clone(),
             "plate" => question.plate = value.clone(),
             "registration" => question.registration = value.clone(),
-            "mrz" => question.mrz = value.clone(),
+            "mrz" => question.mrz = licence::as_then_read(value),
             "redress_number" => question.redress_number = value.clone(),
             "freshness" => question.freshness = value.clone(),
             "threshold" => question.threshold = Some(value.parse().map_err(|_| unread())?),
@@ -136,7 +136,7 @@ audit_terms! {
         "document" = ssn::guarded(it.document.trim()),
         "plate" = it.plate.trim().to_string(),
         "registration" = it.registration.trim().to_string(),
-        "mrz" = it.mrz.trim().to_string(),
+        "mrz" = licence::condensed(&it.mrz),
         "redress_number" = redress_number(&it.redress_number),
         "freshness" = it.freshness.clone(),
         "threshold" = it.threshold.map(|threshold| threshold.to_string()).unwrap_or_default(),

@@ -2,7 +2,7 @@
 
 use model::audit::event::{TRAVELLER, Term};
 use model::base::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
-use model::identity::ssn;
+use model::identity::{licence, ssn};
 use proto::v1;
 
 use crate::services::requests::terms::{AuditTerms, stated};
@@ -25,7 +25,7 @@ pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
 fn traveller(place: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
     vec![
         (TRAVELLER, (place + 1).to_string()),
-        ("mrz", it.mrz.trim().to_string()),
+        ("mrz", licence::condensed(&it.mrz)),
         ("name", it.name.trim().to_string()),
         ("birth_date", it.birth_date.trim().to_string()),
         ("nationality", it.nationality.trim().to_string()),

@@ -1,0 +1,129 @@
+//! The barcodes of driver's licences, from the query to the crossing and the audit log.
+
+use model::access::function::Function::*;
+use model::access::principal::Category::General;
+use model::records::record::Dataset;
+use serde_json::{Value, json};
+
+use crate::cases::retention::eventually;
+use crate::interfaces::{Caller, Hub, each, with};
+
+pub const VIRGINIA: u32 = 636_000;
+const TEXAS: u32 = 636_015;
+
+/// A licence that does not expire for a long time. `subfile` is `DL`, or `EN` for an enhanced one.
+pub fn barcode(issuer: u32, subfile: &str, number: &str, (given, family): (&str, &str)) -> String {
+    format!(
+        "@\n\x1e\rANSI {issuer}090001{subfile}00310100{subfile}DAQ{number}\nDCS{family}\nDAC{given}\nDBB03141979\n\
+         DBA03142179\nDBC2\nDAG12 CEDAR LANE\nDAU067 in\r"
+    )
+}
+
+fn hub() -> Hub {
+    let officer = [PrimaryQuery, SubjectQuery, CrossingRecord, QueryHistory, RecordView, AuditRead];
+    Hub::start(&[
+        ("ann", General, &officer, Dataset::ALL),
+        ("analyst", General, &[LookoutCreate, RecordCreate, DocumentFeed, QueryHistory, RecordView], Dataset::ALL),
+    ])
+}
+
+/// Screens first, so that the lane has every earlier write. Both must agree, and be rebuilt from their events.
+fn inspect(ann: &Caller, scan: &str) -> Value {
+    let screened = ann.call("Screening/Screen", json!({"mrz": scan, "freshness": "linearizable"}));
+    let inspected = ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [{"mrz": scan}]}));
+    assert_eq!(screened["advice"], inspected["advice"], "{screened} {inspected}");
+    for audit in [&screened["audit"], &inspected["audit"]] {
+        let shown = ann.call("Audit/Shown", json!({"receipt": audit["receipt"], "group": audit["group"]}));
+        assert_eq!(shown["compared"], "same", "{shown}");
+    }
+    inspected
+}
+
+fn refuse(ann: &Caller, scan: &str) {
+    let decided = json!({"traveller": {"mrz": scan}, "disposition": "refused", "comment": "No passport"});
+    let encounter =
+        ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [{"mrz": scan}]}))["encounter"].take();
+    ann.call("Primary/Dispose", json!({"encounter": encounter, "lane": "1", "travellers": [decided]}));
+}
+
+fn list(analyst: &Caller, name: &str, fields: Value) {
+    let usual = json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Fraud"});
+    analyst.call("Lookouts/Create", json!({"lookout": with(usual, fields)}));
+}
+
+#[test]
+fn a_licence_hits_by_its_holder_or_as_the_licence_of_its_state() {
+    let hub = hub();
+    let (ann, analyst) = (hub.user("ann"), hub.user("analyst"));
+    for (kind, number, country) in [("driver-licence", "K1110001", "US-VA"), ("passport", "K2220002", "USA")] {
+        list(&analyst, "Tobiah Okonkwo", json!({"documents": [{"kind": kind, "number": number, "country": country}]}));
+    }
+    list(&analyst, "Soledad Haddad", json!({"birth_dates": ["1979-03-14"]}));
+    for (kind, number) in [("passport", "K3330003"), ("other", "K4440004")] {
+        let document = json!({"kind": kind, "number": number, "country": "USA", "status": "stolen"});
+        analyst.call("Documents/Create", json!({"document": document}));
+    }
+    let of = |issuer, number| barcode(issuer, "DL", number, ("HARRIET", "OAKES"));
+    let joined = barcode(TEXAS, "DL", "K5550005", ("SOLEDAD", "HADDAD")).replace(char::is_control, "");
+    for (scan, advice) in [
+        (of(VIRGINIA, "K1110001"), "refer"),
+        (of(TEXAS, "K1110001"), "go"),
+        (of(VIRGINIA, "K2220002"), "go"),
+        (of(VIRGINIA, "K3330003"), "go"),
+        (of(VIRGINIA, "K4440004"), "refer"),
+        (joined, "refer"),
+        (of(TEXAS, "K5550005").replace("2179", "2019"), "refer"),
+        (of(TEXAS, "K5550005").replace("DBB0", "DBB?"), "ask-again"),
+    ] {
+        let answer = inspect(&ann, &scan);
+        assert_eq!(answer["advice"], advice, "{scan:?} {answer}");
+        assert!(answer["travellers"][0]["warnings"].to_string().contains("is not signed"), "{answer}");
+    }
+    for (number, state) in [("K3330003", "unknown"), ("K4440004", "stolen")] {
+        assert_eq!(ann.call("Documents/Check", json!({"mrz": of(VIRGINIA, number)}))["document"]["state"], state);
+    }
+}
+
+#[test]
+fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
+    let hub = hub();
+    let ann = hub.user("ann");
+    refuse(&ann, &barcode(VIRGINIA, "DL", "K1110001", ("HARRIET", "OAKES")));
+    let crossings = |traveller: Value| {
+        ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}))["travellers"][0]["crossings"]
+            .take()
+    };
+    let of = |issuer| json!({"mrz": barcode(issuer, "DL", "K1110001", ("EVA", "LENZ"))});
+    let own = eventually(|| Some(crossings(of(VIRGINIA))).filter(|it| *it != json!([])));
+    assert_eq!((each(&own, "name"), each(&own, "nationality")), (json!(["HARRIET OAKES"]), json!([""])));
+    for other in [of(TEXAS), json!({"name": "Eva Lenz", "document": "passport:K1110001:USA"})] {
+        assert_eq!(crossings(other), json!([]));
+    }
+    let history = ann.call("Primary/Queries", json!({"document": "K1110001"}))["queries"].to_string();
+    assert!(
+        history.contains("HARRIET OAKES") && !history.contains("CEDAR") && !history.contains("067 IN"),
+        "{history}"
+    );
+}
+
+#[test]
+fn f55_an_enhanced_licence_is_withheld_whether_its_barcode_or_its_issuer_says_so() {
+    let hub = hub();
+    let (ann, analyst) = (hub.user("ann"), hub.user("analyst"));
+    crate::feeds::issue_as(&hub, "analyst", "enhanced-licence", "K2220002");
+    let all = [("EN", "K1110001"), ("DL", "K2220002"), ("DL", "K3330003")];
+    for (subfile, number) in all {
+        refuse(&ann, &barcode(VIRGINIA, subfile, number, ("MIA", "SOLANO")));
+    }
+    let person = json!({"name": "Mia Solano", "birth_date": "1979-03-14"});
+    let crossings = eventually(|| {
+        let found = analyst.call("Primary/Crossings", person.clone())["crossings"].take();
+        (found.as_array().unwrap().len() == all.len()).then_some(found)
+    });
+    let queries = analyst.call("Primary/Queries", json!({"lane": "1"}))["queries"].take();
+    let at_the_lane = ann.call("Primary/Inspect", json!({"lane": "2", "travellers": [person]}));
+    let ordinary = [false, false, true];
+    for (told, expected) in [(crossings, ordinary), (queries, ordinary), (at_the_lane, [true; 3])] {
+        assert_eq!(all.map(|(_, number)| told.to_string().contains(number)), expected, "{told}");
+    }
+}

@@ -16,7 +16,7 @@ const EVERYDAY: &[(&str, &[&str])] = &[
 const GROUPS: &[(&str, &[&str])] = &[
     ("Getting started", &["init", "serve", "join", "playground", "vet", "generate", "replay", "completion", "version"]),
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
-    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
+    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "face", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
     (
         "Analysts",

@@ -12,7 +12,7 @@ use hyper::header::{CONTENT_TYPE, HOST, RETRY_AFTER};
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::crypto::aws_lc_rs;
-use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
@@ -94,12 +94,22 @@ impl Webhook {
 }
 
 pub(crate) fn connector(authorities: &Path) -> Result<TlsConnector, FileError> {
+    connector_as(authorities, None)
+}
+
+/// `identity` is a PEM file with the certificate chain and key that a server may ask for.
+pub(crate) fn connector_as(authorities: &Path, identity: Option<&Path>) -> Result<TlsConnector, FileError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(pem::<CertificateDer>(authorities, &read(authorities)?)?);
     let versions = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .map_err(|error| FileError::Setup(error.to_string()))?;
-    Ok(Arc::new(versions.with_root_certificates(roots).with_no_client_auth()).into())
+    let trusting = versions.with_root_certificates(roots);
+    let Some(identity) = identity else { return Ok(Arc::new(trusting.with_no_client_auth()).into()) };
+    let content = read(identity)?;
+    let key = pem::<PrivateKeyDer<'static>>(identity, &content)?.swap_remove(0);
+    let config = trusting.with_client_auth_cert(pem(identity, &content)?, key);
+    Ok(Arc::new(config.map_err(|error| FileError::Setup(format!("{}: {error}", identity.display())))?).into())
 }
 
 async fn exchange(
@@ -120,7 +130,6 @@ async fn exchange(
 #[cfg(test)]
 mod tests {
     use rustls::ServerConfig;
-    use rustls::pki_types::PrivateKeyDer;
     use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 
     use super::*;

@@ -14,6 +14,7 @@ use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 
 use crate::call::{Plan, Worth};
+use crate::faces::PHOTOGRAPHS_WAIT_MS;
 use crate::federation::{VERIFICATION_WAIT_MS, WAIT_MS_MAX};
 use crate::lookouts::settle;
 use crate::people::calls;
@@ -76,7 +77,7 @@ impl Client {
         let (inspects, is_entity) = (path == rpc::primary::INSPECT.path, path == rpc::entities::SCREEN.path);
         let screens = is_entity || path == rpc::screening::SCREEN.path;
         let plan = match write {
-            Some(id) if path == rpc::federation::RECORD_VERIFICATION.path => {
+            Some(id) if path == rpc::federation::RECORD_VERIFICATION.path || path == rpc::faces::COMPARE.path => {
                 self.write(id).after_waiting(VERIFICATION_WAIT_MS)
             }
             Some(id) => Plan { signature, ..self.write(id) },
@@ -86,6 +87,7 @@ impl Client {
             None if inspects || screens => self.question(),
             None if path == rpc::reports::GENERATE.path || path == rpc::trends::COUNT.path => self.reporting(),
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
+            None if path == rpc::faces::PHOTOGRAPHS.path => self.read().after_waiting(PHOTOGRAPHS_WAIT_MS),
             None => self.read(),
         };
         let mut answers = Vec::new();

@@ -17,6 +17,7 @@ mod discovery_test;
 mod documents;
 mod endpoints;
 mod error;
+pub mod faces;
 #[cfg(test)]
 mod failover_test;
 #[cfg(test)]

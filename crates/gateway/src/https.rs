@@ -59,6 +59,11 @@ impl Endpoint {
         Ok(Self { uri, uses_tls, token, network: Arc::new(Web::trusting(authorities)) })
     }
 
+    /// The same server, with other TLS settings.
+    pub fn over(self, network: Web) -> Self {
+        Self { network: Arc::new(network), ..self }
+    }
+
     /// Posts on a new connection. `path` is appended to that of the URL.
     pub async fn post(
         &self,

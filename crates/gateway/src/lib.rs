@@ -5,6 +5,8 @@
 
 mod amqp;
 mod backoff;
+#[doc(hidden)]
+pub mod face_simulator;
 mod fault;
 mod federation;
 mod folder;

@@ -48,7 +48,7 @@ impl Link {
     }
 
     pub fn endpoint(&self) -> Result<Endpoint, Fault> {
-        Ok(Endpoint::new(&self.declaration.address, self.authorities(), self.secrets.token.clone())?)
+        self.secrets.endpoint(&self.declaration.address, self.authorities())
     }
 
     /// Works on the drop folder.

@@ -34,6 +34,6 @@ pub async fn ask(
 ) -> Result<v1::PartnerAnswer, Fault> {
     let secrets = Secrets::read(secrets, &declaration.name)?;
     let authorities = secrets.authorities.as_ref().map_or(authorities, |(path, _)| path.as_path());
-    let endpoint = Endpoint::new(&declaration.address, authorities, secrets.token.clone())?;
+    let endpoint = secrets.endpoint(&declaration.address, authorities)?;
     Ok(federation::Partner::new(declaration, endpoint).answer(task).await.unwrap_or_default())
 }

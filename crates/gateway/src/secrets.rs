@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use channel::Web;
 use sha2::{Digest, Sha256};
 
 use crate::fault::Fault;
+use crate::https::Endpoint;
 
 const FILE_BYTES_MAX: u64 = 1 << 20;
 const INTERFACES_MAX: usize = 1_000;
@@ -23,6 +25,8 @@ pub struct Secrets {
     pub login: Option<(String, String)>,
     /// The partner's CAs: the file and its content.
     pub authorities: Option<(PathBuf, String)>,
+    /// The gateway's certificate chain and key for mutual TLS: the file, and a digest that shows a change.
+    pub identity: Option<(PathBuf, [u8; 32])>,
     /// The digests of the bearer tokens that the partner may send.
     accepted: Vec<[u8; 32]>,
 }
@@ -67,7 +71,17 @@ impl Secrets {
             token: word("token")?,
             login: login.transpose()?,
             authorities: read("ca.pem")?.map(|pem| (path("ca.pem"), pem)),
+            identity: read("client.pem")?.map(|pem| (path("client.pem"), Sha256::digest(pem).into())),
             accepted: inbound.split_whitespace().map(|token| Sha256::digest(token).into()).collect(),
+        })
+    }
+
+    /// A partner's server, reached with these secrets.
+    pub fn endpoint(&self, url: &str, authorities: &Path) -> Result<Endpoint, Fault> {
+        let endpoint = Endpoint::new(url, authorities, self.token.clone())?;
+        Ok(match &self.identity {
+            Some((file, _)) => endpoint.over(Web::presenting(authorities, file)),
+            None => endpoint,
         })
     }
 

@@ -156,7 +156,8 @@ impl Headers {
             let cells = |axis: Axis, block: u64, precinct: u64| {
                 axis.cells(levels - resolution + half, block.min(precinct.saturating_sub(half)))
             };
-            blocks += bands * cells(self.across, block_width, precinct & 0xF) * cells(self.down, block_height, precinct >> 4);
+            blocks +=
+                bands * cells(self.across, block_width, precinct & 0xF) * cells(self.down, block_height, precinct >> 4);
         }
         at_most("code-blocks", blocks * self.components, BLOCKS_MAX)
     }

@@ -14,7 +14,11 @@ pub const SIGNATURE: &[u8] = b"\0\0\0\x0CjP  ";
 const UNDECODABLE: Error = Error::Damaged("its JPEG 2000 data cannot be decoded");
 
 pub fn decode(file: &[u8], stop: impl Fn() -> bool + Send + Sync + 'static) -> Result<Raster, Error> {
-    if file.starts_with(SIGNATURE) { check_container(file)? } else { codestream::check(file)? }
+    if file.starts_with(SIGNATURE) {
+        check_container(file)?
+    } else {
+        codestream::check(file)?
+    }
     let stop = CancelHandle::new(stop);
     let settings = DecodeSettings { cancel: Some(stop.clone()), ..DecodeSettings::default() };
     // The decoder has assertions that a damaged file may reach. Nothing that it touches outlives the call.

@@ -4,6 +4,7 @@
 mod coalesced;
 pub mod convert;
 pub mod entities;
+pub mod faces;
 pub mod federation;
 pub mod rpc;
 mod secret;

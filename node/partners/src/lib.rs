@@ -4,6 +4,7 @@
 // The future of a call holds those of its steps, each within its span.
 #![recursion_limit = "256"]
 
+mod faces;
 mod federation;
 mod feeds;
 mod interfaces;

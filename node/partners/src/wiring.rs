@@ -7,6 +7,7 @@ use model::command::envelope::Caller;
 use node_core::services::{Core, Parts};
 use tokio_util::task::TaskTracker;
 
+use crate::faces::FaceService;
 use crate::federation::FederationService;
 use crate::feeds::FeedService;
 use crate::interfaces::InterfaceService;
@@ -19,6 +20,7 @@ pub struct Services {
     pub feeds: Arc<FeedService>,
     pub interfaces: Arc<InterfaceService>,
     pub federation_service: Arc<FederationService>,
+    pub faces: Arc<FaceService>,
 }
 
 impl Services {
@@ -106,7 +108,20 @@ impl Services {
             consultations: core.consultations.clone(),
             inspector: core.inspector.clone(),
         });
+        let faces = Arc::new(FaceService {
+            gate: parts.gate.clone(),
+            store: parts.store.clone(),
+            entries: parts.entries.clone(),
+            stopping: parts.stopping.clone(),
+            requests: core.requests.clone(),
+            reader: core.reader.clone(),
+            writer: core.writer.clone(),
+            links: core.links.clone(),
+            documents: core.documents.clone(),
+            crossings: core.crossings.clone(),
+            images: core.images.clone(),
+        });
         tasks.spawn((*vetting).clone().keep_watching_flights(node.clone()).boxed());
-        Self { manifest_service, feeds, interfaces, federation_service }
+        Self { manifest_service, feeds, interfaces, federation_service, faces }
     }
 }

@@ -44,6 +44,8 @@ impl Services {
             documents: records.travel_documents.documents_server(),
             entities: core.screening.entities_server(),
             exchange: partners.interfaces.exchange_server(),
+            face_relay: partners.faces.face_relay_server(),
+            faces: partners.faces.faces_server(),
             federation: partners.federation_service.federation_server(),
             federation_relay: partners.federation_service.federation_relay_server(),
             feeds: partners.feeds.feeds_server(),

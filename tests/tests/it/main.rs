@@ -36,6 +36,7 @@ mod doctor;
 mod documents;
 mod evidence;
 mod explain;
+mod faces;
 mod federation;
 mod feeds;
 mod forgetful;

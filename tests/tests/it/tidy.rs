@@ -8,10 +8,11 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
     ("model", &[]),
     ("table", &[]),
     ("edifact", &[]),
+    ("portrait", &[]),
     ("gateway", &["channel", "client", "edifact", "model", "proto", "rest", "table"]),
     ("access", &["model"]),
     ("proto", &["model"]),
@@ -21,12 +22,12 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("search", &["model"]),
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
-    ("node-core", &["access", "channel", "model", "proto", "raft", "search"]),
+    ("node-core", &["access", "channel", "model", "portrait", "proto", "raft", "search"]),
     // No back-office crate depends on another, so that an edit to one rebuilds one.
     ("node-accounts", &["access", "model", "node-core", "proto", "raft"]),
     ("node-admin", &["model", "node-core", "proto", "raft", "search"]),
     ("node-cases", &["access", "model", "node-core", "proto", "raft"]),
-    ("node-partners", &["access", "edifact", "model", "node-core", "proto", "raft", "search"]),
+    ("node-partners", &["access", "edifact", "model", "node-core", "portrait", "proto", "raft", "search"]),
     ("node-records", &["access", "model", "node-core", "proto", "raft", "search"]),
     ("node-retention", &["model", "node-core", "proto", "raft", "search"]),
     (

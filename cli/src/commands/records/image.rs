@@ -20,7 +20,7 @@ use crate::view::record::Change;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Attach a JPEG or PNG file of at most 768 KiB to a record.
+    /// Attach a JPEG, PNG or JPEG 2000 file of at most 768 KiB to a record.
     Attach {
         /// The id of a lookout, subject record, travel document, crossing, MOIR or seizure.
         record: String,

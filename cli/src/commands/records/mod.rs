@@ -2,6 +2,7 @@
 
 pub mod crossing;
 pub mod document;
+pub(crate) mod face;
 pub mod handover;
 pub mod identifying;
 pub mod image;

@@ -53,7 +53,7 @@ pub fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, Failure> {
 }
 
 /// Makes a text one line, and marks it if it is shortened.
-fn fit(text: &mut String, bytes_max: usize) {
+pub fn fit(text: &mut String, bytes_max: usize) {
     const MARK: &str = " [cut]";
     *text = text.replace(|c: char| c.is_control() || model::base::printable::is_active(c), " ").trim().into();
     if text.len() > bytes_max {

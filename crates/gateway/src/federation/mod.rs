@@ -4,12 +4,14 @@ mod adapter;
 mod answer;
 mod breaker;
 mod cluster;
+mod faces;
 mod partner;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use client::{Client, ClientError, ErrorKind, v1};
+use model::access::interface::FACE;
 use proto::federation::{TASKS_MAX, kind};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -33,6 +35,9 @@ pub async fn serve(
     stop: CancellationToken,
 ) -> Result<(), ClientError> {
     let partner = Arc::new(Partner::new(&declaration, endpoint));
+    if declaration.query.as_ref().is_some_and(|query| query.service == FACE) {
+        return faces::serve(client, partner, stop).await;
+    }
     let (mut running, mut open) = (JoinSet::new(), BTreeMap::<String, tokio::task::AbortHandle>::new());
     loop {
         while running.try_join_next().is_some() {}

@@ -50,6 +50,22 @@ impl Partner {
         Some(answer.unwrap_or_else(Into::into))
     }
 
+    /// Posts one request and reads its reply, within the deadline and behind the breaker.
+    pub async fn call<T>(
+        &self,
+        path: &str,
+        body: &Value,
+        read: impl FnOnce(&[u8]) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        if !self.breaker().allows(Instant::now()) {
+            return Err(Failure::CircuitOpen);
+        }
+        let end = Instant::now() + Duration::from_millis(self.settings.deadline_ms.into());
+        let answer = self.post(path, body, end).await.and_then(|reply| read(&reply));
+        self.breaker().record(!answer.as_ref().is_err_and(Failure::is_outage), Instant::now());
+        answer
+    }
+
     /// It bypasses the breaker, so that a failing confirmation cannot stop queries.
     async fn confirmation(&self, task: &v1::PartnerTask) -> v1::PartnerAnswer {
         let mut pause = PAUSES.0;

@@ -3,6 +3,8 @@
 use self::Disk::{Bulk, Small};
 use self::Retry::{Reapplied, Remembered};
 use crate::access::function::Function;
+use crate::access::interface::Declaration;
+use crate::access::proposal::Bundle;
 use crate::audit::event::EventDraft;
 use crate::cluster::level::Level;
 use crate::command::Command;
@@ -161,7 +163,7 @@ specify! { Command + Later, it;
     ReadNotices: Level::FIRST, Reapplied, Small, [], unsigned;
     PutTable: Level::FIRST, Remembered, Small, [], unsigned;
     RecordCrossings: Level::FIRST, Remembered, Small, [], unsigned;
-    PutInterface: Level::INTERFACES, Remembered, Small, [], signed(Act::put_interface(&it.declaration, it.expected_version));
+    PutInterface: of_interface(&it.declaration), Remembered, Small, [], signed(Act::put_interface(&it.declaration, it.expected_version));
     DisableInterface: Level::INTERFACES, Remembered, Small, [], unsigned;
     ReceiveRecords: Level::INTERFACES, Reapplied, Bulk, [], unsigned;
     LoadRecords: Level::FIRST, Reapplied, Bulk, [], unsigned;
@@ -238,7 +240,7 @@ specify! { Later, it;
     EnterPass: Level::REPAIR, Reapplied, Small, [], unsigned;
     ChangeItemHold: Level::REPAIR, Remembered, Small, [], unsigned;
     ExpireItem: Level::REPAIR, Reapplied, Small, [], unsigned;
-    Propose: Level::REPAIR, Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
+    Propose: of_bundle(&it.bundle), Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
         signed(Act::propose(&it.bundle));
     ApproveProposal: Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text));
     CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
@@ -267,6 +269,17 @@ pub fn is_bulk(command: &Command) -> bool {
 /// A move that has begun may finish, because writes wait for it.
 fn of_move(moves: &MoveSlots) -> Disk {
     if moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))) { Bulk } else { Small }
+}
+
+fn of_interface(declaration: &Declaration) -> Level {
+    if declaration.compares_faces() { Level::NATIONAL } else { Level::INTERFACES }
+}
+
+fn of_bundle(bundle: &Bundle) -> Level {
+    match bundle {
+        Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
+        _ => Level::REPAIR,
+    }
 }
 
 fn of_image(dataset: Dataset) -> Level {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::access::interface::{
-    DataType, Declaration, Format, ItemKind, Query, QueryProtocol, QueryService, Transport,
+    DataType, Declaration, FACE, Format, ItemKind, Query, QueryProtocol, QueryService, Transport,
 };
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, AgreementId, UserId};
@@ -34,8 +34,22 @@ fn query_from(message: v1::InterfaceQuery) -> Result<Query, Invalid> {
     })
 }
 
+/// Writes the service `face` as it is stored.
+fn with_stored_service(mut message: v1::Interface) -> Result<v1::Interface, Invalid> {
+    if let Some(query) = message.query.as_mut().filter(|query| query.service == FACE) {
+        if !message.outbound.is_empty() || !message.fields.is_empty() {
+            let reason = "must be empty for the service face, and so must fields; declare another interface";
+            return Err(Invalid::new("outbound", reason.into()));
+        }
+        query.service = QueryService::Other.to_string();
+        message.fields.push(FACE.into());
+    }
+    Ok(message)
+}
+
 /// Takes a declaration from a message and validates it.
 pub fn declaration_from(message: v1::Interface) -> Result<Declaration, Invalid> {
+    let message = with_stored_service(message)?;
     let system = optional(message.system).map(|it| UserId::new(&it)).transpose();
     let declaration = Declaration {
         name: message.name,
@@ -79,7 +93,7 @@ pub fn declaration_to(it: &Declaration) -> v1::Interface {
         inbound: codes(&it.inbound),
         outbound: codes(&it.outbound),
         kinds: codes(&it.kinds),
-        fields: codes(&it.fields),
+        fields: if it.compares_faces() { Vec::new() } else { codes(&it.fields) },
         format: it.format.to_string(),
         transport: it.transport.to_string(),
         address: it.address.clone(),
@@ -88,7 +102,7 @@ pub fn declaration_to(it: &Declaration) -> v1::Interface {
         routing_key: it.routing_key.clone(),
         max_age_seconds: it.max_age_seconds,
         query: it.query.map(|query| v1::InterfaceQuery {
-            service: query.service.to_string(),
+            service: if it.compares_faces() { FACE.into() } else { query.service.to_string() },
             protocol: query.protocol.to_string(),
             deadline_ms: query.deadline_ms,
         }),

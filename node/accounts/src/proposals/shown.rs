@@ -159,7 +159,11 @@ fn of_partner(partner: &Partner) -> Vec<String> {
         let verb = if it.enabled { "Enable" } else { "Declare, disabled," };
         let address = if it.address.is_empty() { String::new() } else { format!(" at {}", it.address) };
         sentences.push(format!("{verb} the {} interface {}{address}.", it.transport, it.name));
-        if it.enabled && it.query.is_some_and(|it| !matches!(it.service, QueryService::Iii | QueryService::Personnel)) {
+        if it.compares_faces() {
+            sentences.push(format!("Officers can then send travellers' photographs to {} for comparison.", it.name));
+        } else if it.enabled
+            && it.query.is_some_and(|it| !matches!(it.service, QueryService::Iii | QueryService::Personnel))
+        {
             sentences.push(format!(
                 "WARNING: no traveller at any port then gets GO unless {0} answers and the officer holds ncic-query, \
                  which no built-in role has. Check both first. `portcullis interface disable {0}` stops it.",

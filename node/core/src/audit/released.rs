@@ -217,6 +217,14 @@ impl Released<v1::PartnerTasks> {
     }
 }
 
+impl Released<v1::TakeFaceTaskResponse> {
+    /// An idle poll discloses nothing, and has no event.
+    #[doc(hidden)]
+    pub fn no_face_task() -> Self {
+        Self::of(v1::TakeFaceTaskResponse::default())
+    }
+}
+
 impl Released<v1::LogOnResponse> {
     /// A log-on, whose event is in the outbox of the committed entry.
     #[doc(hidden)]

@@ -14,6 +14,7 @@ use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
 use crate::services::documents::DocumentLookup;
 use crate::services::images::ImageService;
+use crate::services::images::decoder::Decoder;
 use crate::services::manifests::ManifestReader;
 use crate::services::offline::OfflineDecisions;
 use crate::services::overrides::OverrideService;
@@ -201,6 +202,7 @@ impl Core {
             shards: shards.clone(),
         });
         let images = Arc::new(ImageService {
+            decoder: Decoder::new(parts.work),
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
             records: parts.records.clone(),

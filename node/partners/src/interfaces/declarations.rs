@@ -23,7 +23,9 @@ impl InterfaceService {
         request: v1::PutInterfaceRequest,
     ) -> Reply<v1::ChangeResponse> {
         let (declaration, expected_version) = (Box::new(declaration_put(&request)?), request.expected_version);
-        check_fields(&declaration)?;
+        if !declaration.compares_faces() {
+            check_fields(&declaration)?;
+        }
         self.links.catch_up_interfaces(admitted).await?;
         let command = |event| Command::PutInterface(PutInterface { declaration, expected_version, event });
         self.writer.change_powers(PUT, admitted, &request.request_id, command).await

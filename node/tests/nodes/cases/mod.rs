@@ -6,6 +6,7 @@ mod against_advice;
 mod corrections;
 mod crossings;
 mod entries;
+mod faces;
 mod follow_ups;
 mod live;
 mod offline;

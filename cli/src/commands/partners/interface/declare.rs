@@ -83,7 +83,7 @@ struct Settings {
     /// Lookouts and documents that the partner may remove or weaken in a day; 0: no limit.
     #[arg(long, value_name = "N")]
     change_limit: Option<u32>,
-    /// Make it a federated partner: ncic, iii, nlets, clets, cpic, personnel or other.
+    /// Make it a federated partner: ncic, iii, nlets, clets, cpic, personnel or other. With face it only compares faces.
     #[arg(long, alias = "query", value_name = "SERVICE")]
     query_service: Option<String>,
     /// How it is queried: adapter, or portcullis for another cluster's portal.

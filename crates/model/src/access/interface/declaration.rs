@@ -16,6 +16,10 @@ const NAME_BYTES_MAX: usize = 40;
 const TEXT_CHARS_MAX: usize = 255;
 const FIELDS_MAX: usize = 64;
 const FIELD_BYTES_MAX: usize = 64;
+/// The API's service of a partner that compares faces. It is stored as the service `other` with this one field, which
+/// earlier releases refuse (decision 136).
+#[doc(hidden)]
+pub const FACE: &str = "face";
 
 crate::coded! {
     /// How items are written in a message.
@@ -115,6 +119,13 @@ impl Declaration {
         }
     }
 
+    /// Whether the partner compares faces. It then gets no federated query, and no verdict waits for it.
+    pub fn compares_faces(&self) -> bool {
+        self.query.is_some_and(|query| query.service == QueryService::Other)
+            && self.outbound.is_empty()
+            && self.fields.iter().map(String::as_str).eq([FACE])
+    }
+
     /// The kinds of a data type that it carries.
     pub fn kinds_of(&self, data_type: DataType) -> impl Iterator<Item = ItemKind> {
         data_type.kinds().iter().copied().filter(|kind| self.kinds.is_empty() || self.kinds.contains(kind))
@@ -155,6 +166,8 @@ impl Declaration {
         if let Some(query) = self.query {
             require((100..=30_000).contains(&query.deadline_ms), "query.deadline_ms", "must be 100 to 30,000")?;
             require(self.transport == Transport::Https, "transport", "must be https for federated queries")?;
+            let has_protocol = query.protocol == QueryProtocol::Adapter || !self.compares_faces();
+            require(has_protocol, "query.protocol", "must be adapter for the service face")?;
         }
         self.check_data()?;
         if !self.address.is_empty() {
@@ -183,7 +196,8 @@ impl Declaration {
         bounded("fields", self.fields.len(), FIELDS_MAX)?;
         let is_path = |it: &String| it.len() <= FIELD_BYTES_MAX && it.split('.').all(|part| is_word(part, '_'));
         require(self.fields.iter().all(is_path), "fields", "must be dotted paths, such as names.full")?;
-        require(self.fields.is_empty() || !self.outbound.is_empty(), "fields", "applies only to outbound data")
+        let has_purpose = self.fields.is_empty() || !self.outbound.is_empty() || self.compares_faces();
+        require(has_purpose, "fields", "applies only to outbound data")
     }
 
     fn check_address(&self) -> Result<(), Invalid> {

@@ -67,3 +67,24 @@ fn a_record_is_sent_only_under_its_own_type() {
         assert_eq!(interface_of(&source(*data_type)), Some(name.as_str()));
     }
 }
+
+#[test]
+fn a_face_partner_is_a_declaration_that_was_invalid_before() {
+    use super::{FACE, Query, QueryProtocol, QueryService};
+    let with = |service, protocol, field: &str| Declaration {
+        outbound: [].into(),
+        fields: [field.to_string()].into(),
+        query: Some(Query { service, protocol, deadline_ms: 3_000 }),
+        ..declaration()
+    };
+    let face = with(QueryService::Other, QueryProtocol::Adapter, FACE);
+    assert_eq!((face.validate(), face.compares_faces()), (Ok(()), true));
+    assert!(!Declaration { fields: [].into(), ..face }.compares_faces());
+    for (field, bad) in [
+        ("fields", with(QueryService::Ncic, QueryProtocol::Adapter, FACE)),
+        ("fields", with(QueryService::Other, QueryProtocol::Adapter, "names")),
+        ("query.protocol", with(QueryService::Other, QueryProtocol::Portcullis, FACE)),
+    ] {
+        assert_eq!(bad.validate().expect_err(field).field, field);
+    }
+}

@@ -11,7 +11,7 @@ use crate::base::codec::Stored;
 use crate::base::ids::{RecordId, Token};
 use crate::records::record::Stamp;
 pub use data_type::{DataType, Direction, ItemKind, interface_of};
-pub use declaration::{Declaration, Format, Query, QueryProtocol, QueryService, Transport, check_name};
+pub use declaration::{Declaration, FACE, Format, Query, QueryProtocol, QueryService, Transport, check_name};
 
 /// Interfaces of a cluster.
 pub const INTERFACES_MAX: usize = 256;

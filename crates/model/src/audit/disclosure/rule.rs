@@ -56,6 +56,7 @@ pub fn nature(kind: Option<EventKind>) -> &'static str {
         Some(EventKind::LinkShow) => "a record linked with another one",
         Some(EventKind::Print) => "a printed record",
         Some(EventKind::FeedRead) => "a record sent to another system",
+        Some(EventKind::FederatedRelay) => "a photograph sent for comparison",
         Some(EventKind::Handover) => "a record handed over to its owner",
         _ => "a record",
     }

@@ -1,6 +1,9 @@
 //! Images of records (F19.5). Every call is authorised against the record, and a view's event names that record.
 //! Quotas, the accounting of disclosures and audit searches therefore treat viewing an image as viewing its record.
 
+pub mod decoder;
+pub mod view;
+
 use std::sync::Arc;
 
 use access::{Act, Object};
@@ -10,7 +13,7 @@ use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
-use model::base::limits::IMAGES_MAX;
+use model::base::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
 use model::cluster::level::Level;
 use model::command::Command;
 use model::command::attach_image::AttachImage;
@@ -28,6 +31,7 @@ use crate::records::store::RecordStore;
 use crate::records::{Heading, RecordType, Records, unopened};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
+use crate::services::images::decoder::Decoder;
 use crate::services::reading::RecordReader;
 use crate::services::requests::{Call, Requests, request_id};
 use crate::services::shards::Shards;
@@ -63,6 +67,7 @@ pub struct ImageService {
     pub(crate) requests: Arc<Requests>,
     pub(crate) reader: Arc<RecordReader>,
     pub(crate) writer: Arc<RecordWriter>,
+    pub decoder: Decoder,
 }
 
 rpcs! { images_server::Images for ImageService, |service, admitted, call, it| {
@@ -155,7 +160,8 @@ impl ImageService {
                 format!("documents of a redress case need feature level {}: finish the upgrade", Level::NATIONAL);
             return Err(Invalid::new("record", reason).into());
         }
-        let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &request.content)?;
+        let (content, warnings) = self.to_store(admitted, request.content).await?;
+        let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &content)?;
         let keys = self.records.keys();
         let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
         let there = self.attachments::<Image>(record.id).await?;
@@ -165,11 +171,26 @@ impl ImageService {
         let heading = Heading::beside(&record, id, RecordKind::Image);
         keys.ready_for(record.dataset, admitted.left()?).await?;
         let draft = self.records.encrypt(heading, &image)?;
-        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &request.content);
+        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &content);
         let content = content.map_err(|error| unopened("a new image", &error))?;
         let event = self.writer.change_event(admitted, ATTACH.kind, own)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
-        change_answer(self.writer.propose_about(id, admitted, own, command).await?, Vec::new())
+        change_answer(self.writer.propose_about(id, admitted, own, command).await?, warnings)
+    }
+
+    /// JPEG 2000 is stored as PNG, which browsers and released clients can show.
+    async fn to_store(
+        &self,
+        admitted: &Admitted,
+        content: Vec<u8>,
+    ) -> Result<(Vec<u8>, Vec<message::Warning>), ApiError> {
+        if !portrait::is_jpeg2000(&content) {
+            return Ok((content, Vec::new()));
+        }
+        let picture = self.decoder.viewable(admitted, "content", &content, IMAGE_BYTES_MAX).await?;
+        let how = if picture.is_reduced { "reduced to" } else { "of" };
+        let text = format!("JPEG 2000 is stored as a PNG {how} {} by {} pixels", picture.width, picture.height);
+        Ok((picture.content, vec![message::Warning { field: "content".into(), text }]))
     }
 
     async fn detach_image(
@@ -222,12 +243,27 @@ impl ImageService {
         request: message::GetImageRequest,
     ) -> Result<Released<message::GetImageResponse>, ApiError> {
         let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
-        let (header, image) = self.image_of(&record.get().header, &request.image).await?;
+        self.release_image(admitted, record, &request.image).await
+    }
+
+    async fn release_image(
+        &self,
+        admitted: &Admitted,
+        record: Visible<StoredRecord>,
+        image: &str,
+    ) -> Result<Released<message::GetImageResponse>, ApiError> {
+        let (image, content) = self.content_of(&record.get().header, image).await?;
+        let body = message::GetImageResponse { image: Some(image), content, audit: None };
+        self.reader.release_showing(admitted, GET, &[record], body).await
+    }
+
+    /// An image with its bytes. The caller has authorised the record, and must name it in the audit event.
+    pub async fn content_of(&self, record: &RecordHeader, image: &str) -> Result<(message::Image, Vec<u8>), ApiError> {
+        let (header, image) = self.image_of(record, image).await?;
         let stored = self.store.image(header.dataset, header.id).await?;
         let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
         let content = self.records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
         let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
-        let body = message::GetImageResponse { image: Some(image.message(&header)), content, audit: None };
-        self.reader.release_showing(admitted, GET, &[record], body).await
+        Ok((image.message(&header), content))
     }
 }

@@ -28,7 +28,7 @@ pub fn is_system(admitted: &Admitted) -> bool {
 impl Consultations {
     pub fn query_partners(&self) -> Result<Vec<Partner>, ApiError> {
         let partner = |declaration: Declaration| {
-            let query = declaration.query.filter(|_| declaration.enabled)?;
+            let query = declaration.query.filter(|_| declaration.enabled && !declaration.compares_faces())?;
             Some(Partner { declaration, service: query.service, deadline_ms: query.deadline_ms })
         };
         Ok(self.links.declared_interfaces()?.into_iter().filter_map(|it| partner(it.declaration)).collect())

@@ -11,7 +11,7 @@ use crate::services::requests::{Call, Requests};
 impl Requests {
     /// What admits a call. For images it is any function that could apply, since the record's kind is not known yet.
     pub(super) async fn need_of(&self, call: Call, admitted: &Admitted) -> Need {
-        if !matches!(call.kind, EventKind::ImageView | EventKind::ImageWrite) {
+        if !matches!(call.kind, EventKind::ImageView | EventKind::ImageWrite) || call.is_about_faces() {
             return call.need;
         }
         Box::pin(self.need_for_images(call, admitted)).await

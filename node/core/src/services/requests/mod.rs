@@ -102,6 +102,11 @@ impl Call {
         is_query && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
     }
 
+    /// Whether this call is about a traveller's face. It is lane work, but its duration says nothing about load.
+    fn is_about_faces(self) -> bool {
+        self.name.starts_with("faces_")
+    }
+
     /// Whether island mode serves this call: lane work and its sessions. While the directory is reachable it handles
     /// sessions itself, so that they are valid for everything, including repair of the unreachable group.
     fn is_for(self, island: &Island, caller: &Caller) -> bool {
@@ -109,7 +114,8 @@ impl Call {
         let decides = matches!(self.kind, EventKind::Dispose | EventKind::ReferralList)
             && island.alone_for() >= ALONE
             && island.records_decisions();
-        self.is_primary(caller) || decides || (of_sessions && island.lacks_the_directory())
+        let shows_the_chip = self.is_about_faces() && self.kind == EventKind::ImageView;
+        self.is_primary(caller) || decides || shows_the_chip || (of_sessions && island.lacks_the_directory())
     }
 }
 
@@ -292,6 +298,11 @@ impl Requests {
                 error
             }
         }
+    }
+
+    /// Audits that a record was left out of an answer because it is hidden or missing.
+    pub(super) fn audit_omission(&self, call: Call, admitted: &Admitted, error: &ApiError) {
+        self.record_aside(call, admitted, unanswered(call, admitted, Verdict::Refused, error));
     }
 
     /// Audits a failure in the background. The caller's error does not depend on it, so the caller need not wait.

@@ -179,7 +179,7 @@ impl<'a> Serving<'a> {
         self.attempt.ended = true;
         Box::pin(async move {
             if let Some(HeldPermit { place, ticks_from }) = self.permit {
-                if self.counted.call.need.is_question() {
+                if self.counted.call.need.is_question() && !self.counted.call.is_about_faces() {
                     place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
                 }
                 drop(place);

@@ -1,0 +1,55 @@
+//! A traveller's photographs and their comparison, for users and for gateways.
+
+pub use proto::faces::{LIVE_BYTES_MAX, RECORDS_MAX};
+use proto::{rpc, v1};
+
+use crate::federation::VERIFICATION_WAIT_MS;
+use crate::lookouts::settle;
+use crate::people::calls;
+use crate::{Client, ClientError};
+
+/// The request for one traveller of an inspection. `dg2` is empty if no chip was read. It names the first
+/// [`RECORDS_MAX`] lookouts, hits before possible matches.
+pub fn photographs_of(encounter: &str, answer: &v1::TravellerAnswer, dg2: Vec<u8>) -> v1::PhotographsRequest {
+    let lookouts = answer.hits.iter().chain(&answer.possible).map(|hit| hit.id.clone());
+    let crossings = answer.crossings.iter().map(|crossing| crossing.id.clone());
+    v1::PhotographsRequest {
+        dg2,
+        document: answer.document.as_ref().map(|document| document.id.clone()).unwrap_or_default(),
+        lookouts: lookouts.filter(|id| !id.is_empty()).take(RECORDS_MAX).collect(),
+        crossings: crossings.take(RECORDS_MAX).collect(),
+        encounter: encounter.into(),
+    }
+}
+
+impl Client {
+    /// Has a partner compare two faces, and waits for the result. An empty request id is filled in.
+    pub async fn compare_faces(&self, mut request: v1::CompareFacesRequest) -> Result<v1::FaceComparison, ClientError> {
+        let plan = self.write(settle(self, &mut request.request_id)?).after_waiting(VERIFICATION_WAIT_MS);
+        self.unary(plan, request, rpc::faces::COMPARE).await
+    }
+
+    /// A partner's oldest unanswered comparison.
+    pub async fn take_face_task(
+        &self,
+        request: v1::TakeFaceTaskRequest,
+    ) -> Result<v1::TakeFaceTaskResponse, ClientError> {
+        self.unary(self.read().after_waiting(request.wait_ms), request, rpc::face_relay::TAKE).await
+    }
+
+    /// The photographs to show side by side. It does not authenticate the chip's.
+    pub async fn photographs(&self, request: v1::PhotographsRequest) -> Result<v1::PhotographsResponse, ClientError> {
+        self.unary(self.read().after_waiting(PHOTOGRAPHS_WAIT_MS), request, rpc::faces::PHOTOGRAPHS).await
+    }
+}
+
+/// Time to decode a photograph, or to find that a record is out of reach.
+pub(crate) const PHOTOGRAPHS_WAIT_MS: u32 = 5_000;
+
+calls! { face_relay:
+    reads {}
+    writes {
+        /// Stores a partner's answer.
+        answer_face_task = ANSWER(AnswerFaceTaskRequest);
+    }
+}

@@ -1,0 +1,75 @@
+//! Comparisons in the entry store, by their request id. They are protobuf messages: never reuse a tag.
+
+use model::audit::event::Term;
+use model::base::ids::RecordId;
+use node_core::records::entries::Collection;
+use node_core::services::requests::terms::stated;
+use proto::faces::UNAVAILABLE;
+use proto::v1 as message;
+
+/// Unanswered comparisons of one partner.
+pub const WAITING_MAX: usize = 256;
+/// The key in [`answer_of`].
+pub const ANSWER_KEY: &str = "answer";
+
+/// One home for all of a partner's collections, so that they change together.
+fn collection(partner: &str, name: &str) -> Collection {
+    Collection::new(RecordId::of_object("face-comparisons", partner), name)
+}
+
+/// A [`Task`] for each unanswered comparison.
+pub fn tasks(partner: &str) -> Collection {
+    collection(partner, "tasks").limited(WAITING_MAX as u64, 1 << 20)
+}
+
+/// Their [`Photographs`], kept apart so that listing the tasks does not read them.
+pub fn photographs(partner: &str) -> Collection {
+    collection(partner, "photographs")
+}
+
+/// The `FaceAnswer` of one comparison.
+pub fn answer_of(partner: &str, task: &str) -> Collection {
+    collection(partner, &format!("answer/{task}"))
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Task {
+    #[prost(string, tag = "1")]
+    pub user: String,
+    #[prost(string, tag = "2")]
+    pub agency: String,
+    #[prost(string, tag = "3")]
+    pub port: String,
+    /// Of a stored photograph, which is read with the partner's own rights when it leaves.
+    #[prost(string, tag = "4")]
+    pub record: String,
+    #[prost(string, tag = "5")]
+    pub image: String,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Photographs {
+    #[prost(message, optional, tag = "1")]
+    pub live: Option<message::FaceImage>,
+    #[prost(message, optional, tag = "2")]
+    pub chip: Option<message::FaceImage>,
+}
+
+pub fn unavailable(status: &str, detail: &str) -> message::FaceAnswer {
+    message::FaceAnswer {
+        result: UNAVAILABLE.into(),
+        status: status.into(),
+        detail: detail.into(),
+        ..Default::default()
+    }
+}
+
+/// What the audit log keeps of an answer.
+pub fn terms_of(answer: &message::FaceAnswer) -> Vec<Term> {
+    stated([
+        ("result", answer.result.clone()),
+        ("score", answer.score.map(|score| score.to_string()).unwrap_or_default()),
+        ("matcher", answer.system.clone()),
+        ("status", answer.status.clone()),
+    ])
+}

@@ -7,6 +7,7 @@ mod chips;
 mod corrections;
 mod crossings;
 mod entries;
+mod faces;
 mod follow_ups;
 mod live;
 mod offline;

@@ -23,6 +23,7 @@ pub(super) fn all() -> Vec<Addition> {
         under("role", "list", commands::accounts::built_in_roles::run),
         under("partner", "", commands::partners::connect::run),
         under("crossing", "get", commands::records::crossing::correct::run),
+        under("generate", "border", commands::tools::passports::run),
         under("lookout", "update", commands::records::lookout::edits::run),
         under("playground", "add-node", crate::playground::month::run),
         under("lookout", "review", commands::records::lookout::checks::run),

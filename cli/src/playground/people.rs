@@ -205,7 +205,7 @@ pub const PEOPLE: [Person; 10] = [
         description: "Approves agreements and issues API keys",
         category: "general",
         purpose: "administration",
-        duties: &[&[AgreementApprove, MemorandumAccept, AccessPolicies, UserView, InterfaceManage]],
+        duties: &[&[AgreementApprove, MemorandumAccept, AccessPolicies, UserView, InterfaceManage, ReferenceTables]],
     },
     Person {
         user: "policy-officer",

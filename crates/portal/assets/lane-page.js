@@ -1,4 +1,4 @@
-// The elements of the lane, and the lines of its scan box.
+// The elements of the lane, the lines of its scan box, and its requests.
 
 /**
  * @param {string} selector
@@ -50,4 +50,23 @@ export function gather() {
   box.value = allLines();
   for (const name of [...PERSON, "redress_number", ...VEHICLE]) field(name).value = "";
   focusBox();
+}
+
+/** A little longer than the portal waits for a node. */
+const TIMEOUT_MS = 12_000;
+
+/**
+ * The fragment is null if anything else came back, or nothing did.
+ * @param {string} url
+ * @param {FormData} [body]
+ */
+export async function request(url, body, timeoutMs = TIMEOUT_MS) {
+  try {
+    const options = { headers: { "x-fragment": "yes" }, signal: AbortSignal.timeout(timeoutMs) };
+    const response = await fetch(url, body ? { ...options, method: "POST", body } : options);
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    return { status: response.status, fragment: page.querySelector("body > [data-fragment]") };
+  } catch {
+    return { status: 0, fragment: null };
+  }
 }

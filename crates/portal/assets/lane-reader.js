@@ -10,6 +10,12 @@ let burst = { text: "", at: 0 };
 let valueBefore = "";
 
 /**
+ * Whether a visa's zone is being scanned into a row's field for it, which takes both lines as one.
+ * @param {Element} target
+ */
+export const isInVisaZone = (target) => target instanceof HTMLInputElement && target.dataset.field === "visa" && /^V([A-Z<]*|[A-Z<]{35}.*)$/.test(target.value);
+
+/**
  * In a text field or a class list, the first "<" gives a scan away, and the field gets its value back.
  * @param {KeyboardEvent} event
  */
@@ -19,7 +25,7 @@ export function routeCharacter({ key, target, timeStamp }) {
   if (target === box || key === " ") return;
   if (!(target instanceof HTMLInputElement || (target instanceof HTMLSelectElement && target.name.startsWith("class-")))) return gather();
   if (!recent) valueBefore = target.value;
-  if (key !== "<") return;
+  if (key !== "<" || isInVisaZone(target)) return;
   target.value = valueBefore;
   target.dispatchEvent(new Event("input", { bubbles: true }));
   gather();

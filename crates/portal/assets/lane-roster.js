@@ -1,5 +1,6 @@
 // The party's rows. They are a view of the scan box: each edit rewrites the row's lines there at once.
 
+import { filesLine, noteOwners } from "./lane-files.js";
 import { asText, box, find, focusBox, PERSON, personLine, redressLine, result, vehicleLines } from "./lane-page.js";
 
 export const roster = find("#roster");
@@ -29,8 +30,18 @@ export const rowsAreCurrent = () => box.value.startsWith(listed);
 
 function writeBox() {
   const added = box.value.slice(listed.length);
-  listed = rows().map((row) => row.dataset.lines).join("");
+  listed = rows().map(({ dataset }) => dataset.lines + filesLine(dataset.files)).join("");
   box.value = listed + added;
+  noteOwners(rows());
+}
+
+/**
+ * @param {HTMLElement} row
+ * @param {string} id Of held files; empty for none.
+ */
+export function setFiles(row, id) {
+  row.dataset.files = id;
+  writeBox();
 }
 
 /**
@@ -44,10 +55,11 @@ function linesOf(row) {
   const valueOf = (/** @type {string} */ name) => inputOf(row, name).value.trim();
   if ("vehicle" in row.dataset) return vehicleLines(valueOf);
   const redress = redressLine(valueOf("redress_number"));
+  const visa = valueOf("visa") && `visa: ${valueOf("visa").replaceAll(";", "?")}`;
   const zone = row.querySelector("[data-alone]:checked") ? "" : row.dataset.zone;
-  if (!zone) return [personLine(PERSON.map(valueOf)), redress];
+  if (!zone) return [personLine(PERSON.map(valueOf)), redress, visa];
   const corrected = PERSON.map((name) => (valueOf(name) === inputOf(row, name).dataset.scanned ? "" : valueOf(name)));
-  return [zone, corrected.some(Boolean) ? `correction: ${personLine(corrected)}` : "", redress];
+  return [zone, corrected.some(Boolean) ? `correction: ${personLine(corrected)}` : "", redress, visa];
 }
 
 /** @param {HTMLElement} row */

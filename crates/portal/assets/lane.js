@@ -1,29 +1,35 @@
 // The lane's flow and keys. The server reads the input and renders every verdict; this swaps it into the page.
 
+import { awaitBarcode, foldBarcodes, isInBarcode, routeBarcode } from "./lane-barcode.js";
 import { applyChoices, withoutTraveller } from "./lane-choices.js";
+import { loadFaces } from "./lane-faces.js";
+import { followOwners, forgetFiles, hold, withFiles } from "./lane-files.js";
 import { forgetDecision, keepDecision, keepParty, offerParty, showKept, unsaved } from "./lane-kept.js";
-import { allLines, box, copyOf, entry, field, find, focusBox, gather, result } from "./lane-page.js";
-import { routeCharacter } from "./lane-reader.js";
-import { applyEditor, cancelEditor, clearRows, inputOf, names, openEditor, removeRow, roster, rows, rowsAreCurrent, showRows } from "./lane-roster.js";
+import { allLines, box, copyOf, entry, field, find, focusBox, gather, request, result } from "./lane-page.js";
+import { isInVisaZone, routeCharacter } from "./lane-reader.js";
+import { applyEditor, cancelEditor, clearRows, inputOf, names, openEditor, removeRow, roster, rows, rowsAreCurrent, setFiles, showRows } from "./lane-roster.js";
 import { leaveWithoutAsking } from "./leaving.js";
 
-/** A little longer than the portal waits for a node. */
-const TIMEOUT_MS = 12_000;
 /** Further photographs load on request, because each costs two of the officer's reads. */
 const PHOTOGRAPHS_MAX = 3;
+/** The two lines of the shortest visa. */
+const VISA_CHARS_MIN = 72;
 
 const [outcome, announcement] = [find("#outcome"), find("#announcement")];
+const picker = /** @type {HTMLInputElement} */ (find("#picker"));
 
 /** Counts changes of the input. An answer to an earlier input is never shown. */
 let turn = 0;
 /** @type {import("./lane-choices.js").Choices} */
 let choices = {};
+/** The traveller for whom files are being chosen, and the party at that moment. */
+let picking = { place: -1, lines: "" };
 
 const party = () => ({ lines: allLines(), names: names(), choices });
 
 /**
  * Takes the verdict off the screen, and with it the only form that can record a decision about the party.
- * @param {"ready" | "reading" | "changed" | "checking"} state
+ * @param {"ready" | "reading" | "changed" | "checking" | "not-attached"} state
  */
 function withdraw(state) {
   result.replaceChildren(copyOf(state));
@@ -36,6 +42,7 @@ function clear() {
   gather();
   box.value = "";
   clearRows();
+  forgetFiles();
   choices = {};
   return withdraw("ready");
 }
@@ -47,22 +54,6 @@ function takeUp(kept) {
   box.value = kept.lines;
   choices = kept.choices;
   check();
-}
-
-/**
- * The fragment is null if anything else came back, or nothing did.
- * @param {string} url
- * @param {FormData} [body]
- */
-async function request(url, body) {
-  try {
-    const options = { headers: { "x-fragment": "yes" }, signal: AbortSignal.timeout(TIMEOUT_MS) };
-    const response = await fetch(url, body ? { ...options, method: "POST", body } : options);
-    const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    return { status: response.status, fragment: page.querySelector("body > [data-fragment]") };
-  } catch {
-    return { status: 0, fragment: null };
-  }
 }
 
 /**
@@ -93,20 +84,25 @@ function present() {
   const headlines = [...result.querySelectorAll("[data-announce]")];
   announcement.textContent = [...headlines, ...result.querySelectorAll("[data-spoken-prompt]")].map((it) => it.textContent).join(". ");
   headlines.reverse().forEach((it) => it.scrollIntoView({ block: "nearest" }));
-  [...result.querySelectorAll("[data-eager]")].slice(0, PHOTOGRAPHS_MAX).forEach(loadPhotograph);
+  for (const it of [...result.querySelectorAll("[data-eager]")].slice(0, PHOTOGRAPHS_MAX)) {
+    if (it instanceof HTMLElement && it.matches(".faces")) loadFaces(it);
+    else loadPhotograph(it);
+  }
 }
 
 async function check() {
+  foldBarcodes();
   gather();
   if (!box.value) return void clear();
+  followOwners();
   const asked = withdraw("checking");
-  const { status, fragment } = await request(entry.action, new FormData(entry));
+  const { status, fragment } = await request(entry.action, await withFiles(new FormData(entry)));
   if (asked !== turn) return;
   if (status === 401) {
     keepParty(null);
     return sendAsPage(entry);
   }
-  result.replaceChildren(fragment ?? copyOf("failed"));
+  result.replaceChildren(fragment ?? copyOf(status === 413 ? "too-large" : "failed"));
   present();
 }
 
@@ -182,6 +178,14 @@ function actOnRow({ dataset }, row) {
     removeRow(row);
     return void check();
   }
+  if ("attach" in dataset) {
+    picking = { place: rows().indexOf(row), lines: box.value };
+    return picker.click();
+  }
+  if ("detach" in dataset) {
+    setFiles(row, "");
+    return void check();
+  }
   openEditor(row);
   if (!dataset.date) return ("row" in dataset ? inputOf(row, "birth_date") : find("input", row)).focus();
   inputOf(row, "birth_date").value = dataset.date;
@@ -189,11 +193,32 @@ function actOnRow({ dataset }, row) {
   check();
 }
 
+picker.addEventListener("change", () => {
+  const [chosen, row] = [[...(picker.files ?? [])], rows()[picking.place]];
+  // Otherwise choosing the same names for the next traveller would be no change.
+  picker.value = "";
+  if (!chosen.length) return;
+  if (!row || box.value !== picking.lines) return void withdraw("not-attached");
+  setFiles(row, hold(row.dataset.files, chosen));
+  check();
+});
+
 addEventListener("keydown", (event) => {
   const { key, target } = event;
-  if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing || !(target instanceof Element)) return;
+  if (event.metaKey || event.altKey || event.isComposing || !(target instanceof Element)) return;
+  const isMoved = !event.ctrlKey && routeBarcode(event);
+  // Some readers send a line feed as Ctrl+J.
+  const endsLine = event.ctrlKey ? key === "j" : key === "Enter";
+  if (endsLine && (isMoved || target === box) && isInBarcode()) {
+    event.preventDefault();
+    box.setRangeText("\n", box.selectionStart, box.selectionEnd, "end");
+    return void box.dispatchEvent(new Event("input", { bubbles: true }));
+  }
+  if (event.ctrlKey || isMoved) return;
   const decision = target.closest(".decision");
-  if (key.length === 1) {
+  if (key === "Enter" && target instanceof HTMLInputElement && isInVisaZone(target) && target.value.includes("<") && target.value.length < VISA_CHARS_MIN) {
+    event.preventDefault();
+  } else if (key.length === 1) {
     routeCharacter(event);
   } else if (key === "Escape") {
     const edited = target.closest(".roster__editor")?.parentElement;
@@ -245,6 +270,7 @@ entry.addEventListener("input", ({ target }) => {
     choices = {};
   }
   withdraw(row ? "changed" : "reading");
+  awaitBarcode(check);
 });
 
 addEventListener("input", ({ target }) => {

@@ -61,7 +61,7 @@ function shrink(image, bytesMax) {
  * @param {File} file
  * @param {number} bytesMax
  */
-async function prepare(file, bytesMax) {
+export async function prepare(file, bytesMax) {
   // A camera stores the orientation beside the pixels, and the canvas would drop it.
   const image = await createImageBitmap(file, { imageOrientation: "from-image" });
   try {

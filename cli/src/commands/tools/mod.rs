@@ -2,6 +2,7 @@
 
 pub mod completion;
 pub mod generate;
+pub(crate) mod passports;
 pub mod playground;
 pub mod portal;
 pub mod replay;

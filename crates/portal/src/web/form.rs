@@ -22,6 +22,7 @@ pub struct Form {
 
 #[derive(Clone)]
 pub struct Upload {
+    pub field: String,
     pub name: String,
     pub content: Bytes,
 }
@@ -84,7 +85,7 @@ impl Form {
                 Some(name) if name.is_empty() => {}
                 Some(name) => {
                     form.push(&field, &name)?;
-                    form.files.push(Upload { name, content: part.bytes().await.map_err(unreadable)? });
+                    form.files.push(Upload { field, name, content: part.bytes().await.map_err(unreadable)? });
                 }
             }
         }

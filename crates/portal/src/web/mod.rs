@@ -22,7 +22,7 @@ pub use api::Methods;
 pub use assets::Assets;
 pub use context::Cx;
 pub use error::{Error, Reply};
-pub use form::Form;
+pub use form::{Form, Upload};
 pub use local_time::LocalTime;
 pub use routes::Routes;
 pub use sealer::Sealer;

@@ -64,6 +64,11 @@ impl Routes {
         )
     }
 
+    /// A POST with a limit of its own, which never waits for other uploads.
+    pub fn post_up_to(self, bytes_max: usize, path: &str, needs: Needs, handler: impl Handler) -> Self {
+        self.add(MethodFilter::POST, path, Route { needs: Some(needs), bytes_max, handler: Arc::new(handler) })
+    }
+
     /// A POST with files, or one that needs as much memory. Few run at a time.
     pub fn upload(self, path: &str, needs: Needs, handler: impl Handler) -> Self {
         self.add(

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::decide::{Advised, Encounter, SEALED_AS};
 use super::party::{self, Party, Traveller};
-use super::{compare, roster, template};
+use super::{compare, faces, roster, scans, template};
 use crate::web::{Cx, Error, Reply};
 
 pub async fn check(cx: Cx) -> Reply {
@@ -14,7 +14,7 @@ pub async fn check(cx: Cx) -> Reply {
         Ok(party) => party,
         Err(error) => return cx.page_with_error(template, json!({ "lines": lines }), error),
     };
-    let roster = roster::of(&party, cx.now());
+    let roster = roster::of(&party, cx.form(), cx.now());
     match inspect(&cx, party).await {
         Ok(mut values) => {
             (values["lines"], values["roster"]) = (json!(lines), roster);
@@ -26,13 +26,20 @@ pub async fn check(cx: Cx) -> Reply {
 
 async fn inspect(cx: &Cx, party: Party) -> Result<Value, Error> {
     party.validate()?;
+    // Checked without them, the holder of a forged chip would get a GO.
+    if let Some(place) = party.travellers.iter().position(|it| scans::are_lost(cx.form(), it)) {
+        let number = place + 1;
+        let text = format!("The chip or seal files of traveller {number} are no longer here. Add them again.");
+        return Err(Error::invalid("party", text));
+    }
     let [lane, direction, mode] = ["lane", "direction", "mode"].map(|field| cx.form().get(field).to_owned());
     let device = if party.travellers.iter().all(|it| it.mrz.is_empty()) { "keyboard" } else { "reader" };
     let request = json!({
         "lane": lane, "direction": direction, "mode": mode, "device": device,
         "travellers": party.travellers, "plate": party.plate, "conveyance": party.conveyance,
     });
-    let mut answer = cx.call(primary::INSPECT, request).await?;
+    let (scans, notes) = scans::of(cx.form(), &party);
+    let mut answer = send(cx, request, scans).await?;
     compare::mark_differences(&mut answer);
     if answer["verdict"].is_null() {
         answer["verdict"] = verdict_of_old_node(&answer);
@@ -43,9 +50,24 @@ async fn inspect(cx: &Cx, party: Party) -> Result<Value, Error> {
     let encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
     let partners = super::partners::panel(cx, &answer, &encounter)?;
     let sealed = cx.seal(SEALED_AS, &encounter)?;
-    Ok(
-        json!({ "answer": answer, "sealed": sealed, "covered": encounter.covered(), "encounter": encounter, "partners": partners }),
-    )
+    let faces = faces::offer(cx, &answer, &encounter)?;
+    Ok(json!({
+        "answer": answer, "sealed": sealed, "covered": encounter.covered(), "encounter": encounter,
+        "partners": partners, "faces": faces, "file_notes": notes,
+    }))
+}
+
+async fn send(cx: &Cx, inspection: Value, scans: Vec<Value>) -> Result<Value, Error> {
+    if scans.is_empty() {
+        return cx.call(primary::INSPECT, inspection).await;
+    }
+    match cx.call(primary::EXAMINE, json!({ "inspection": inspection, "scans": scans })).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => Err(Error::invalid(
+            "party",
+            "This node is too old to check chips, seals and visas. Remove them to check the printed page alone.",
+        )),
+        answer => answer,
+    }
 }
 
 /// During a rolling upgrade a node may answer without a verdict. Its advice leaves out partners.

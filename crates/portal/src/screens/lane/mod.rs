@@ -5,11 +5,13 @@ mod check;
 pub(super) mod classes;
 pub(super) mod compare;
 mod decide;
+mod faces;
 pub(super) mod partners;
 mod party;
 mod photograph;
 mod referrals;
 mod roster;
+mod scans;
 
 use model::access::function::Function;
 use serde_json::json;
@@ -25,7 +27,9 @@ pub fn routes(routes: Routes) -> Routes {
             classes::refresh(&cx);
             cx.page(PAGE, json!({}))
         })
-        .post("/lane", &[Function::PrimaryQuery], check::check)
+        .post_up_to(scans::REQUEST_BYTES_MAX, "/lane", &[Function::PrimaryQuery], check::check)
+        .post_up_to(scans::REQUEST_BYTES_MAX, "/lane/faces", &[Function::PrimaryQuery], faces::show)
+        .post_up_to(scans::REQUEST_BYTES_MAX, "/lane/faces/comparison", &[Function::PrimaryQuery], faces::compare)
         .post("/lane/decision", &[Function::CrossingRecord], decide::decide)
         .get("/lane/referrals", &[Function::SecondaryInspect], referrals::show)
         .post("/lane/referrals", &[Function::CrossingRecord], referrals::decide)

@@ -1,6 +1,6 @@
 //! Reads the lines of the scan box as travellers and a vehicle.
 
-use model::base::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
+use model::base::limits::TRAVELLERS_MAX;
 use model::identity::reader;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +8,11 @@ use crate::screens::search::dates::{self, Date};
 use crate::web::{Error, Form};
 
 const FIELD: &str = "party";
-const CHARS_MAX: usize = 2 * TRAVELLERS_MAX * MRZ_CHARS_MAX;
+/// Room for a licence's barcode, which is the longest scan, for every traveller.
+const CHARS_MAX: usize = TRAVELLERS_MAX * 2_048;
+/// Begins the line into which the lane's script folds a barcode. A JSON string follows.
+const LICENCE: &str = "licence: ";
+const UNREAD_BARCODE: &str = "the licence's barcode was not read; scan it again, or type the name, birth date and number";
 /// The width of a card's zone, which has three lines. All other zones have two wider ones.
 const CARD_WIDTH: usize = 30;
 /// The length of the shortest zone that is sent as one line.
@@ -24,11 +28,21 @@ pub struct Traveller {
     pub document: String,
     #[serde(default)]
     pub redress_number: String,
+    /// Whether `mrz` is the barcode of a licence.
+    #[serde(skip)]
+    pub is_barcode: bool,
+    /// The zone or number of a visa that is shown with the passport.
+    #[serde(skip)]
+    pub visa: String,
+    /// The ID under which the browser sends the chip and seal files.
+    #[serde(skip)]
+    pub files: String,
 }
 
 impl Traveller {
     pub fn lacks_a_line(&self) -> bool {
         match self.mrz.lines().map(|line| line.chars().count()).collect::<Vec<_>>()[..] {
+            _ if self.is_barcode => false,
             [only] => only < ZONE_CHARS_MIN,
             [CARD_WIDTH, CARD_WIDTH] => true,
             _ => false,
@@ -44,17 +58,24 @@ impl Traveller {
         self.birth_date = if let Date::Known(date) = dates::in_field(&born) { date } else { born };
     }
 
-    /// The lines that read as this traveller.
+    /// The lines that read as what was scanned.
+    pub fn scan_lines(&self) -> String {
+        if self.is_barcode { format!("{LICENCE}{}", serde_json::json!(self.mrz)) } else { self.mrz.clone() }
+    }
+
+    /// The lines that read as this traveller. The lane's script adds that of the files.
     pub fn lines(&self) -> String {
         let typed = [&self.name, &self.birth_date, &self.nationality, &self.document].map(String::as_str).join("; ");
-        let person = match (self.mrz.as_str(), typed.trim_end_matches([';', ' '])) {
+        let person = match (self.scan_lines().as_str(), typed.trim_end_matches([';', ' '])) {
             ("", typed) if typed.contains(';') => format!("{typed}\n"),
             // Without the semicolon, a name could pass for another kind of line.
             ("", name) => format!("{name};\n"),
             (zone, "") => format!("{zone}\n"),
             (zone, typed) => format!("{zone}\ncorrection: {typed}\n"),
         };
-        if self.redress_number.is_empty() { person } else { format!("{person}redress: {}\n", self.redress_number) }
+        let further = [("redress: ", &self.redress_number), ("visa: ", &self.visa)];
+        let given = further.into_iter().filter(|(_, value)| !value.is_empty());
+        given.fold(person, |lines, (word, value)| format!("{lines}{word}{value}\n"))
     }
 }
 
@@ -70,6 +91,9 @@ pub struct Party {
     /// The place of the traveller whose scan ended on the previous line.
     #[serde(skip)]
     just_scanned: Option<usize>,
+    /// The place of the traveller whom the lines are still about.
+    #[serde(skip)]
+    latest: Option<usize>,
 }
 
 /// The scan box, followed by the typed fields as lines. With script, the browser has already moved them there.
@@ -98,9 +122,11 @@ impl Party {
         }
         let mut party = Self::default();
         for (number, framed) in (1..).zip(text.lines()) {
-            for line in reader::lines(framed) {
-                party.add(&line).map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
-            }
+            let added = match framed.strip_prefix(LICENCE) {
+                Some(quoted) => party.add_barcode(quoted),
+                None => reader::lines(framed).iter().try_for_each(|line| party.add(line)),
+            };
+            added.map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
         }
         if party.travellers.len() > TRAVELLERS_MAX {
             return Err(Error::invalid(FIELD, format!("A party has at most {TRAVELLERS_MAX} travellers.")));
@@ -135,14 +161,16 @@ impl Party {
         let is_long_code = line.len() >= CARD_WIDTH && line.bytes().all(|it| it.is_ascii_alphanumeric());
         let just_scanned = self.just_scanned.take();
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
-            _ if line.starts_with("ANSI 6") || line == "@" => {
-                return Err("the barcode of a driving licence is not read; type the name, birth date and number");
+            _ if line.contains("ANSI 6") || line.contains("AAMVA6") || line == "@" => {
+                return Err(UNREAD_BARCODE);
             }
             Some(("correction:", fields)) => {
                 let scanned = just_scanned.and_then(|place| self.travellers.get_mut(place));
                 scanned.ok_or("a correction must follow a complete scan")?.type_in(fields);
             }
             _ if line.contains(';') => self.add_typed(line),
+            Some(("visa:", visa)) => self.add_visa(visa)?,
+            Some(("files:", id)) => self.add_files(id)?,
             _ if line.contains(['<', '«']) || is_long_code => self.add_scanned(line),
             Some(("redress:", number)) => self.unassigned_redress = Some(number.into()),
             Some(("plate", plate)) if self.plate.is_empty() => self.plate = plate.into(),
@@ -152,11 +180,47 @@ impl Party {
             Some(("conveyance", _)) => return Err("a party has only one flight or vessel"),
             _ => self.add_typed(line),
         }
+        if !line.contains(';') && ["plate ", "conveyance "].iter().any(|word| line.starts_with(word)) {
+            self.latest = None;
+        }
+        self.assign_redress();
+        Ok(())
+    }
+
+    fn assign_redress(&mut self) {
         if let Some(last) = self.travellers.last_mut().filter(|last| !last.lacks_a_line())
             && let Some(number) = self.unassigned_redress.take()
         {
             last.redress_number = number;
         }
+    }
+
+    fn add_barcode(&mut self, quoted: &str) -> Result<(), &'static str> {
+        let mrz = serde_json::from_str::<String>(quoted).ok().filter(|it| !it.trim().is_empty());
+        self.add_document(Traveller { mrz: mrz.ok_or(UNREAD_BARCODE)?, is_barcode: true, ..Traveller::default() });
+        self.assign_redress();
+        Ok(())
+    }
+
+    fn owner(&mut self) -> Result<&mut Traveller, &'static str> {
+        self.latest.and_then(|place| self.travellers.get_mut(place)).ok_or("a visa or files must follow their traveller")
+    }
+
+    fn add_visa(&mut self, visa: &str) -> Result<(), &'static str> {
+        let owner = self.owner()?;
+        if !owner.visa.is_empty() {
+            return Err("a traveller has only one visa");
+        }
+        // A zone that is pasted into one field has a space between its lines.
+        owner.visa = if visa.contains('<') { visa.split_whitespace().collect() } else { visa.into() };
+        Ok(())
+    }
+
+    fn add_files(&mut self, id: &str) -> Result<(), &'static str> {
+        if self.travellers.iter().any(|it| it.files == id) || !self.owner()?.files.is_empty() {
+            return Err("files belong to one traveller, and a traveller has only one line of them");
+        }
+        self.owner()?.files = id.into();
         Ok(())
     }
 
@@ -165,10 +229,14 @@ impl Party {
             Some(begun) => format!("{}\n{line}", begun.mrz),
             None => line.into(),
         };
-        let traveller = Traveller { mrz, ..Traveller::default() };
+        self.add_document(Traveller { mrz, ..Traveller::default() });
+    }
+
+    fn add_document(&mut self, traveller: Traveller) {
         // A document that is scanned twice is one traveller.
         let known = self.travellers.iter().position(|known| known.mrz == traveller.mrz);
         self.just_scanned = (!traveller.lacks_a_line()).then_some(known.unwrap_or(self.travellers.len()));
+        self.latest = self.just_scanned;
         if known.is_none() {
             self.travellers.push(traveller);
         }
@@ -177,6 +245,7 @@ impl Party {
     fn add_typed(&mut self, line: &str) {
         let mut traveller = Traveller::default();
         traveller.type_in(line);
+        self.latest = Some(self.travellers.len());
         self.travellers.push(traveller);
     }
 }

@@ -77,6 +77,29 @@ fn the_lines_of_the_rows_read_as_the_same_party() {
 }
 
 #[test]
+fn a_visa_and_files_belong_to_the_traveller_before_them() {
+    let text = format!("{PASSPORT}\nBo Ek;\nvisa: V<A< B<\nCy Oh;\n{PASSPORT}\ncorrection: ; 1975\nredress: 7\nfiles: a1");
+    let party = read(&text).expect("valid");
+    let found: Vec<_> = party.travellers.iter().map(|it| (&*it.visa, &*it.files)).collect();
+    assert_eq!(found, [("", "a1"), ("V<A<B<", ""), ("", "")]);
+    assert_eq!(party.travellers[1].lines(), "Bo Ek;\nvisa: V<A<B<\n");
+    for before in ["", &PASSPORT[..44], "Bo Ek;\nplate A1", "Bo Ek;\nfiles: b2", "Bo Ek;\nfiles: a1\nCy Oh;"] {
+        assert!(Party::parse(&format!("{before}\nfiles: a1")).is_err(), "{before}");
+    }
+    assert!(Party::parse("Bo Ek;\nvisa: V1\nvisa: V2").is_err());
+}
+
+#[test]
+fn a_folded_barcode_is_one_traveller_with_every_character() {
+    let barcode = "@\n\u{1e}\rANSI 636000100001DL00310040DLDAQT1\nDCSO\"NEIL; <B>\nDACANN\r";
+    let line = format!("licence: {}", json!(barcode));
+    let party = read(&format!("{line}\n{PASSPORT}\n{line}\ncorrection: Ann Lee")).expect("valid");
+    assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [barcode, PASSPORT]);
+    assert_eq!(party.travellers[0].lines(), format!("{line}\ncorrection: Ann Lee\n"));
+    assert!(read(&line[..20]).is_err() && read("licence: \"\"").is_err());
+}
+
+#[test]
 fn a_party_has_a_limit() {
     assert!(read(&"Ann Lee\n".repeat(TRAVELLERS_MAX)).is_ok());
     assert!(Party::parse(&"Ann Lee\n".repeat(TRAVELLERS_MAX + 1)).is_err());

@@ -1,0 +1,70 @@
+// Loads a traveller's photographs beside the verdict, and has a partner compare one of them with a live photograph.
+
+import { withFiles } from "./lane-files.js";
+import { field, find, focusBox, request } from "./lane-page.js";
+import { prepare } from "./photograph.js";
+
+/** What a node takes. */
+const LIVE_BYTES_MAX = 256 * 1024;
+/** A little longer than a node waits for the partner. */
+const COMPARISON_MS = 40_000;
+
+const camera = /** @type {HTMLInputElement} */ (find("#camera"));
+/**
+ * The photograph for which a live one is being chosen.
+ * @type {HTMLElement | null}
+ */
+let reference = null;
+
+/** @param {HTMLElement} faces */
+function formOf({ dataset }) {
+  const body = new FormData();
+  body.set("csrf", field("csrf").value);
+  body.set("sources", dataset.sources ?? "");
+  return withFiles(body, dataset.files ?? "");
+}
+
+/** @param {HTMLElement} faces */
+export async function loadFaces(faces) {
+  const button = find("button", faces);
+  button.textContent = "Loading photographs";
+  const { fragment } = await request("/lane/faces", await formOf(faces));
+  if (!fragment) return void (button.textContent = "Photographs not loaded. Try again");
+  if (document.activeElement === button) focusBox();
+  faces.replaceChildren(fragment);
+}
+
+/**
+ * @param {HTMLElement} face
+ * @param {File} file
+ */
+async function compare(face, file) {
+  const [faces, shown] = [face.closest(".faces"), find("[data-comparison]", face)];
+  if (!(faces instanceof HTMLElement)) return;
+  // Only the answer to the latest photograph finds its place.
+  const place = Object.assign(document.createElement("div"), { textContent: "Comparing" });
+  shown.replaceChildren(place);
+  const live = await prepare(file, LIVE_BYTES_MAX).catch(() => "");
+  if (!live) return void (place.textContent = "Not compared. Choose a JPEG or PNG file.");
+  const body = await formOf(faces);
+  for (const [name, value] of Object.entries({ live, record: face.dataset.record, image: face.dataset.image })) body.set(name, value ?? "");
+  const { fragment } = await request("/lane/faces/comparison", body, COMPARISON_MS);
+  place.replaceWith(fragment ?? "Not compared. No answer arrived.");
+}
+
+addEventListener("click", ({ target }) => {
+  const button = target instanceof Element ? target.closest(".faces button") : null;
+  const faces = button?.closest(".faces");
+  if (!button || !(faces instanceof HTMLElement)) return;
+  if (!button.matches("[data-compare]")) return void loadFaces(faces);
+  reference = button.closest("figure");
+  camera.click();
+});
+
+camera.addEventListener("change", () => {
+  const file = camera.files?.[0];
+  camera.value = "";
+  if (file && reference?.isConnected) compare(reference, file);
+  reference = null;
+  focusBox();
+});

@@ -1,0 +1,235 @@
+// Chips, seals, licences, visas, stays and faces at the lane.
+
+import { once } from "node:events";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import { expect, startPlayground, test as base } from "./harness.js";
+import { enter, inspect, lookout, passport, verdict } from "./lane.js";
+
+const MARKUP = "<b>x</b>";
+
+/** A partner that calls two faces the same if they have the same bytes. */
+async function startMatcher(cluster) {
+  const server = createServer(async (request, response) => {
+    const { id, live, reference } = await json(request);
+    const isSame = live.content === reference.content;
+    response.end(JSON.stringify({ id, result: isSame ? "same" : "different", score: isSame ? 97 : 4, system: `Matcher ${MARKUP}` }));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const [name, file, secrets] = ["faces", join(cluster.dir, "partner.json"), join(cluster.ready.gateway.dir, "secrets")];
+  const [address, query] = [`http://127.0.0.1:${server.address().port}`, { service: "face", deadline_ms: 10_000 }];
+  writeFileSync(file, JSON.stringify({ name, partner: "SAMPLE-POLICE", agreement: "sample-feed", system: "sample-feed", address, query }));
+  await cluster.cli("--as", "custodian", "interface", "declare", name, "--file", file, "--enable");
+  await cluster.cli("--as", "registrar", "interface", "approve", name, "--expected-version", 1);
+  copyFileSync(join(secrets, "sample-feed.key"), join(secrets, `${name}.key`));
+  await expect.poll(async () => (await cluster.cli("interface", "show", name)).status.state, { timeout: 60_000 }).toBe("running");
+  return server;
+}
+
+const test = base.extend({
+  /** One node with a gateway, which trusts the specimens' root. */
+  site: [
+    async ({}, use) => {
+      const cluster = await startPlayground(["--nodes", "1", "--gateway"]);
+      const path = (name) => join(cluster.dir, "specimens", name);
+      await cluster.cli("generate", "passports", "--out", path(""));
+      const { proposal } = await cluster.cli("--as", "registrar", "trust", "import", path("trust"), "--yes");
+      await cluster.cli("--as", "custodian", "approve", proposal, "--yes");
+      const file = (name, buffer = readFileSync(path(name))) => ({ name: name.split("/").at(-1), mimeType: "application/octet-stream", buffer });
+      const chip = (folder) => ["sod", "dg1", "dg2"].map((name) => file(`${folder}/${name}.bin`));
+      await use({ cluster, path, file, chip, zone: (folder) => readFileSync(path(`${folder}/zone.txt`), "utf8") });
+      await cluster.stop();
+    },
+    { scope: "worker", timeout: 180_000 },
+  ],
+  baseURL: ({ site }, use) => use(site.cluster.ready.portal),
+});
+
+const button = (page, name) => page.getByRole("button", { name, exact: true });
+const card = (page, name) => page.locator(".checked").filter({ has: page.getByRole("heading", { level: 2, name }) });
+
+async function choose(page, opener, files) {
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), opener.click()]);
+  await chooser.setFiles(files);
+}
+const attach = (page, number, files) => choose(page, button(page, `Chip or seal files of traveller ${number}`), files);
+
+test.beforeEach(async ({ page, signIn }) => {
+  await signIn("officer");
+  await page.goto("/lane");
+});
+
+test("a forged chip is caught, and stays with its holder until the decision", async ({ page, site, check }) => {
+  const forged = card(page, "WIKANDER");
+  const isCaught = async (covered) => {
+    await expect(page.locator(".verdict")).toContainText(new RegExp(`REFER[^]*${covered}`));
+    await expect(forged).toContainText("Chip invalid");
+    await expect(page.locator(".evidence")).toHaveCount(1);
+  };
+  await inspect(page, "Ansgar Vendelbo; 1971-03-02", "GO");
+  await enter(page, site.zone("forged"));
+  await expect(page.locator(".verdict")).toContainText(/GO[^]*2 travellers/);
+  await attach(page, 2, site.chip("forged"));
+  await isCaught("2 travellers");
+  await expect(forged.locator(".face--unproved")).toContainText("Not proved");
+  await expect(button(page, "Refer")).toBeInViewport({ ratio: 1 });
+  await check("chip-forged");
+
+  await test.step("the party changes around it", async () => {
+    await enter(page, "Runa Vendelbo; 1973-08-19");
+    await isCaught("3 travellers");
+    await button(page, "Edit traveller 1").click();
+    await button(page, "Remove traveller 1").click();
+    await isCaught("2 travellers");
+    await button(page, "Edit traveller 1").click();
+    await page.locator("#roster").getByLabel("Redress number").fill("7KQ2");
+    await page.keyboard.press("Enter");
+    await expect(forged).toContainText("7KQ2");
+    await isCaught("2 travellers");
+    const box = page.getByLabel("Scan documents");
+    await box.fill((await box.inputValue()).replace(/files: .*\n/, ""));
+    await page.keyboard.press("Enter");
+    await isCaught("2 travellers");
+  });
+
+  await test.step("the lock loses the files, which gives no verdict", async () => {
+    const stored = await page.evaluate(() => JSON.stringify({ ...sessionStorage, ...localStorage }));
+    expect(stored.length).toBeLessThan(site.file("forged/dg2.bin").buffer.length / 2);
+    await button(page, "Lock").click();
+    await button(page, "Unlock").click();
+    await button(page, "Take up again").click();
+    await expect(page.locator(".verdict")).toContainText(/NOT CHECKED[^]*files of traveller 1 are no longer here/);
+    await expect(page.locator(".decision")).toHaveCount(0);
+    await check("chip-lost");
+    await attach(page, 1, site.chip("forged"));
+    await isCaught("2 travellers");
+  });
+
+  await page.keyboard.press("F4");
+  await expect(page.locator("#outcome")).toContainText("MALIN WIKANDER referred");
+  await enter(page, site.zone("genuine"));
+  await expect(verdict(page)).toHaveText("GO");
+  await expect(page.locator(".evidence")).toHaveCount(0);
+});
+
+test("valid, differing, undetermined and unreadable chips are told apart", async ({ page, site, check }) => {
+  const result = page.locator("#result");
+  const present = async (folder, files) => {
+    await inspect(page, site.zone(folder), "GO");
+    await attach(page, 1, files);
+  };
+  await present("genuine", [...site.chip("genuine"), site.file("visa-seal.bin")]);
+  await expect(result).toContainText(/Chip valid[^]*does not detect a cloned chip[^]*Visa seal valid/);
+  await expect(page.getByAltText("Photograph in the chip")).toHaveJSProperty("naturalWidth", 240);
+  await expect(verdict(page)).toHaveText("GO");
+  await check("chip-valid");
+
+  await present("jpeg2000", site.chip("jpeg2000"));
+  await expect(page.getByAltText("Photograph in the chip")).toHaveJSProperty("naturalWidth", 240);
+  await expect(page.locator(".face")).toContainText("Signed by the issuer");
+
+  await present("jpeg2000", site.chip("genuine"));
+  await expect(verdict(page)).toHaveText("REFER");
+  await expect(result).toContainText(/Differs from the printed page:.*Date of birth/);
+
+  await present("unknown-issuer", site.chip("unknown-issuer"));
+  await expect(verdict(page)).toHaveText("COMPARE");
+  await expect(result).toContainText(/Chip undetermined[^]*Not proved/);
+
+  await test.step("a certificate's name stays text", async () => {
+    const { signer } = await site.cluster.cli("primary", "inspect", "--lane", 4, "--mrz", site.path("genuine/zone.txt"),
+      "--sod", site.path("genuine/sod.bin"), "--dg", site.path("genuine/dg1.bin")).then(({ travellers }) => travellers[0].chip);
+    const [[sod, ...groups], name] = [site.chip("genuine"), /CN=([^,]+)/.exec(signer)[1]];
+    sod.buffer.write(MARKUP, sod.buffer.indexOf(name));
+    await present("genuine", [sod, ...groups]);
+    await expect(result).toContainText(`CN=${MARKUP}`);
+    await expect(page.locator("#result b, .evidence--good")).toHaveCount(0);
+  });
+
+  await test.step("the traveller is still screened beside malformed and oversized files", async () => {
+    await lookout(site.cluster, { name: "Hedvig Almgrund", dob: "1980-01-02" });
+    await inspect(page, passport("ALMGRUND<<HEDVIG", "DC5500771", "800102").join(""), "REFER");
+    const [cut, large] = [site.file("genuine/sod.bin").buffer.subarray(0, 100), Buffer.alloc(5_000_000, 0x75)];
+    await attach(page, 1, [site.file("sod.bin", cut), site.file("dg2.bin", large), site.file("notes.pdf", Buffer.from("%PDF"))]);
+    await expect(result).toContainText(/“dg2.bin” is larger than 512 KiB[^]*“notes.pdf” is not a chip’s file[^]*Chip (undetermined|invalid)[^]*Lookout: Hedvig Almgrund/);
+    await check("chip-unreadable");
+  });
+});
+
+test("a licence that is typed line by line is one traveller and one check", async ({ page, check }) => {
+  const barcode = (number, surname) => {
+    const subfile = `DLDAQ${number}\nDCS${surname}\nDACCORWIN\nDADNONE\nDBB06061986\nDBA12312089\nDBC1\nDAJVA\nDCGUSA\n`;
+    return `@\n\nANSI 636000100001DL0031${String(subfile.length).padStart(4, "0")}${subfile}`;
+  };
+  const checks = [];
+  page.on("request", (request) => request.url().endsWith("/lane") && checks.push(request));
+  await page.clock.install();
+  const scan = async (text) => {
+    // The barcode must not seem to end because the machine is busy.
+    await page.clock.pauseAt((await page.evaluate(() => Date.now())) + 10_000);
+    await page.keyboard.type(text);
+    await page.clock.resume();
+  };
+  await scan(barcode("T64200017", "HALLOWAY"));
+  await expect(verdict(page)).toHaveText("GO");
+  await expect(card(page, "CORWIN HALLOWAY")).toContainText(/1986-06-06[^]*T64200017[^]*barcode is not signed/);
+  await expect(page.locator("#roster li")).toContainText(["CORWIN HALLOWAY"]);
+  expect(checks).toHaveLength(1);
+  await check("licence");
+
+  await page.getByLabel("Reason or comment").fill("Commuter");
+  await scan(barcode("T64200028", `PELL${MARKUP}`));
+  await expect(page.locator("#roster li")).toHaveCount(2);
+  await expect(page.locator("#result")).toContainText("T64200028");
+  await expect(page.getByLabel("Reason or comment")).toHaveValue("Commuter");
+  await expect(page.locator(".lane b")).toHaveCount(0);
+});
+
+test("a visa's entries are counted, and an open stay shows its days left", async ({ page, site, check }) => {
+  const holder = ["--name", "Sigrid Tallmyr", "--dob", "1983-05-09", "--nationality", "SWE"];
+  await site.cluster.cli("document", "add", "--kind", "visa", "--number", "K4400123", "--country", "USA", ...holder,
+    "--issued", "2020-01-01", "--expires", "2089-12-31", "--visa-class", "B2", "--visa-entries", "one");
+  const present = async () => {
+    await page.keyboard.press("Escape");
+    await enter(page, passport("TALLMYR<<SIGRID", "DC6600882", "830509").join(""));
+    await button(page, "Edit traveller 1").click();
+    await page.getByLabel("Visa number or zone").fill("K4400123:USA");
+    await page.keyboard.press("Enter");
+    await expect(page.locator("#roster .tag")).toHaveText("Visa");
+  };
+  await present();
+  await expect(page.locator("#result")).toContainText(/Visa valid[^]*B2[^]*2089-12-31[^]*0 of 1 used/);
+  await page.getByLabel("Class of admission").selectOption("B2");
+  await page.keyboard.press("F2");
+  await expect(page.locator("#outcome")).toContainText("I-94");
+
+  await present();
+  await expect(verdict(page)).toHaveText("REFER");
+  await expect(page.locator("#result")).toContainText(/Visa has no entry left[^]*1 of 1 used[^]*Open stay, 1\d\d days left: I-94 \w+, class B2/);
+  await check("visa-used");
+});
+
+test("photographs stand side by side, and a partner's comparison only informs", async ({ page, site, check }) => {
+  const { cluster } = site;
+  const present = async () => {
+    await inspect(page, site.zone("genuine"), "REFER");
+    await attach(page, 1, site.chip("genuine"));
+    await expect(page.locator(".face strong")).toHaveText(["Chip", "Lookout"]);
+  };
+  await cluster.cli("image", "attach", await lookout(cluster, { name: "Elin Sandelius", dob: "1985-06-14" }), site.path("live.jpg"));
+  await present();
+  await expect(page.locator("[data-compare]")).toHaveCount(0);
+
+  const matcher = await startMatcher(cluster);
+  try {
+    await present();
+    await choose(page, button(page, "Compare face with photograph 1"), site.path("live.jpg"));
+    await expect(page.locator(".face").first()).toContainText(/Same person, score 97 of 100, says Matcher <b>x<\/b>\.\s+Information only/);
+    await expect(verdict(page)).toHaveText("REFER");
+    await check("faces");
+  } finally {
+    matcher.close();
+  }
+});

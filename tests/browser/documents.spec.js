@@ -174,9 +174,10 @@ test("a licence that is typed line by line is one traveller and one check", asyn
   };
   await scan(barcode("T64200017", "HALLOWAY"));
   await expect(verdict(page)).toHaveText("GO");
-  await expect(card(page, "CORWIN HALLOWAY")).toContainText(/1986-06-06[^]*T64200017[^]*barcode is not signed/);
+  await expect(card(page, "CORWIN HALLOWAY")).toContainText(/unsigned barcode[^]*1986-06-06[^]*T64200017[^]*is not signed/);
   await expect(page.locator("#roster li")).toContainText(["CORWIN HALLOWAY"]);
   expect(checks).toHaveLength(1);
+  await expect(page.getByLabel("Scan documents")).toHaveValue(/^AAMVA\|.*\n$/);
   await check("licence");
 
   await page.getByLabel("Reason or comment").fill("Commuter");

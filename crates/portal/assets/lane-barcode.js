@@ -1,45 +1,22 @@
-// The barcode of a driver's licence. A reader types it as many lines, which become one line of the scan box.
+// The barcode of a driver's licence. A reader types it as many lines, none of which may start a check.
 
 import { box, gather } from "./lane-page.js";
 
 /** A barcode has no end mark, so it ends when the reader has sent nothing for this long. */
 const QUIET_MS = 400;
 
-const HEADER = /(?:ANSI ?|AAMVA)\d{6}/;
-/** What a reader makes of the characters before the header. */
-const PREAMBLE = /^(?:\][A-Za-z]\d)?[@\s\p{Cc}]*$/u;
-const ELEMENT = /^(?:[\s\p{Cc}]*$|\p{Cc}*[DEIPZ][A-Z]{2})/u;
-/** A zone's line, or a typed traveller. Inside a barcode it would not be screened. */
-const OTHER = /^(?=.*<)[A-Z0-9<]{30,}$|^[^\d;]*;( |$)/;
-const FOLDED = "licence: ";
+/** The first line of a barcode, or its header, with whatever a reader makes of the control characters before that. */
+const BEGUN = /@[\s\p{Cc}]*$|(?:ANSI ?|AAMVA)\d{6}/u;
 
-/**
- * The first barcode that is still in lines of its own, as the range of those lines.
- * @param {string[]} lines
- */
-function rangeIn(lines) {
-  const header = lines.findIndex((line) => HEADER.test(line) && !line.startsWith(FOLDED));
-  if (header < 0) return null;
-  let [start, end] = [header, header + 1];
-  while (start > 0 && PREAMBLE.test(lines[start - 1])) start--;
-  while (end < lines.length && ELEMENT.test(lines[end]) && !OTHER.test(lines[end]) && !HEADER.test(lines[end])) end++;
-  return { start, end };
-}
+/** The box as it was last checked. A barcode in that text has ended. */
+let checked = "";
 
-export function foldBarcodes() {
-  const lines = box.value.split("\n");
-  for (let range = rangeIn(lines); range; range = rangeIn(lines)) {
-    const barcode = lines.slice(range.start, range.end).join("\n");
-    lines.splice(range.start, range.end - range.start, FOLDED + JSON.stringify(barcode));
-    box.value = lines.join("\n");
-  }
+export function endBarcodes() {
+  checked = box.value;
 }
 
 /** Whether the reader may be in the middle of a barcode, so that its Enter only ends a line. */
-export function isInBarcode() {
-  const lines = box.value.split("\n");
-  return rangeIn(lines) !== null || lines.findLast((line) => line.includes("@") || !PREAMBLE.test(line))?.trim().endsWith("@") === true;
-}
+export const isInBarcode = () => BEGUN.test(box.value.slice(box.value.startsWith(checked) ? checked.length : 0));
 
 let timer = 0;
 

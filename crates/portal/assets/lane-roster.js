@@ -18,6 +18,8 @@ export function showRows() {
   if (roster.contains(document.activeElement)) focusBox();
   roster.replaceChildren(document.importNode(fresh.content, true));
   listed = box.value;
+  // The row of a licence has its barcode in one line, without the holder's address.
+  if (roster.querySelector("[data-barcode]")) writeBox();
 }
 
 export function clearRows() {

@@ -1,6 +1,6 @@
 // The lane's flow and keys. The server reads the input and renders every verdict; this swaps it into the page.
 
-import { awaitBarcode, foldBarcodes, isInBarcode, routeBarcode } from "./lane-barcode.js";
+import { awaitBarcode, endBarcodes, isInBarcode, routeBarcode } from "./lane-barcode.js";
 import { applyChoices, withoutTraveller } from "./lane-choices.js";
 import { loadFaces } from "./lane-faces.js";
 import { followOwners, forgetFiles, hold, withFiles } from "./lane-files.js";
@@ -43,6 +43,7 @@ function clear() {
   box.value = "";
   clearRows();
   forgetFiles();
+  endBarcodes();
   choices = {};
   return withdraw("ready");
 }
@@ -91,10 +92,10 @@ function present() {
 }
 
 async function check() {
-  foldBarcodes();
   gather();
   if (!box.value) return void clear();
   followOwners();
+  endBarcodes();
   const asked = withdraw("checking");
   const { status, fragment } = await request(entry.action, await withFiles(new FormData(entry)));
   if (asked !== turn) return;
@@ -207,8 +208,8 @@ addEventListener("keydown", (event) => {
   const { key, target } = event;
   if (event.metaKey || event.altKey || event.isComposing || !(target instanceof Element)) return;
   const isMoved = !event.ctrlKey && routeBarcode(event);
-  // Some readers send a line feed as Ctrl+J.
-  const endsLine = event.ctrlKey ? key === "j" : key === "Enter";
+  // Some readers send the separators of a barcode as Ctrl+J, Ctrl+M and Ctrl+^.
+  const endsLine = event.ctrlKey ? ["j", "m", "^", "6"].includes(key) : key === "Enter";
   if (endsLine && (isMoved || target === box) && isInBarcode()) {
     event.preventDefault();
     box.setRangeText("\n", box.selectionStart, box.selectionEnd, "end");

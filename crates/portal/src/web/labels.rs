@@ -6,7 +6,7 @@ use model::access::function::Function;
 use super::wording::capitalised;
 
 /// Codes and fields whose name is not just their words.
-const NAMES: [(&str, &str); 16] = [
+const NAMES: [(&str, &str); 18] = [
     ("ask-again", "Not checked"),
     ("birth_date", "Date of birth"),
     ("birth_dates", "Dates of birth"),
@@ -17,17 +17,19 @@ const NAMES: [(&str, &str); 16] = [
     ("i94", "I-94"),
     ("max_age_seconds", "Stale after"),
     ("mrz", "Machine readable zone"),
+    ("no-crl", "No revocation list"),
     ("page_token", "Page"),
     ("request_id", "Form"),
     ("single-sign-on", "Single sign-on"),
+    ("stale-crl", "Stale revocation list"),
     ("stations", "Ports"),
     ("value_usd", "Value in USD"),
     ("verbs", "Functions"),
 ];
 
-const ACRONYMS: [&str; 20] = [
-    "amqp", "api", "apis", "cmir", "csv", "edifact", "foia", "id", "isa", "json", "moa", "moir", "ncic", "opr", "rfid",
-    "sar", "ssn", "url", "usd", "vin",
+const ACRONYMS: [&str; 22] = [
+    "amqp", "api", "apis", "cmir", "csca", "csv", "dg1", "edifact", "foia", "id", "isa", "json", "moa", "moir", "ncic",
+    "opr", "rfid", "sar", "ssn", "url", "usd", "vin",
 ];
 
 /// A code, or a field such as `travellers[0].birth_date`, in words.

@@ -17,10 +17,10 @@ use crate::web::wording::{capitalised, plain, replace_words};
 
 /// Shown exactly as they were typed.
 const TYPED: &str = "name document documents number plate registration rfid redress_number reason comment caption \
-    matter user users supervisors control_officer officer field on_record seen";
+    matter user users supervisors control_officer officer field on_record seen visa";
 /// Codes, or lists of codes.
-const CODED: &str = "by change corrected decision direction disposition document_kind inquiry kind kinds list modality \
-    mode only operation order outcome referral report result stage state status step steps table verdicts";
+const CODED: &str = "by change chip corrected decision direction disposition document_kind inquiry kind kinds list \
+    modality mode only operation order outcome referral report result seal stage state status step steps table verdicts";
 /// They mean nothing to a reader. The event's page lists them among its technical details.
 const TECHNICAL: &str = "before before_version expected_version freshness group index issuer_check limit missing \
     page_size page_token prefix searched version";
@@ -59,6 +59,8 @@ pub fn facts(event: &Value, time: &LocalTime) -> Vec<Fact> {
         let (field, value) = (text(&term["field"]).trim_start_matches("of_"), text(&term["value"]));
         match field {
             "mrz" => facts.extend(scanned(value, at)),
+            "chip_mrz" => facts.push(fact(field, in_one_line(value, at))),
+            "visa" if value.contains('<') => facts.push(fact(field, in_one_line(value, at))),
             _ => facts.extend(readable(field, value, time).map(|value| fact(field, value))),
         }
     }
@@ -71,6 +73,7 @@ fn fact(field: &str, value: String) -> Fact {
         UNCHECKED | "partner_unchecked" => "Not checked".into(),
         "background" => "Automatic refresh".into(),
         "lookout_level" => "Access level of the lookout".into(),
+        "chip_mrz" => "In the chip".into(),
         "conveyance" => "Flight or vessel".into(),
         "saved_as" => "Downloaded as".into(),
         "kinds" => "Only".into(),
@@ -87,6 +90,11 @@ fn scanned(lines: &str, at: UnixMillis) -> Vec<Fact> {
     let parts =
         [("name", zone.name), ("birth_date", born), ("nationality", zone.nationality), ("document", zone.number)];
     parts.into_iter().filter_map(|(field, value)| Some(fact(field, value?))).collect()
+}
+
+/// A further zone of a traveller, whose details must not pass for the traveller's own.
+fn in_one_line(lines: &str, at: UnixMillis) -> String {
+    Vec::from_iter(scanned(lines, at).into_iter().map(|fact| fact.value)).join(", ")
 }
 
 fn readable(field: &str, value: &str, time: &LocalTime) -> Option<String> {

@@ -24,7 +24,7 @@ pub async fn check(cx: Cx) -> Reply {
     }
 }
 
-async fn inspect(cx: &Cx, party: Party) -> Result<Value, Error> {
+async fn inspect(cx: &Cx, mut party: Party) -> Result<Value, Error> {
     party.validate()?;
     // Checked without them, the holder of a forged chip would get a GO.
     if let Some(place) = party.travellers.iter().position(|it| scans::are_lost(cx.form(), it)) {
@@ -40,6 +40,10 @@ async fn inspect(cx: &Cx, party: Party) -> Result<Value, Error> {
     });
     let (scans, notes) = scans::of(cx.form(), &party);
     let mut answer = send(cx, request, scans).await?;
+    // The node has screened a typed traveller by the chip's zone too, and needs it with the decision.
+    for (place, traveller) in party.travellers.iter_mut().enumerate().filter(|(_, it)| it.mrz.is_empty()) {
+        traveller.mrz = text(&answer["travellers"][place]["chip"]["mrz"]).into();
+    }
     compare::mark_differences(&mut answer);
     if answer["verdict"].is_null() {
         answer["verdict"] = verdict_of_old_node(&answer);

@@ -1,18 +1,15 @@
 //! Reads the lines of the scan box as travellers and a vehicle.
 
 use model::base::limits::TRAVELLERS_MAX;
-use model::identity::reader;
+use model::identity::{licence, reader};
 use serde::{Deserialize, Serialize};
 
 use crate::screens::search::dates::{self, Date};
 use crate::web::{Error, Form};
 
 const FIELD: &str = "party";
-/// Room for a licence's barcode, which is the longest scan, for every traveller.
-const CHARS_MAX: usize = TRAVELLERS_MAX * 2_048;
-/// Begins the line into which the lane's script folds a barcode. A JSON string follows.
-const LICENCE: &str = "licence: ";
-const UNREAD_BARCODE: &str = "the licence's barcode was not read; scan it again, or type the name, birth date and number";
+/// A licence's barcode is the longest scan.
+const CHARS_MAX: usize = TRAVELLERS_MAX * licence::BARCODE_CHARS_MAX;
 /// The width of a card's zone, which has three lines. All other zones have two wider ones.
 const CARD_WIDTH: usize = 30;
 /// The length of the shortest zone that is sent as one line.
@@ -28,9 +25,6 @@ pub struct Traveller {
     pub document: String,
     #[serde(default)]
     pub redress_number: String,
-    /// Whether `mrz` is the barcode of a licence.
-    #[serde(skip)]
-    pub is_barcode: bool,
     /// The zone or number of a visa that is shown with the passport.
     #[serde(skip)]
     pub visa: String,
@@ -42,7 +36,7 @@ pub struct Traveller {
 impl Traveller {
     pub fn lacks_a_line(&self) -> bool {
         match self.mrz.lines().map(|line| line.chars().count()).collect::<Vec<_>>()[..] {
-            _ if self.is_barcode => false,
+            _ if licence::is_barcode(&self.mrz) => false,
             [only] => only < ZONE_CHARS_MIN,
             [CARD_WIDTH, CARD_WIDTH] => true,
             _ => false,
@@ -58,15 +52,10 @@ impl Traveller {
         self.birth_date = if let Date::Known(date) = dates::in_field(&born) { date } else { born };
     }
 
-    /// The lines that read as what was scanned.
-    pub fn scan_lines(&self) -> String {
-        if self.is_barcode { format!("{LICENCE}{}", serde_json::json!(self.mrz)) } else { self.mrz.clone() }
-    }
-
     /// The lines that read as this traveller. The lane's script adds that of the files.
     pub fn lines(&self) -> String {
         let typed = [&self.name, &self.birth_date, &self.nationality, &self.document].map(String::as_str).join("; ");
-        let person = match (self.scan_lines().as_str(), typed.trim_end_matches([';', ' '])) {
+        let person = match (self.mrz.as_str(), typed.trim_end_matches([';', ' '])) {
             ("", typed) if typed.contains(';') => format!("{typed}\n"),
             // Without the semicolon, a name could pass for another kind of line.
             ("", name) => format!("{name};\n"),
@@ -121,12 +110,10 @@ impl Party {
             return Err(Error::invalid(FIELD, format!("The input is longer than {CHARS_MAX} characters.")));
         }
         let mut party = Self::default();
-        for (number, framed) in (1..).zip(text.lines()) {
-            let added = match framed.strip_prefix(LICENCE) {
-                Some(quoted) => party.add_barcode(quoted),
-                None => reader::lines(framed).iter().try_for_each(|line| party.add(line)),
-            };
-            added.map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
+        for (number, framed) in (1..).zip(licence::condense_all(text).lines()) {
+            for line in reader::lines(framed) {
+                party.add(&line).map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
+            }
         }
         if party.travellers.len() > TRAVELLERS_MAX {
             return Err(Error::invalid(FIELD, format!("A party has at most {TRAVELLERS_MAX} travellers.")));
@@ -161,8 +148,13 @@ impl Party {
         let is_long_code = line.len() >= CARD_WIDTH && line.bytes().all(|it| it.is_ascii_alphanumeric());
         let just_scanned = self.just_scanned.take();
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
+            _ if licence::is_barcode(line) => {
+                self.add_document(Traveller { mrz: licence::condensed(line), ..Traveller::default() });
+            }
             _ if line.contains("ANSI 6") || line.contains("AAMVA6") || line == "@" => {
-                return Err(UNREAD_BARCODE);
+                return Err(
+                    "the licence's barcode was not read; scan it again, or type the name, birth date and number",
+                );
             }
             Some(("correction:", fields)) => {
                 let scanned = just_scanned.and_then(|place| self.travellers.get_mut(place));
@@ -183,27 +175,18 @@ impl Party {
         if !line.contains(';') && ["plate ", "conveyance "].iter().any(|word| line.starts_with(word)) {
             self.latest = None;
         }
-        self.assign_redress();
-        Ok(())
-    }
-
-    fn assign_redress(&mut self) {
         if let Some(last) = self.travellers.last_mut().filter(|last| !last.lacks_a_line())
             && let Some(number) = self.unassigned_redress.take()
         {
             last.redress_number = number;
         }
-    }
-
-    fn add_barcode(&mut self, quoted: &str) -> Result<(), &'static str> {
-        let mrz = serde_json::from_str::<String>(quoted).ok().filter(|it| !it.trim().is_empty());
-        self.add_document(Traveller { mrz: mrz.ok_or(UNREAD_BARCODE)?, is_barcode: true, ..Traveller::default() });
-        self.assign_redress();
         Ok(())
     }
 
     fn owner(&mut self) -> Result<&mut Traveller, &'static str> {
-        self.latest.and_then(|place| self.travellers.get_mut(place)).ok_or("a visa or files must follow their traveller")
+        self.latest
+            .and_then(|place| self.travellers.get_mut(place))
+            .ok_or("a visa or files must follow their traveller")
     }
 
     fn add_visa(&mut self, visa: &str) -> Result<(), &'static str> {

@@ -27,7 +27,7 @@ fn the_frame_of_a_reader_is_no_traveller() {
         format!("START\nOCR Line 1: {}\nOCR Line 3:\nEND\n\u{2}{CARD}\u{3}", PASSPORT.replace('\n', "\nOCR Line 2: "));
     let party = read(&framed).expect("valid");
     assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [PASSPORT, CARD]);
-    assert!(read("START").is_err() && read("@\nANSI 636000").is_err());
+    assert!(read("START").is_err() && read("@").is_err());
 }
 
 #[test]
@@ -78,7 +78,8 @@ fn the_lines_of_the_rows_read_as_the_same_party() {
 
 #[test]
 fn a_visa_and_files_belong_to_the_traveller_before_them() {
-    let text = format!("{PASSPORT}\nBo Ek;\nvisa: V<A< B<\nCy Oh;\n{PASSPORT}\ncorrection: ; 1975\nredress: 7\nfiles: a1");
+    let text =
+        format!("{PASSPORT}\nBo Ek;\nvisa: V<A< B<\nCy Oh;\n{PASSPORT}\ncorrection: ; 1975\nredress: 7\nfiles: a1");
     let party = read(&text).expect("valid");
     let found: Vec<_> = party.travellers.iter().map(|it| (&*it.visa, &*it.files)).collect();
     assert_eq!(found, [("", "a1"), ("V<A<B<", ""), ("", "")]);
@@ -90,13 +91,14 @@ fn a_visa_and_files_belong_to_the_traveller_before_them() {
 }
 
 #[test]
-fn a_folded_barcode_is_one_traveller_with_every_character() {
-    let barcode = "@\n\u{1e}\rANSI 636000100001DL00310040DLDAQT1\nDCSO\"NEIL; <B>\nDACANN\r";
-    let line = format!("licence: {}", json!(barcode));
-    let party = read(&format!("{line}\n{PASSPORT}\n{line}\ncorrection: Ann Lee")).expect("valid");
-    assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [barcode, PASSPORT]);
-    assert_eq!(party.travellers[0].lines(), format!("{line}\ncorrection: Ann Lee\n"));
-    assert!(read(&line[..20]).is_err() && read("licence: \"\"").is_err());
+fn a_barcode_is_one_traveller_in_one_line_and_hides_nobody() {
+    let barcode =
+        "@\n\u{1e}\nANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2";
+    let party = read(&format!("{barcode}\nDANIEL OAKES; 1977\n{PASSPORT}\n{barcode}")).expect("valid");
+    assert_eq!(party.travellers.iter().map(|it| &*it.name).collect::<Vec<_>>(), ["", "DANIEL OAKES", ""]);
+    let lines = party.travellers[0].lines();
+    assert!(lines.lines().count() == 1 && lines.contains("WDL7X1234"), "{lines}");
+    assert_eq!(read(&lines).expect("valid").travellers[0].mrz, party.travellers[0].mrz);
 }
 
 #[test]

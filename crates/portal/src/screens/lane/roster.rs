@@ -1,7 +1,7 @@
 //! The party as rows. Each carries its lines of the scan box, which the lane's script rewrites when the row is edited.
 
 use model::base::time::UnixMillis;
-use model::identity::mrz;
+use model::identity::{licence, mrz};
 use serde_json::{Value, json};
 
 use super::party::{Party, Traveller};
@@ -28,7 +28,7 @@ fn row(place: usize, traveller: &Traveller, form: &Form, now: UnixMillis) -> Val
     });
     let (count, lost) = (scans::files(form, &traveller.files).len(), scans::are_lost(form, traveller));
     json!({
-        "scan": traveller.scan_lines(), "is_barcode": traveller.is_barcode, "visa": traveller.visa,
+        "is_barcode": licence::is_barcode(&traveller.mrz), "visa": traveller.visa,
         "files": { "id": traveller.files, "count": count, "lost": lost },
         "place": place, "typed": traveller, "scanned": scanned, "lines": traveller.lines(),
         "incomplete": traveller.lacks_a_line(), "misread": !traveller.mrz.is_empty() && !is_verified,

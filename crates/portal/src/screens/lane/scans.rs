@@ -65,6 +65,7 @@ pub fn of(form: &Form, party: &Party) -> (Vec<Value>, Vec<Vec<String>>) {
 
 fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
     let (mut sod, mut groups, mut seals, mut notes) = (String::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut others = Vec::new();
     for file in files {
         let (content, kind) = (STANDARD.encode(&file.content), kind_of(&file.content));
         let mut note = |text: &str| notes.push(format!("“{}” {text}.", file.name));
@@ -83,10 +84,12 @@ fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
                     Kind::Unsigned => "proves nothing without EF.SOD",
                     _ => "is not a chip’s file or a seal",
                 });
-                seals.push(content);
+                others.push(content);
             }
         }
     }
+    // The node checks only the first few.
+    seals.append(&mut others);
     (json!({ "sod": sod, "data_groups": groups, "seals": seals }), notes)
 }
 

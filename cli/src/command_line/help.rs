@@ -23,7 +23,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &["find", "find-text", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"],
     ),
     ("Supervisors", &["query", "report", "island"]),
-    ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
+    ("Data managers", &["import", "source", "matcher", "table", "trust", "retention", "handover"]),
     (
         "Access administrators",
         &[

@@ -9,6 +9,7 @@ mod paths;
 pub mod records;
 pub mod screening;
 pub mod tools;
+pub(crate) mod trust;
 
 pub use paths::*;
 

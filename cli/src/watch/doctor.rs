@@ -107,6 +107,7 @@ impl Diagnosis {
             found.work(seen);
         }
         found.upkeep(cluster);
+        found.trust(&cluster.seen);
         found.findings.sort();
         found.findings.dedup();
         found
@@ -384,6 +385,21 @@ impl Diagnosis {
                 "it is operating offline, as an island".to_string(),
                 "restore its network link, then review `portcullis island late-hits`",
             );
+        }
+    }
+
+    /// The trust store, by which chips are checked.
+    fn trust(&mut self, seen: &[Seen]) {
+        for it in seen.iter().filter(|it| it.now.samples.sum("trust_unreadable", &[]) > 0.0) {
+            let what = "it cannot read the trust store, and calls no chip valid".to_string();
+            self.warning("trust-unreadable", Some(it.node()), what, "its log names the cause");
+        }
+        let stale = seen.iter().map(|it| it.now.samples.sum("trust_states", &[("revocation", "stale")]));
+        let stale = stale.fold(0.0, f64::max);
+        if stale > 0.0 {
+            let what = format!("states with a stale revocation list, whose chips are undetermined: {stale}");
+            let remedy = "`portcullis trust status` names them; import their current lists";
+            self.warning("revocation-list-stale", None, what, remedy);
         }
     }
 

@@ -88,6 +88,7 @@ impl Client {
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
             None => self.read(),
         };
+        let plan = plan.for_trust(path, message.len());
         let mut answers = Vec::new();
         let mut keep = |bytes: &[u8]| {
             let worth = match (inspects, screens) {

@@ -62,6 +62,7 @@ mod stream;
 mod subjects;
 mod subscriptions;
 mod team;
+mod trust;
 mod turns;
 mod work;
 

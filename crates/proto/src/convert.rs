@@ -51,6 +51,7 @@ pub mod reference;
 pub mod retention;
 mod sources;
 pub mod subjects;
+pub mod trust;
 pub mod verdict;
 
 fn optional(text: String) -> Option<String> {

@@ -1,4 +1,4 @@
-//! The services of a node for cluster administration, monitoring and offline ports. Internal to `portcullis-node`.
+//! The services of a node for cluster administration, monitoring, offline ports and the trust store. Internal to `portcullis-node`.
 
 #![doc(hidden)]
 // The future of a call holds those of its steps, each within its span.
@@ -13,6 +13,7 @@ mod offline;
 mod overview;
 mod placement;
 mod recovery;
+mod trust;
 mod wiring;
 
 pub use monitoring::http;

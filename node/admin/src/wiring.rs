@@ -15,6 +15,7 @@ use crate::offline::IslandService;
 use crate::overview::{OverviewService, serve_backup_ages};
 use crate::placement::PlacementService;
 use crate::recovery::RecoveryService;
+use crate::trust::TrustService;
 
 /// The services that the node serves.
 pub struct Services {
@@ -26,6 +27,7 @@ pub struct Services {
     pub watch: Arc<WatchService>,
     pub overview: Arc<OverviewService>,
     pub islands: Arc<IslandService>,
+    pub trust: Arc<TrustService>,
 }
 
 impl Services {
@@ -80,12 +82,24 @@ impl Services {
             cluster: cluster.clone(),
             backup_service: backup_service.clone(),
         });
+        let trust = Arc::new(TrustService {
+            gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
+            metrics: parts.metrics.clone(),
+            work: parts.work,
+            requests: core.requests.clone(),
+            writer: core.writer.clone(),
+            operations: core.operations.clone(),
+            cache: core.trust.clone(),
+        });
+        tasks.spawn(trust.clone().keep_measuring(parts.stopping.clone()).boxed());
         serve_backup_ages(&parts.groups, parts.backups.clone());
         let overview = Arc::new(OverviewService {
             groups: parts.groups.clone(),
             island: parts.island.clone(),
             metrics: parts.metrics.clone(),
             requests: core.requests.clone(),
+            trust: trust.clone(),
         });
         let islands = Arc::new(IslandService {
             gate: parts.gate.clone(),
@@ -115,6 +129,6 @@ impl Services {
         tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
         let admitter = Admitter { service: joining.clone(), pipeline: parts.pipeline.clone(), caller: node.clone() };
         tasks.spawn(admitter.keep(parts.stopping.clone()).boxed());
-        Self { cluster, placement, joining, backup_service, recovery, watch, overview, islands }
+        Self { cluster, placement, joining, backup_service, recovery, watch, overview, islands, trust }
     }
 }

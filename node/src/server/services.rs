@@ -95,6 +95,7 @@ impl Services {
             team: accounts.users.team_server(),
             training: accounts.governance.training_server(),
             trends: retention.report_service.trends_server(),
+            trust: admin.trust.trust_server(),
             upgrades: admin.cluster.upgrades_server(),
             users: accounts.users.users_server(),
             watch: admin.watch.watch_server(),

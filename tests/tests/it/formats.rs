@@ -83,6 +83,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::storage::pointers => Purged, SlotProgress;
         model::storage::purges => PurgeProgress, PurgeStage;
         model::storage::proposals => Proposal, ProposedUser;
+        model::storage::trust => TrustHead, TrustItem;
         model::keys::root_register => RootRegister;
         model::cluster::scale => Held, RemovedGroups, Scale, Split;
         model::screening::manifest => Flight, Passenger;

@@ -24,7 +24,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("node-core", &["access", "channel", "model", "proto", "raft", "search"]),
     // No back-office crate depends on another, so that an edit to one rebuilds one.
     ("node-accounts", &["access", "model", "node-core", "proto", "raft"]),
-    ("node-admin", &["model", "node-core", "proto", "raft", "search"]),
+    ("node-admin", &["emrtd", "model", "node-core", "proto", "raft", "search"]),
     ("node-cases", &["access", "model", "node-core", "proto", "raft"]),
     ("node-partners", &["access", "edifact", "model", "node-core", "proto", "raft", "search"]),
     ("node-records", &["access", "model", "node-core", "proto", "raft", "search"]),

@@ -40,7 +40,7 @@ pub(crate) struct Args {
     /// The proposals.
     #[arg(value_name = "ID")]
     ids: Vec<RecordId>,
-    /// Every proposal that waits for you, except signing keys and federated partners.
+    /// Every proposal that waits for you, except signing keys, trusted roots and federated partners.
     #[arg(long, conflicts_with_all = ["ids", "reject", "withdraw"])]
     all: bool,
     /// Sign without asking; required without a terminal.
@@ -132,6 +132,7 @@ fn own_check(proposal: &v1::Proposal) -> Option<&'static str> {
     match proposal.kind.as_str() {
         // A stolen session can propose a key, and only its fingerprint shows that.
         "signing-key" => Some("compare the key's fingerprint with its holder"),
+        "trust-roots" => Some("compare the certificates' fingerprints with an independent source"),
         // Unlike the sentences about it, the signed text never changes between releases.
         "partner" if proposal.text.lines().any(|line| line.starts_with("  query: ")) => Some(
             "a federated partner can block every GO at every port; check that it answers at its address and that the \

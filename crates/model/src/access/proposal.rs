@@ -11,6 +11,7 @@ use crate::access::interface::Declaration;
 use crate::access::people::agreement::AgreementTerms;
 use crate::access::principal::{BackgroundKind, Category};
 use crate::access::team::BuiltInRole;
+use crate::access::trust_roots::{self, Root};
 use crate::base::error::Invalid;
 use crate::base::ids::{AgencyId, AgreementId, PortId, RoleId, UserId, to_hex};
 use crate::base::limits::{AUTHORITY_CHARS_MAX, ROLES_MAX};
@@ -37,7 +38,7 @@ pub const OPEN_PER_PERSON_MAX: usize = 64;
 pub const STORED_MAX: usize = 1_024;
 
 /// Every function that a step of a proposal can need.
-pub const FUNCTIONS: [Function; 9] = [
+pub const FUNCTIONS: [Function; 10] = [
     Function::UserRequest,
     Function::StandingRecord,
     Function::UserApprove,
@@ -47,6 +48,7 @@ pub const FUNCTIONS: [Function; 9] = [
     Function::AgreementReview,
     Function::AgreementApprove,
     Function::InterfaceManage,
+    Function::ReferenceTables,
 ];
 
 crate::numbered! {
@@ -63,6 +65,8 @@ crate::numbered! {
         5 => Delegation([UserId; 2]),
         /// Whether the small-team profile is to be on.
         6 => Profile(bool),
+        /// Stored certificates to trust. From feature level 14.
+        7 => TrustRoots(Vec<Root>),
     }
 }
 
@@ -140,6 +144,7 @@ impl Bundle {
             Self::Invitation(_) => "invitation",
             Self::Delegation(_) => "delegation",
             Self::Profile(_) => "profile",
+            Self::TrustRoots(_) => "trust-roots",
         }
     }
 
@@ -157,7 +162,7 @@ impl Bundle {
             Self::Accounts(accounts) => accounts.iter().map(|account| &account.user).collect(),
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
             Self::Delegation(users) => users.iter().collect(),
-            Self::Partner(_) | Self::Profile(_) => Vec::new(),
+            Self::Partner(_) | Self::Profile(_) | Self::TrustRoots(_) => Vec::new(),
         }
     }
 
@@ -166,6 +171,7 @@ impl Bundle {
         match self {
             Self::Accounts(accounts) => validate_accounts(accounts),
             Self::Partner(partner) => partner.validate(),
+            Self::TrustRoots(roots) => trust_roots::validate(roots),
             Self::Delegation([first, second]) if first == second => {
                 Err(Invalid::new("users", "must be two different people".into()))
             }

@@ -36,6 +36,7 @@ crate::numbered! {
         482 => CloseProposal(Box<super::proposal::CloseProposal>),
         520 => Pointers(Box<super::pointers::Change>),
         560 => CarryChanges(Box<super::carry_changes::CarryChanges>),
+        580 => ChangeTrust(Box<super::trust::ChangeTrust>),
     }
 }
 
@@ -57,6 +58,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
         Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
         Later::CarryChanges(command) => super::carry_changes::decide(command),
+        Later::ChangeTrust(command) => super::trust::decide(view, context, envelope, command),
         Later::Pointers(change) => super::pointers::decide(view, context, change),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),

@@ -66,6 +66,8 @@ pub mod sweep;
 pub mod tally;
 #[doc(hidden)]
 pub mod team;
+#[doc(hidden)]
+pub mod trust;
 pub mod undo_import;
 pub mod update;
 pub mod write_manifest;
@@ -83,6 +85,8 @@ mod source_test;
 mod storage_test;
 #[cfg(test)]
 pub(crate) mod testing;
+#[cfg(test)]
+mod trust_test;
 
 use crate::access::people::Ceremony;
 use crate::base::ids::RequestId;

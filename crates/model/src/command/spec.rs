@@ -3,6 +3,7 @@
 use self::Disk::{Bulk, Small};
 use self::Retry::{Reapplied, Remembered};
 use crate::access::function::Function;
+use crate::access::proposal::Bundle;
 use crate::audit::event::EventDraft;
 use crate::cluster::level::Level;
 use crate::command::Command;
@@ -238,13 +239,15 @@ specify! { Later, it;
     EnterPass: Level::REPAIR, Reapplied, Small, [], unsigned;
     ChangeItemHold: Level::REPAIR, Remembered, Small, [], unsigned;
     ExpireItem: Level::REPAIR, Reapplied, Small, [], unsigned;
-    Propose: Level::REPAIR, Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
+    Propose: of_bundle(&it.bundle), Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
         signed(Act::propose(&it.bundle));
     ApproveProposal: Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text));
     CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
     Pointers: Level::NATIONAL, Reapplied, if matches!(**it, super::pointers::Change::Add(_)) { Bulk } else { Small }, [],
         unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
+    // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
+    ChangeTrust: Level::NATIONAL, Remembered, Small, [], unsigned;
 }
 
 impl Level {
@@ -267,6 +270,10 @@ pub fn is_bulk(command: &Command) -> bool {
 /// A move that has begun may finish, because writes wait for it.
 fn of_move(moves: &MoveSlots) -> Disk {
     if moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))) { Bulk } else { Small }
+}
+
+fn of_bundle(bundle: &Bundle) -> Level {
+    if matches!(bundle, Bundle::TrustRoots(_)) { Level::NATIONAL } else { Level::REPAIR }
 }
 
 fn of_image(dataset: Dataset) -> Level {

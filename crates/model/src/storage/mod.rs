@@ -36,6 +36,8 @@ mod table_view;
 pub mod tables;
 #[cfg(test)]
 mod tables_test;
+#[doc(hidden)]
+pub mod trust;
 pub mod view;
 pub mod watch;
 #[cfg(test)]

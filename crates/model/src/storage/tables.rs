@@ -12,6 +12,7 @@ use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
+use super::trust::{TrustHead, TrustItem};
 use super::{HistoryRow, Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
@@ -277,6 +278,11 @@ declare! {
     /// Its tag is below that of `PROFILES`, so that key rotation cannot miss a ciphertext that an approval moves there.
     [0x3e] PROPOSED_USERS: UserId => ProposedUser, Group,
         Rotated(|it| Vec::from_iter(it.personal.map(|sealed| (Body::Account(it.user), sealed)))), UntilRestore;
+
+    // The trust store. From feature level 14.
+    [0xf6] TRUST_HEAD: () => TrustHead, Group, Plain, Always;
+    /// By the SHA-256 of the DER.
+    [0xf7] TRUST_ITEMS: Hash => TrustItem, Group, Plain, Always;
 
     // Partner interfaces.
     [0xb2] INTERFACES: String => Interface, Group, Plain, Always;

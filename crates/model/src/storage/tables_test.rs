@@ -85,6 +85,8 @@ fn keys_checksums_and_slots_match_the_fixture() {
         POINTERS: Pointer { generation: 8, token: Token([2; 16]), place },
         POINTER_PROGRESS: SlotId(5),
         PURGED_POINTERS: (Dataset::Bci, Slotted(id), UnixMillis(9)),
+        TRUST_HEAD: (),
+        TRUST_ITEMS: [6; 32],
     });
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all

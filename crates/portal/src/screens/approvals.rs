@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::rpc::proposals;
 use model::access::function::Function::{
     self, AccessPolicies, AgencyAdministration, AgreementApprove, AgreementDraft, AgreementReview, FunctionGrant,
-    InterfaceManage, StandingRecord, UserApprove, UserRequest,
+    InterfaceManage, ReferenceTables, StandingRecord, UserApprove, UserRequest,
 };
 use serde_json::{Value, json};
 
@@ -20,7 +20,7 @@ const PAGES_MAX: usize = 10;
 /// How long the start page waits for its count.
 const COUNT_WAIT: Duration = Duration::from_secs(3);
 /// The functions by which one can sign a proposal, as in `areas.html`.
-const SIGNERS: [Function; 10] = [
+const SIGNERS: [Function; 11] = [
     UserRequest,
     UserApprove,
     StandingRecord,
@@ -31,6 +31,7 @@ const SIGNERS: [Function; 10] = [
     AgreementReview,
     AgreementApprove,
     InterfaceManage,
+    ReferenceTables,
 ];
 
 /// Open to everyone, since anyone may propose their own signing key. Nodes show only what concerns the caller.

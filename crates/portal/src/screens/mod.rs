@@ -26,6 +26,7 @@ mod search;
 mod signing_key;
 mod supervisor;
 mod time_zone;
+mod trust;
 
 pub use self::lane::classes::Classes;
 pub use self::live::{EVENTS, Streams};
@@ -47,6 +48,7 @@ pub fn routes(routes: Routes) -> Routes {
         print::routes,
         batch::routes,
         lists::routes,
+        trust::routes,
         reports::routes,
         accounts::routes,
         approvals::routes,

@@ -6,6 +6,7 @@ use model::access::people::Personal;
 use model::access::principal::{BackgroundKind, Category};
 use model::access::proposal::{ACCOUNTS_MAX, Account, BYTES_MAX, Bundle, Eligibility, INTERFACES_MAX, Partner, When};
 use model::access::team::BuiltInRole;
+use model::access::trust_roots::ROOTS_MAX;
 use model::base::error::Invalid;
 use model::base::ids::{AgencyId, RecordId};
 use model::base::limits::{CERTIFICATES_MAX, ROLES_MAX};
@@ -17,7 +18,7 @@ use super::interfaces::declaration_from;
 use super::people::{
     agency, agreement, agreement_terms_from, bytes, datasets, present, role, set, stations, supervisors, user,
 };
-use super::{api_keys, optional, personal};
+use super::{api_keys, optional, personal, trust};
 use crate::v1;
 use crate::v1::propose_request::Bundle as Asked;
 
@@ -35,6 +36,7 @@ pub fn bundle_from(request: &v1::ProposeRequest) -> Result<Bundle, Invalid> {
             _ => return Err(Invalid::new("users", "must name two national control officers".into())),
         },
         Asked::Profile(it) => Bundle::Profile(it.small_team),
+        Asked::TrustRoots(it) => Bundle::TrustRoots(each("roots", &it.roots, ROOTS_MAX, trust::root_from)?),
     };
     bundle.validate()?;
     Ok(bundle)

@@ -63,6 +63,7 @@ fn of_bundle(request: &message::ProposeRequest) -> Call {
         Some(Asked::Invitation(_) | Asked::Delegation(_) | Asked::Profile(_)) => {
             Need::Function(Function::FunctionGrant)
         }
+        Some(Asked::TrustRoots(_)) => Need::Function(model::command::trust::FUNCTION),
         // A request without a bundle is refused as invalid.
         Some(Asked::SigningKey(_)) | None => Need::Session,
     };

@@ -1,9 +1,11 @@
 //! A proposal as its message, with the sentences that the command line and the portal show. Only its text is signed.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use model::access::interface::QueryService;
 use model::access::proposal::{Account, Bundle, Partner, When, fingerprint};
+use model::access::trust_roots::Root;
 use model::base::time::UnixMillis;
 use model::command::proposal::{Need, Status};
 use model::command::signed::Act;
@@ -98,6 +100,10 @@ fn summary(bundle: &Bundle) -> String {
         Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
         Bundle::Delegation([first, second]) => format!("Make {first} and {second} administrators"),
         Bundle::Profile(on) => format!("Switch the small-team profile {}", if *on { "on" } else { "off" }),
+        Bundle::TrustRoots(roots) => match roots.as_slice() {
+            [root] => format!("Trust a certificate of {} for chips and seals", root.state),
+            _ => format!("Trust {} certificates for chips and seals", roots.len()),
+        },
     }
 }
 
@@ -105,6 +111,7 @@ fn changes(bundle: &Bundle) -> Vec<String> {
     let consequence = match bundle {
         Bundle::Accounts(accounts) => return of_accounts(accounts),
         Bundle::Partner(partner) => return of_partner(partner),
+        Bundle::TrustRoots(roots) => return of_roots(roots),
         Bundle::SigningKey((user, key)) => {
             format!("Ask {user}, in person or by telephone, whether its fingerprint is {}.", fingerprint(key))
         }
@@ -114,6 +121,19 @@ fn changes(bundle: &Bundle) -> Vec<String> {
         Bundle::Profile(false) => "Administrators then lose the duties of registrars and supervisors.".into(),
     };
     vec![format!("{}. {consequence}", summary(bundle))]
+}
+
+fn of_roots(roots: &[Root]) -> Vec<String> {
+    let states: BTreeSet<&String> = roots.iter().map(|root| &root.state).collect();
+    let mut sentences = vec![
+        format!("Every port then accepts the chips and seals that are signed under these certificates of {}.", joined(states, ", ")),
+        "Compare the fingerprints in the signed text with a source that does not come from the proposer.".to_string(),
+    ];
+    let reinstated = roots.iter().filter(|root| root.reinstates).count();
+    if reinstated > 0 {
+        sentences.push(format!("WARNING: this ends the distrust of {reinstated} of them."));
+    }
+    sentences
 }
 
 fn roles(account: &Account) -> String {

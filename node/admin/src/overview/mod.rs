@@ -22,6 +22,7 @@ use raft::error::GroupError;
 use raft::groups::Groups;
 
 use crate::discovery::is_connected;
+use crate::trust::TrustService;
 use observe::Ports;
 pub(crate) use observe::serve_backup_ages;
 
@@ -32,6 +33,7 @@ pub struct OverviewService {
     pub(crate) island: Option<Island>,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) requests: Arc<Requests>,
+    pub(crate) trust: Arc<TrustService>,
 }
 
 rpcs! { overview_server::Overview for OverviewService, |service, admitted, call, it| {
@@ -48,6 +50,10 @@ impl OverviewService {
             return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
         }
         let mut observed = observe::cluster(&self.groups, Ports::Probed).await?;
+        match self.trust.stale_states().await {
+            Ok(states) => observed.stale_revocations = states,
+            Err(_) => observed.is_trust_unreadable = true,
+        }
         let directory = self.groups.get(GroupId::Directory)?;
         observed.restored_to = self.island.as_ref().and_then(Island::restored_to);
         observed.lacks_signers = !directory.read(can_be_approved)?;

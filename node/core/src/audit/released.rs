@@ -140,6 +140,9 @@ impl NoRecordDataHere for v1::PoliciesResponse {}
 impl NoRecordDataHere for v1::BannerResponse {}
 impl NoRecordDataHere for v1::ListTablesResponse {}
 impl NoRecordDataHere for v1::ReferenceTable {}
+impl NoRecordDataHere for v1::TrustImportResponse {}
+impl NoRecordDataHere for v1::ListTrustResponse {}
+impl NoRecordDataHere for v1::TrustStatusResponse {}
 impl NoRecordDataHere for v1::IslandStatusResponse {}
 impl NoRecordDataHere for v1::InterfaceLease {}
 impl NoRecordDataHere for v1::ExchangeResponse {}

@@ -19,6 +19,7 @@ pub mod requests;
 pub mod screening;
 pub mod search;
 pub mod shards;
+pub mod trust;
 mod wiring;
 pub mod writing;
 

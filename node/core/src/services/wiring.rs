@@ -33,6 +33,7 @@ use crate::services::screening::calibration::Calibrator;
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
 use crate::services::shards::health::Health;
+use crate::services::trust::TrustCache;
 use crate::services::writing::RecordWriter;
 use crate::services::writing::handlers::RecordHandlers;
 use crate::services::writing::operations::Operations;
@@ -46,6 +47,7 @@ pub struct Core {
     pub writer: Arc<RecordWriter>,
     pub record_handlers: Arc<RecordHandlers>,
     pub operations: Arc<Operations>,
+    pub trust: Arc<TrustCache>,
     pub documents: Arc<DocumentLookup>,
     pub links: Arc<PartnerLinks>,
     pub consultations: Arc<Consultations>,
@@ -113,6 +115,7 @@ impl Core {
         let record_handlers =
             Arc::new(RecordHandlers { records: parts.records.clone(), reader: reader.clone(), writer: writer.clone() });
         let operations = Arc::new(Operations { groups: parts.groups.clone(), pipeline: parts.pipeline.clone() });
+        let trust = Arc::new(TrustCache::new(parts.groups.clone(), parts.work));
         let documents = Arc::new(DocumentLookup {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
@@ -348,6 +351,7 @@ impl Core {
             writer,
             record_handlers,
             operations,
+            trust,
             documents,
             links,
             consultations,

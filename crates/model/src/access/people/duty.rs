@@ -10,7 +10,7 @@ use Function::*;
 
 /// Functions that change people and powers, or disclose records: each command of `command/people/` and `command/disclosure/` asks for
 /// one of them.
-const ADMINISTRATION: [Function; 19] = [
+const ADMINISTRATION: [Function; 20] = [
     UserRequest,
     UserApprove,
     StandingRecord,
@@ -30,6 +30,8 @@ const ADMINISTRATION: [Function; 19] = [
     Export,
     IslandAuthorise,
     InterfaceManage,
+    // For the trust store.
+    ReferenceTables,
 ];
 
 /// Whether a category may hold a function at all (R09). Control officers may hold any, since they assign only what they

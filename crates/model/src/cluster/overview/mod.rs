@@ -90,6 +90,10 @@ pub struct Observed {
     pub restored_to: Option<NodeId>,
     /// Whether no two users could sign a restore now.
     pub lacks_signers: bool,
+    /// The issuing states whose revocation list is past its next update.
+    pub stale_revocations: Vec<String>,
+    /// Whether the observing node cannot read the trust store.
+    pub is_trust_unreadable: bool,
 }
 
 /// The verdict on one group.

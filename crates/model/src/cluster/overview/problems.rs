@@ -66,7 +66,7 @@ pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
     }
     let all = replication(observed, overview).into_iter().chain(nodes(observed, overview));
     let all = all.chain(backups(observed, overview));
-    let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).collect();
+    let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).chain(trust(observed)).collect();
     problems.sort_by_key(|problem| Reverse(problem.severity));
     problems
 }
@@ -105,6 +105,20 @@ fn paused_repair(observed: &Observed) -> Option<Problem> {
         text: "Automatic repair is paused".to_string(),
         next_step: "Run `portcullis placement repair resume` when the maintenance is over".to_string(),
     })
+}
+
+fn trust(observed: &Observed) -> Option<Problem> {
+    let (code, text, next_step) = if observed.is_trust_unreadable {
+        let text = "This node cannot read the trust store, so it calls no chip valid".to_string();
+        ("trust-unreadable", text, "Read its log (runbook PortcullisTrustStoreUnreadable)")
+    } else if observed.stale_revocations.is_empty() {
+        return None;
+    } else {
+        let text = format!("Stale revocation lists, so chips are undetermined: {}", named(&observed.stale_revocations));
+        ("revocation-list-stale", text, "Import the current lists with `portcullis trust import FILE`")
+    };
+    let (groups, nodes) = (Vec::new(), Vec::new());
+    Some(Problem { severity: State::Warning, code, groups, nodes, text, next_step: next_step.to_string() })
 }
 
 fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {

@@ -12,6 +12,7 @@ use crate::access::people::profile::Background;
 use crate::access::people::{Agency, Profile};
 use crate::access::proposal::{Account, Bundle, Partner, When};
 use crate::access::team::{BuiltInRole, Team};
+use crate::access::trust_roots::Root;
 use crate::audit::event::{ChangedRecord, EventKind};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{RecordId, RoleId, Token, UserId};
@@ -24,7 +25,7 @@ use crate::command::people::ground::{self, Actor, Done, Step, entitled, known, p
 use crate::command::people::request::{AccountDraft, request};
 use crate::command::people::user::{self, Grant, Nationality, StandingFact, UserChange};
 use crate::command::people::{agency, agreement, api_key};
-use crate::command::{Changed, team};
+use crate::command::{Changed, team, trust};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 use crate::storage::Overlay;
@@ -74,6 +75,10 @@ pub(super) enum Action<'a> {
     Appoint(&'a UserId),
     Delegate,
     SetProfile(bool),
+    /// Changes nothing: it is the proposer's part in the step after it.
+    VouchForRoots,
+    /// With the time of the proposal.
+    TrustRoots(&'a [Root], UnixMillis),
 }
 
 impl By {
@@ -145,6 +150,9 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         Bundle::Profile(on) => {
             let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
             vec![(own(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
+        }
+        Bundle::TrustRoots(roots) => {
+            vec![(own(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
         }
     };
     Ok(steps.into_iter().map(|(by, action)| Task { by, action, account: None }).collect())
@@ -237,6 +245,7 @@ impl Action<'_> {
                 (Function::FunctionGrant, EventKind::Assign)
             }
             Self::SetProfile(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
+            Self::VouchForRoots | Self::TrustRoots(..) => (trust::FUNCTION, EventKind::TablePut),
         }
     }
 
@@ -250,7 +259,7 @@ impl Action<'_> {
 
     /// Whether the proposer takes it together with the actor.
     pub fn is_joint(&self) -> bool {
-        matches!(self, Self::Appoint(_) | Self::Delegate | Self::SetProfile(_))
+        matches!(self, Self::Appoint(_) | Self::Delegate | Self::SetProfile(_) | Self::TrustRoots(..))
     }
 
     /// Runs its rule for an actor who may use its function, and who signed at a time.
@@ -320,10 +329,9 @@ impl Action<'_> {
                     _ => Err(unfit(RefusalCode::SecondPerson, "two people must agree to an interface")),
                 }
             }
-            Self::Agree | Self::Second => {
-                let changed = Changed { id: RecordId::default(), version: 0, change: None };
-                Ok(Done { writes: Vec::new(), changed, also: Vec::new(), floors: Vec::new() })
-            }
+            Self::Agree | Self::Second => Ok(unchanged()),
+            Self::VouchForRoots => actor.is_of_operator().map(|()| unchanged()),
+            Self::TrustRoots(roots, proposed) => trust::approve(view, actor, (proposer, proposed), roots),
             Self::Appoint(user) => {
                 let before = known(view, user)?;
                 let mut after = before.clone();
@@ -336,6 +344,11 @@ impl Action<'_> {
             Self::SetProfile(on) => team::set_profile(view, context, pair, on),
         }
     }
+}
+
+fn unchanged() -> Done {
+    let changed = Changed { id: RecordId::default(), version: 0, change: None };
+    Done { writes: Vec::new(), changed, also: Vec::new(), floors: Vec::new() }
 }
 
 /// Changes the present version of an account.

@@ -11,6 +11,12 @@ pub fn deed_of(kind: Kind, event: &Value) -> Deed {
     let says = |field: &str, value: &str| values(event, field).contains(&value);
     let (phrase, link) = match kind {
         Kind::Administration if has("table") => ("read a reference table", None),
+        Kind::Administration if says("trust_store", "preview") => ("preview an import into the trust store", None),
+        Kind::Administration if has("trust_store") => ("read the trust store", None),
+        Kind::TablePut if says("trust_store", "import") => ("import into the trust store", None),
+        Kind::TablePut if says("trust_store", "distrust") => ("distrust a certificate", None),
+        Kind::TablePut if says("trust_store", "discard") => ("discard an item of the trust store", None),
+        Kind::TablePut if has("proposal") => ("approve certificates for the trust store", None),
         Kind::BoardingDecision if says("step", "assign") => ("assign a hit", None),
         Kind::BoardingDecision if says("step", "release") => ("release an assigned hit", None),
         Kind::BoardingDecision if says("step", "meet-on-arrival") => ("arrange a meeting on arrival", None),

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod record_index;
+mod trust;
 
 use std::time::Duration;
 
@@ -25,6 +26,8 @@ use crate::services::manifests::work::ManifestWork;
 pub use cluster::ClusterMetrics;
 #[doc(hidden)]
 pub use record_index::RecordIndexMetrics;
+#[doc(hidden)]
+pub use trust::TrustMetrics;
 
 const REFERENCE_HEAD: &str = "\
 # Metrics
@@ -67,6 +70,8 @@ pub struct Metrics {
     pub without_pointers: IntGauge,
     #[doc(hidden)]
     pub record_index: RecordIndexMetrics,
+    #[doc(hidden)]
+    pub trust: TrustMetrics,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -127,6 +132,7 @@ impl Metrics {
                 "Records groups that each inspection asks, because their pointers are not complete. 0 in a cluster too small to need pointers.",
             )?,
             record_index: RecordIndexMetrics::new(&registry)?,
+            trust: TrustMetrics::new(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(

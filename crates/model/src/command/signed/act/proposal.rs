@@ -7,6 +7,7 @@ use super::Act;
 use crate::access::governance::Item;
 use crate::access::proposal::{Account, Bundle, Eligibility, Partner, When, fingerprint};
 use crate::access::team::BuiltInRole;
+use crate::access::trust_roots::Root;
 use crate::base::ids::{RecordId, to_hex};
 use crate::command::governance::Change;
 use crate::storage::proposals::Proposal;
@@ -16,6 +17,7 @@ const ATTESTED: &str = "the signer who records standing vouches for each investi
                         and attests those without a date as of the day of their signature";
 const ADMINISTRATOR: &str = "administrator and national control officer, who may assign every function";
 const COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
+const AUTHENTIC: &str = "each signer has compared these SHA-256 fingerprints with an independent source";
 
 impl Act {
     /// Proposes a bundle. A new signing key is proposed without a signature, since its holder may have no other key.
@@ -63,6 +65,13 @@ impl Act {
             }
             Bundle::Profile(on) => {
                 self.with("change", "set the profile").with("profile", if *on { "small-team" } else { "standard" })
+            }
+            Bundle::TrustRoots(roots) => {
+                let act = self.with("change", "trust certificates for chips and seals").with("certificates", roots.len());
+                roots.iter().fold(act.with("check", AUTHENTIC), |act, Root { fingerprint, state, name, reinstates }| {
+                    let verb = if *reinstates { "reinstate" } else { "root" };
+                    act.with(verb, format!("{} {state} {name}", to_hex(fingerprint)))
+                })
             }
         }
     }

@@ -1,0 +1,63 @@
+//! Calls about the trust store, by which chips and seals are checked.
+
+use std::time::Duration;
+
+use model::base::limits::DEADLINE_MAX_MS;
+use proto::{rpc, v1};
+
+use crate::call::Plan;
+use crate::lookouts::settle;
+use crate::{Client, ClientError};
+
+/// Requests up to this size hold few signatures, and get the usual time.
+const QUICK_BYTES_MAX: usize = 32 << 10;
+
+/// The paths of the calls that check a signature for each certificate of their request.
+const IMPORTING: [&str; 2] = [rpc::trust::PREVIEW.path, rpc::trust::IMPORT.path];
+
+impl Plan {
+    /// Gives the import of a large file all the time that a call may take.
+    pub(crate) fn for_trust(self, path: &str, bytes: usize) -> Self {
+        let longest = Duration::from_millis(DEADLINE_MAX_MS);
+        if IMPORTING.contains(&path) && bytes > QUICK_BYTES_MAX {
+            return Self { attempt: longest, deadline: longest, ..self };
+        }
+        self
+    }
+}
+
+fn bytes_of(files: &[v1::TrustFile]) -> usize {
+    files.iter().map(|file| file.content.len()).sum()
+}
+
+impl Client {
+    /// What an import of these files would do.
+    pub async fn preview_trust(&self, files: Vec<v1::TrustFile>) -> Result<v1::TrustImportResponse, ClientError> {
+        let plan = self.read().for_trust(rpc::trust::PREVIEW.path, bytes_of(&files));
+        self.unary(plan, v1::PreviewTrustRequest { files }, rpc::trust::PREVIEW).await
+    }
+
+    /// Stores the usable items of these files. New roots count only once they are proposed and approved; see
+    /// [`proto::convert::trust::roots_to_propose`].
+    pub async fn import_trust(&self, files: Vec<v1::TrustFile>) -> Result<v1::TrustImportResponse, ClientError> {
+        let id = self.new_request_id();
+        let plan = self.write(id).for_trust(rpc::trust::IMPORT.path, bytes_of(&files));
+        self.unary(plan, v1::ImportTrustRequest { request_id: id.to_string(), files }, rpc::trust::IMPORT).await
+    }
+
+    /// A page of the stored items.
+    pub async fn list_trust(&self, message: v1::ListTrustRequest) -> Result<v1::ListTrustResponse, ClientError> {
+        self.unary(self.read(), message, rpc::trust::LIST).await
+    }
+
+    /// The store's size, and each state's roots and revocation list.
+    pub async fn trust_status(&self) -> Result<v1::TrustStatusResponse, ClientError> {
+        self.unary(self.read(), v1::TrustStatusRequest {}, rpc::trust::STATUS).await
+    }
+
+    /// Distrusts a certificate or discards an item. An empty request id is filled in.
+    pub async fn remove_trust(&self, mut message: v1::RemoveTrustRequest) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::trust::REMOVE).await
+    }
+}

@@ -1,0 +1,106 @@
+//! The trust store: each state's certificates and revocation list, imports, and the proposal of new roots.
+//!
+//! The preview's page holds the files and sends them again, so the portal stores nothing.
+
+use axum::http::StatusCode;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use client::rpc::{proposals, trust};
+use model::access::function::Function;
+use model::command::trust::FUNCTION;
+use model::storage::trust::IMPORT_BYTES_MAX;
+use proto::convert::trust::NEEDS_APPROVAL;
+use serde_json::{Value, json};
+
+use super::accounts::input::{encoded, items, text};
+use super::approvals;
+use crate::web::{Cx, Error, Reply, Routes};
+
+const NEEDS: &[Function] = &[FUNCTION];
+const STATE: &str = "trust/state.html";
+const IMPORT: &str = "trust/import.html";
+const ROWS: usize = 200;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .get("/trust", NEEDS, index)
+        .get("/trust/items", NEEDS, state)
+        .post("/trust/items", NEEDS, remove)
+        .get("/trust/import", NEEDS, form)
+        .upload("/trust/import", NEEDS, import)
+        .post("/trust/propose", NEEDS, propose)
+}
+
+async fn index(cx: Cx) -> Reply {
+    let status = cx.call(trust::STATUS, json!({})).await?;
+    cx.page("trust/index.html", json!({ "store": status }))
+}
+
+async fn load(cx: &Cx) -> Result<Value, Error> {
+    let (state, after) = (cx.form().get("state"), cx.form().get("after"));
+    let page = cx.call(trust::LIST, json!({ "state": state, "page_size": ROWS, "page_token": after })).await?;
+    Ok(json!({ "stored": page["items"], "next": page["next_page_token"] }))
+}
+
+async fn state(cx: Cx) -> Reply {
+    cx.page(STATE, load(&cx).await?)
+}
+
+async fn remove(cx: Cx) -> Reply {
+    let form = cx.form();
+    let discard = form.get("step") == "discard";
+    let request = json!({ "fingerprint": form.get("fingerprint"), "reason": form.get("reason"), "discard": discard });
+    let done = if discard { "The item is discarded." } else { "The certificate is distrusted." };
+    match cx.call(trust::REMOVE, request).await {
+        Ok(_) => cx.done(&format!("/trust/items?state={}", encoded(form.get("state"))), done),
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => cx.page_with_error(STATE, load(&cx).await?, error),
+    }
+}
+
+async fn form(cx: Cx) -> Reply {
+    cx.page(IMPORT, json!({}))
+}
+
+/// The uploaded files, or those that the preview's page has sent back.
+fn files(cx: &Cx) -> Result<Vec<Value>, Error> {
+    let form = cx.form();
+    if form.files.iter().map(|file| file.content.len()).sum::<usize>() > IMPORT_BYTES_MAX {
+        return Err(Error::invalid("files", "are larger than 3 MB together; import them in parts"));
+    }
+    let uploaded = form.files.iter().map(|file| json!({ "name": file.name, "content": STANDARD.encode(&file.content) }));
+    let kept = form.all("file_name").into_iter().zip(form.all("file_content"));
+    let files = Vec::from_iter(uploaded.chain(kept.map(|(name, content)| json!({ "name": name, "content": content }))));
+    if files.is_empty() { Err(Error::invalid("files", "choose at least one file")) } else { Ok(files) }
+}
+
+async fn import(cx: Cx) -> Reply {
+    advance(&cx).await.or_else(|error| cx.page_with_error(IMPORT, json!({}), error))
+}
+
+async fn advance(cx: &Cx) -> Reply {
+    let files = files(cx)?;
+    if cx.form().get("step") != "import" {
+        let report = cx.call(trust::PREVIEW, json!({ "files": files })).await?;
+        return cx.page(IMPORT, json!({ "report": report, "files": files }));
+    }
+    let report = cx.call(trust::IMPORT, json!({ "files": files })).await?;
+    let root = |entry: &Value| {
+        let item = &entry["item"];
+        json!({ "fingerprint": item["fingerprint"], "state": item["state"], "name": item["name"] })
+    };
+    let new_roots = items(&report["entries"]).iter().filter(|entry| entry["outcome"] == NEEDS_APPROVAL);
+    let roots = Vec::from_iter(new_roots.map(root));
+    if roots.is_empty() {
+        return cx.done("/trust", "The files are imported.");
+    }
+    cx.page(IMPORT, json!({ "report": report, "roots": Value::Array(roots).to_string() }))
+}
+
+/// Proposes the roots that the page before has listed. The user signs the same list.
+async fn propose(cx: Cx) -> Reply {
+    let unreadable = |_| Error::Http(StatusCode::BAD_REQUEST, "The form is incomplete. Import the files again.".into());
+    let roots: Value = serde_json::from_str(cx.form().raw("roots")).map_err(unreadable)?;
+    let made = cx.call(proposals::PROPOSE, json!({ "trust_roots": { "roots": roots } })).await?;
+    cx.done(&approvals::path_of(text(&made["id"])), "The roots are proposed. A second person approves them on this page.")
+}

@@ -1,0 +1,74 @@
+//! This node's copy of the trust store, built from its replica or mirror of the directory (decision 133).
+
+mod contents;
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use emrtd::TrustStore;
+use model::base::ids::GroupId;
+use model::storage::tables::{TRUST_HEAD, TRUST_ITEMS};
+use model::storage::trust::{ITEMS_MAX, TrustHead};
+use raft::groups::Groups;
+
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+
+pub use contents::{Contents, Row};
+
+/// The store by which chips and seals are checked.
+#[derive(Clone)]
+pub struct CurrentTrust {
+    pub store: Arc<TrustStore>,
+    /// 0 if nothing was ever imported.
+    pub version: u64,
+}
+
+/// Keeps the parsed store until the directory's rows change. It never uses the network.
+pub struct TrustCache {
+    groups: Groups,
+    work: Work,
+    kept: Arc<Mutex<Arc<Contents>>>,
+    building: tokio::sync::Mutex<()>,
+}
+
+impl TrustCache {
+    pub fn new(groups: Groups, work: Work) -> Self {
+        Self { groups, work, kept: Arc::default(), building: tokio::sync::Mutex::new(()) }
+    }
+
+    /// The store as of the local directory. One that cannot be read is an error, and never an empty store.
+    pub async fn current(&self) -> Result<CurrentTrust, ApiError> {
+        let contents = self.contents().await?;
+        Ok(CurrentTrust { store: contents.store.clone(), version: contents.head.version })
+    }
+
+    /// The same with its rows.
+    pub async fn contents(&self) -> Result<Arc<Contents>, ApiError> {
+        if let Some(contents) = self.unchanged()? {
+            return Ok(contents);
+        }
+        let _building = self.building.lock().await;
+        if let Some(contents) = self.unchanged()? {
+            return Ok(contents);
+        }
+        let (directory, kept) = (self.groups.get(GroupId::Directory)?.clone(), self.kept.clone());
+        // It keeps its result itself, so that the work is not lost if the caller leaves.
+        let build = move || -> Result<Arc<Contents>, ApiError> {
+            let (head, items) = directory.read(|state| {
+                let head = TRUST_HEAD.get(state.0, &())?.unwrap_or_default();
+                Ok((head, TRUST_ITEMS.scan(state.0).values(ITEMS_MAX)?))
+            })?;
+            let contents = Arc::new(Contents::new(head, items)?);
+            *kept.lock().unwrap_or_else(PoisonError::into_inner) = contents.clone();
+            Ok(contents)
+        };
+        self.work.run(build).await.ok_or_else(|| ApiError::Internal("building the trust store failed".into()))?
+    }
+
+    fn unchanged(&self) -> Result<Option<Arc<Contents>>, ApiError> {
+        let head: TrustHead =
+            self.groups.get(GroupId::Directory)?.read(|state| TRUST_HEAD.get(state.0, &()))?.unwrap_or_default();
+        let kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        Ok((kept.head == head).then_some(kept))
+    }
+}

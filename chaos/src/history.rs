@@ -100,6 +100,8 @@ pub enum Answer {
     Found(v1::FindResponse),
     /// The key of each alert or late hit, and who acknowledged it, if anybody did.
     Acknowledgements(Vec<(String, String)>),
+    /// The result of a chip's check.
+    Chip(String),
 }
 
 /// A question about somebody, with its answer.
@@ -233,6 +235,7 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Fed(it) => it.encode_to_vec(),
         Answer::Hits(it) => it.encode_to_vec(),
         Answer::Found(it) => it.encode_to_vec(),
+        Answer::Chip(result) => result.clone().into_bytes(),
         Answer::Acknowledgements(rows) => format!("{rows:?}").into_bytes(),
         Answer::Done => Vec::new(),
     };

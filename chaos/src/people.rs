@@ -271,10 +271,13 @@ pub fn founding(world: &World) -> v1::FoundRequest {
                 let naming: &[&[Function]] = if names { &[LINKING, &[RecordUpdate]] } else { &[] };
                 let reviews = crate::topics::alerts::is_in(world) && *role == "supervisor";
                 let reviewing: &[&[Function]] = if reviews { &[&[IslandAuthorise]] } else { &[] };
+                let trusts = crate::topics::trust::is_in(world) && *role == "policy";
+                let trusting: &[&[Function]] = if trusts { &[&[ReferenceTables]] } else { &[] };
                 v1::FoundingRole {
                     id: role.to_string(),
                     functions: texts(
-                        &[*functions, more, issuing, approving, feeding, proposing, naming, reviewing].concat(),
+                        &[*functions, more, issuing, approving, feeding, proposing, naming, reviewing, trusting]
+                            .concat(),
                     ),
                 }
             })

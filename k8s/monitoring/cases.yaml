@@ -132,6 +132,12 @@ cases:
       portcullis_sources{state="held"}: 0x9 1x4 0x10
       portcullis_sources{state="large-change"}: 0x14 1x10
     fires: {3: [], 7: [SourceStale warning], 12: [ImportHeld warning, SourceStale warning], 18: [LargeSourceChange warning, SourceStale warning]}
+  the trust store needs attention:
+    series:
+      portcullis_trust_states{revocation="missing"}: 5x30
+      portcullis_trust_states{revocation="stale"}: 0x4 1x4 0x20
+      portcullis_trust_unreadable: 0x14 1x10
+    fires: {3: [], 7: [RevocationListStale warning], 12: [], 16: [], 19: [TrustStoreUnreadable warning]}
   the audit log splits:
     series: {portcullis_audit_split: 0x4 1x4}
     fires: {4: [], 5: [AuditSplit critical]}

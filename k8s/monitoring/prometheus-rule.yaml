@@ -244,6 +244,19 @@ spec:
           annotations:
             summary: "A list or feed is older than its maximum age."
             runbook: docs/operate/runbooks.md#portcullissourcestale
+        - alert: PortcullisRevocationListStale
+          expr: max by (job) (portcullis_trust_states{revocation="stale"}) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "A state's revocation list is past its next update, so its chips are undetermined."
+            runbook: docs/operate/runbooks.md#portcullisrevocationliststale
+        - alert: PortcullisTrustStoreUnreadable
+          expr: portcullis_trust_unreadable == 1
+          for: 2m
+          labels: {severity: warning}
+          annotations:
+            summary: "A node cannot read the trust store, and calls no chip valid."
+            runbook: docs/operate/runbooks.md#portcullistruststoreunreadable
         - alert: PortcullisImportHeld
           expr: max by (job) (portcullis_sources{state="held"}) > 0
           labels: {severity: warning}

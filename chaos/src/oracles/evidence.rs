@@ -205,7 +205,7 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Found(it) => {
             vec![(receipt(&it.audit), v1::FindResponse { audit: None, ..it.clone() }.encode_to_vec())]
         }
-        Answer::Accepted(_) | Answer::Acknowledgements(_) => Vec::new(),
+        Answer::Accepted(_) | Answer::Acknowledgements(_) | Answer::Chip(_) => Vec::new(),
         Answer::Imported(steps) => steps
             .iter()
             .filter(|step| step.audit.is_some())

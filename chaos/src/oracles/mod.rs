@@ -42,6 +42,7 @@ mod severity;
 mod signed;
 mod signed_on;
 mod suspended;
+mod trusted;
 mod two_people;
 mod two_worlds;
 mod withdrawn;
@@ -170,6 +171,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Indexed", crate::topics::names::judge),
         ("Arranged", crate::topics::arrivals::judge),
         ("Acknowledged", crate::topics::alerts::judge),
+        ("Trusted", trusted::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

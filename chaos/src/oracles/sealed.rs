@@ -16,7 +16,7 @@ use super::available::SKEW_MS;
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
-use crate::topics::proposals;
+use crate::topics::{proposals, trust};
 
 const SIGNATURE: Option<EventKind> = Some(EventKind::Administration);
 
@@ -70,7 +70,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// The ids of the events that can hold a signature of a proposal, each with the bucket of its payload.
 fn signatures(case: &Case<'_>) -> BTreeSet<([u8; 16], Bucket)> {
-    let leaves = case.seen.leaves.iter().filter(|_| proposals::is_in(&case.run.world));
+    let leaves = case.seen.leaves.iter().filter(|_| proposals::is_in(&case.run.world) || trust::is_in(&case.run.world));
     let signature = |((_, index), stored): (&(_, u64), &StoredLeaf)| {
         let header = stored.open(*index).ok().map(|leaf| leaf.header).filter(|header| header.kind() == SIGNATURE)?;
         Some((header.id, case.keyring.bucket(stored.payload.as_ref()?.key)?))

@@ -16,6 +16,7 @@ pub mod readmission;
 pub mod recovery;
 pub mod restore;
 mod timeline;
+pub mod trust;
 pub mod vetting;
 
 use crate::rng::Rng;
@@ -61,6 +62,7 @@ pub const ALL: &[&Topic] = &[
     &names::TOPIC,
     &arrivals::TOPIC,
     &alerts::TOPIC,
+    &trust::TOPIC,
 ];
 
 /// The topic with this name.
@@ -96,6 +98,7 @@ mod tests {
         let seeds = (FIRST_SEED..FIRST_SEED + 1_000).chain(proposals::FIRST_SEED..proposals::FIRST_SEED + 300);
         let seeds = seeds.chain(pointers::FIRST_SEED..pointers::FIRST_SEED + 400);
         let seeds = seeds.chain(names::FIRST_SEED..names::FIRST_SEED + 400);
+        let seeds = seeds.chain(trust::FIRST_SEED..trust::FIRST_SEED + 600);
         let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();

@@ -43,7 +43,7 @@ use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::archive::Archive;
-use crate::topics::{alerts, arrivals, names, vetting};
+use crate::topics::{alerts, arrivals, names, trust, vetting};
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -388,6 +388,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if names::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
             names::start(&office, &means);
+        }
+        if trust::is_in(&office.world) && (role, number) == (Role::Officer, 0) {
+            trust::start_lanes(&desk);
         }
         if arrivals::is_in(&office.world) && role == Role::Carrier {
             drop(tokio::spawn(arrivals::work(desk.beside(97))));

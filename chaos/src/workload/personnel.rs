@@ -12,7 +12,7 @@ use v1::change_user_request::Change;
 use super::{CALL_DEADLINE, Desk, Means, Role, client_of, liaison};
 use crate::people;
 use crate::rng::{Rng, mix};
-use crate::topics::{alerts, feeds, proposals};
+use crate::topics::{alerts, feeds, proposals, trust};
 
 /// What strangers are given at times.
 const GIVEN: [Function; 2] = [Function::RecordList, Function::RecordHistory];
@@ -51,6 +51,9 @@ pub(super) async fn work(desk: Desk, means: Means) {
     }
     if proposals::is_in(&world) {
         drop(tokio::spawn(proposals::work(desk.beside(83), [&author, &approver].map(Client::clone))));
+    }
+    if trust::is_in(&world) {
+        drop(tokio::spawn(trust::work(desk.beside(86), [&author, &approver].map(Client::clone))));
     }
     if alerts::is_in(&world) {
         drop(tokio::spawn(alerts::handle_late_hits(desk.beside(85), chief.clone())));

@@ -20,7 +20,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::accounts::approve::run),
         top_level(commands::accounts::team::run),
         top_level(commands::trust::run),
-        under("document", "", commands::trust::verify::run),
+        under("document", "check", commands::trust::verify::run),
         under("user", "", commands::accounts::invite::run),
         under("role", "list", commands::accounts::built_in_roles::run),
         under("partner", "", commands::partners::connect::run),

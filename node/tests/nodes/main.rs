@@ -36,6 +36,7 @@ mod shown;
 mod signed;
 mod stolen_disk;
 mod subjects;
+mod trust;
 mod verdict;
 mod visibility;
 

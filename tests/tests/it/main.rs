@@ -102,6 +102,7 @@ mod subjects;
 mod subscriptions;
 mod tidy;
 mod travel_documents;
+mod trust_files;
 mod un_list;
 mod upgrade;
 mod user_add;

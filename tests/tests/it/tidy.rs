@@ -21,7 +21,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("search", &["model"]),
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
-    ("node-core", &["access", "channel", "model", "proto", "raft", "search"]),
+    ("node-core", &["access", "channel", "emrtd", "model", "proto", "raft", "search"]),
     // No back-office crate depends on another, so that an edit to one rebuilds one.
     ("node-accounts", &["access", "model", "node-core", "proto", "raft"]),
     ("node-admin", &["emrtd", "model", "node-core", "proto", "raft", "search"]),
@@ -34,6 +34,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
         &[
             "channel",
             "edifact",
+            "emrtd",
             "model",
             "node-accounts",
             "node-admin",
@@ -57,6 +58,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
             "cli-base",
             "client",
             "edifact",
+            "emrtd",
             "gateway",
             "generator",
             "lists",
@@ -70,9 +72,9 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
     ("lists", &["cli-base", "client", "generator", "model", "table"]),
     ("batch", &["cli-base", "client", "lists", "model", "table"]),
     ("verify", &["cli-base", "client", "model"]),
-    ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
+    ("tests", &["channel", "client", "emrtd", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "raft", "search"]),
-    ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
+    ("chaos", &["client", "emrtd", "generator", "model", "node", "raft", "search"]),
 ];
 
 /// Third-party crates that only these of ours may depend on.

@@ -38,7 +38,9 @@ pub(super) fn expand(paths: &[PathBuf]) -> Result<Vec<PathBuf>, CliError> {
 /// The content of a file of at most `limit` bytes.
 pub(super) fn read(path: &Path, limit: usize) -> Result<Vec<u8>, CliError> {
     read_up_to(path, limit as u64).map_err(|error| match error.kind() {
-        ErrorKind::FileTooLarge => CliError::Usage(format!("{}: is larger than the limit of {limit} bytes", path.display())),
+        ErrorKind::FileTooLarge => {
+            CliError::Usage(format!("{}: is larger than the limit of {limit} bytes", path.display()))
+        }
         _ => CliError::path(path, error),
     })
 }

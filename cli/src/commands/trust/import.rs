@@ -77,7 +77,7 @@ fn preview_text(report: &v1::TrustImportResponse) -> String {
     };
     let rows = Vec::from_iter(report.entries.iter().filter(|entry| entry.outcome != "known").map(row));
     let headings = ["outcome", "state", "kind", "until", "SHA-256", "name"];
-    let table = (!rows.is_empty()).then(|| columns(&headings, rows.into_iter()).trim_end().to_string());
+    let table = (!rows.is_empty()).then(|| columns(&headings, rows).trim_end().to_string());
     let mut lines = Vec::new();
     for file in &report.files {
         lines.extend(file.signers.iter().chain(&file.problems).map(|text| format!("{}: {text}", file.name)));
@@ -113,7 +113,8 @@ pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     note(format!("{}\n", preview_text(&preview)));
     if roots.len() > ROOTS_MAX {
-        let text = format!("the files hold {} new roots, at most {ROOTS_MAX} are allowed; import them in parts", roots.len());
+        let text =
+            format!("the files hold {} new roots, at most {ROOTS_MAX} are allowed; import them in parts", roots.len());
         return Err(CliError::Usage(text));
     }
     let new = count(&preview, &["new", NEEDS_APPROVAL]);

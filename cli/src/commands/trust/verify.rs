@@ -183,7 +183,10 @@ fn read_store(paths: &[PathBuf]) -> Result<TrustStore, CliError> {
 
 fn read_each(flag: &str, paths: &[PathBuf], limit: usize) -> Result<Vec<Vec<u8>>, CliError> {
     if paths.len() > MAX_DATA_GROUPS {
-        return Err(CliError::flag(flag, format!("names {} files, at most {MAX_DATA_GROUPS} are allowed", paths.len())));
+        return Err(CliError::flag(
+            flag,
+            format!("names {} files, at most {MAX_DATA_GROUPS} are allowed", paths.len()),
+        ));
     }
     paths.iter().map(|path| files::read(path, limit)).collect()
 }

@@ -24,8 +24,8 @@ pub mod single_sign_on;
 pub mod standing;
 #[doc(hidden)]
 pub mod team;
-#[doc(hidden)]
-pub mod trust_roots;
 #[cfg(test)]
 pub(crate) mod testing;
+#[doc(hidden)]
+pub mod trust_roots;
 pub use crate::records::labels;

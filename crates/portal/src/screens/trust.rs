@@ -68,7 +68,8 @@ fn files(cx: &Cx) -> Result<Vec<Value>, Error> {
     if form.files.iter().map(|file| file.content.len()).sum::<usize>() > IMPORT_BYTES_MAX {
         return Err(Error::invalid("files", "are larger than 3 MB together; import them in parts"));
     }
-    let uploaded = form.files.iter().map(|file| json!({ "name": file.name, "content": STANDARD.encode(&file.content) }));
+    let uploaded =
+        form.files.iter().map(|file| json!({ "name": file.name, "content": STANDARD.encode(&file.content) }));
     let kept = form.all("file_name").into_iter().zip(form.all("file_content"));
     let files = Vec::from_iter(uploaded.chain(kept.map(|(name, content)| json!({ "name": name, "content": content }))));
     if files.is_empty() { Err(Error::invalid("files", "choose at least one file")) } else { Ok(files) }
@@ -102,5 +103,8 @@ async fn propose(cx: Cx) -> Reply {
     let unreadable = |_| Error::Http(StatusCode::BAD_REQUEST, "The form is incomplete. Import the files again.".into());
     let roots: Value = serde_json::from_str(cx.form().raw("roots")).map_err(unreadable)?;
     let made = cx.call(proposals::PROPOSE, json!({ "trust_roots": { "roots": roots } })).await?;
-    cx.done(&approvals::path_of(text(&made["id"])), "The roots are proposed. A second person approves them on this page.")
+    cx.done(
+        &approvals::path_of(text(&made["id"])),
+        "The roots are proposed. A second person approves them on this page.",
+    )
 }

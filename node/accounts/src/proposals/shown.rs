@@ -126,7 +126,10 @@ fn changes(bundle: &Bundle) -> Vec<String> {
 fn of_roots(roots: &[Root]) -> Vec<String> {
     let states: BTreeSet<&String> = roots.iter().map(|root| &root.state).collect();
     let mut sentences = vec![
-        format!("Every port then accepts the chips and seals that are signed under these certificates of {}.", joined(states, ", ")),
+        format!(
+            "Every port then accepts the chips and seals that are signed under these certificates of {}.",
+            joined(states, ", ")
+        ),
         "Compare the fingerprints in the signed text with a source that does not come from the proposer.".to_string(),
     ];
     let reinstated = roots.iter().filter(|root| root.reinstates).count();

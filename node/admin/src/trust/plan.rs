@@ -129,7 +129,8 @@ impl<'a> Judge<'a> {
 
     /// Whether a revocation list may take another's place: it verifies under an approved root, and its time has come.
     fn is_in_force(&self, list: &Item) -> bool {
-        matches!(self.present.standing(list, self.now), Standing::Verified | Standing::Stale)
+        list.not_before <= self.now
+            && matches!(self.present.standing(list, self.now), Standing::Verified | Standing::Stale)
     }
 
     fn stored(&self) -> impl Iterator<Item = &'a Item> + use<'a> {
@@ -175,7 +176,9 @@ fn edition(list: &Item) -> Edition {
 
 /// Whether both are revocation lists of one issuer and key, and the first is the later.
 fn is_newer(one: &Item, other: &Item) -> bool {
-    [one.kind, other.kind] == [ItemKind::Crl; 2] && one.issuer == other.issuer && edition(one).is_newer_than(&edition(other))
+    [one.kind, other.kind] == [ItemKind::Crl; 2]
+        && one.issuer == other.issuer
+        && edition(one).is_newer_than(&edition(other))
 }
 
 pub(super) fn material(item: &Item) -> Material {
@@ -188,7 +191,7 @@ pub(super) fn material(item: &Item) -> Material {
     Material { kind, state, name, der: item.der.clone() }
 }
 
-fn batches(additions: Vec<Addition>) -> Vec<Vec<Addition>> {
+pub(super) fn batches(additions: Vec<Addition>) -> Vec<Vec<Addition>> {
     let (mut batches, mut bytes) = (Vec::<Vec<Addition>>::new(), 0);
     for addition in additions {
         let size = addition.material.der.len();

@@ -19,7 +19,8 @@ impl TrustMetrics {
             ),
             &["revocation"],
         )?;
-        let unreadable = IntGauge::new("portcullis_trust_unreadable", "1 while this node cannot read the trust store.")?;
+        let unreadable =
+            IntGauge::new("portcullis_trust_unreadable", "1 while this node cannot read the trust store.")?;
         registry.register(Box::new(states.clone()))?;
         registry.register(Box::new(unreadable.clone()))?;
         Ok(Self { states, unreadable })

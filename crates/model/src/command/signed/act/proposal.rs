@@ -67,7 +67,8 @@ impl Act {
                 self.with("change", "set the profile").with("profile", if *on { "small-team" } else { "standard" })
             }
             Bundle::TrustRoots(roots) => {
-                let act = self.with("change", "trust certificates for chips and seals").with("certificates", roots.len());
+                let act =
+                    self.with("change", "trust certificates for chips and seals").with("certificates", roots.len());
                 roots.iter().fold(act.with("check", AUTHENTIC), |act, Root { fingerprint, state, name, reinstates }| {
                     let verb = if *reinstates { "reinstate" } else { "root" };
                     act.with(verb, format!("{} {state} {name}", to_hex(fingerprint)))

@@ -1,0 +1,148 @@
+//! Trust: two people import, approve and distrust roots, while a lane at every node examines a chip of each root. The
+//! oracle is `oracles/trusted.rs`.
+
+use std::time::Duration;
+
+use client::convert::trust::roots_to_propose;
+use client::{Client, ClientError, v1};
+use emrtd::specimen::{Authority, ZONE};
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use model::base::ids::to_hex;
+use sha2::{Digest, Sha256};
+
+use super::Topic;
+use crate::history::{Answer, Call};
+use crate::workload::{Desk, QUESTION_DEADLINE};
+use crate::world::World;
+
+/// Above every recorded seed of an injected bug, so that their worlds keep their topics.
+pub const FIRST_SEED: u64 = 35_001;
+/// Of each three, the first stays approved, the second is never approved, and the third is distrusted.
+pub(crate) const ROOTS: u64 = 6;
+
+pub(crate) const APPROVE: &str = "approve";
+/// The proposer's attempt to be the second person.
+pub(crate) const APPROVE_ALONE: &str = "approve alone";
+pub(crate) const DISTRUST: &str = "distrust";
+pub(crate) const EXAMINE: &str = "examine a chip of";
+
+pub(crate) const VALID_AT_A_PORT: &str = "trust: a chip was valid at a port";
+pub(crate) const CONVERGED: &str = "trust: a healthy node had an approval";
+pub(crate) const DISTRUSTED: &str = "trust: a healthy node had a distrust";
+
+pub const TOPIC: Topic = Topic {
+    name: "trust",
+    fits: |world| {
+        world.seed >= FIRST_SEED && world.gated && !world.upgraded && (world.sharded.is_some() || world.port.is_some())
+    },
+    draw: |_, _| {},
+    marks: &[VALID_AT_A_PORT, CONVERGED, DISTRUSTED],
+    bugs: &[],
+};
+
+/// Whether a world has this topic.
+pub(crate) fn is_in(world: &World) -> bool {
+    world.topic.as_deref() == Some(TOPIC.name)
+}
+
+pub(crate) fn call(verb: &str, root: u64) -> Call {
+    Call::Operate { what: format!("{verb} root {root}") }
+}
+
+fn authority(root: u64) -> Authority {
+    Authority::new("UT", root)
+}
+
+/// Makes a call until it is acknowledged or the day is over.
+async fn insist<T: Clone>(
+    desk: &Desk,
+    (client, call): (&Client, Call),
+    attempt: impl Fn() -> BoxFuture<'static, Result<T, ClientError>>,
+) -> Option<T> {
+    while !desk.office.over() {
+        if let Some(answer) = desk.call(client, call.clone(), attempt(), |_| Answer::Done).await {
+            return Some(answer);
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    None
+}
+
+async fn import(desk: &Desk, client: &Client, root: u64, files: Vec<Vec<u8>>) -> Option<v1::TrustImportResponse> {
+    let files = Vec::from_iter(files.into_iter().map(|content| v1::TrustFile { name: "file".into(), content }));
+    let attempt = || {
+        let (client, files) = (client.clone(), files.clone());
+        async move { client.import_trust(files).await }.boxed()
+    };
+    insist(desk, (client, call("import", root)), attempt).await
+}
+
+/// Works with the clients of the two who make policies, since an account has few sessions.
+pub(crate) async fn work(mut desk: Desk, keepers: [Client; 2]) {
+    for root in 0..ROOTS {
+        tokio::time::sleep(Duration::from_millis(desk.rng.between(200, 2_000))).await;
+        // A root whose round fails stays as far as it got.
+        introduce(&desk, &keepers, root).await;
+    }
+}
+
+async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Option<()> {
+    let files = vec![authority(root).csca(), authority(root).crl()];
+    let roots = roots_to_propose(&import(desk, first, root, files.clone()).await?, false);
+    let bundle = Some(v1::propose_request::Bundle::TrustRoots(v1::ProposedTrustRoots { roots }));
+    let proposing = first.propose(v1::ProposeRequest { request_id: String::new(), bundle });
+    let id = desk.call(first, call("propose", root), proposing, |_| Answer::Done).await?.id;
+    let reading = second.get_proposal(v1::GetProposalRequest { id: id.clone() });
+    let text = desk.call(second, call("read", root), reading, |_| Answer::Done).await?.proposal?.text;
+    let approval = v1::ApproveProposalRequest { request_id: String::new(), id, text };
+    let (approver, verb) = if root % 3 == 1 { (first, APPROVE_ALONE) } else { (second, APPROVE) };
+    desk.call(approver, call(verb, root), approver.approve_proposal(approval), |_| Answer::Done).await?;
+    if root % 3 != 2 {
+        return Some(());
+    }
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let fingerprint = to_hex(&Sha256::digest(authority(root).csca()));
+    let removal = v1::RemoveTrustRequest { fingerprint, reason: "Key compromised".into(), ..Default::default() };
+    let attempt = || {
+        let (client, removal) = (second.clone(), removal.clone());
+        async move { client.remove_trust(removal).await }.boxed()
+    };
+    insist(desk, (second, call(DISTRUST, root)), attempt).await?;
+    // Neither the root itself nor a link from an approved root may bring it back.
+    let link = authority(root - 2).link(&authority(root));
+    import(desk, first, root, [files, vec![link]].concat()).await.map(drop)
+}
+
+/// The first officer works a lane at each node, since a ceremony has no room for more accounts.
+pub(crate) fn start_lanes(desk: &Desk) {
+    let clients = desk.client.per_endpoint(QUESTION_DEADLINE);
+    for (node, client) in (1..=desk.office.world.nodes).zip(clients) {
+        drop(tokio::spawn(examine(Desk { client, ..desk.beside(210 + node) }, node)));
+    }
+}
+
+fn request(root: u64) -> v1::ExamineRequest {
+    let chip = authority(root).passport(ZONE, b"a photograph");
+    let scan = v1::DocumentScan { traveller: 1, data_groups: chip.data_groups(), sod: chip.sod, ..Default::default() };
+    let travellers = vec![v1::Traveller { mrz: ZONE.into(), ..Default::default() }];
+    let inspection = Some(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() });
+    v1::ExamineRequest { inspection, scans: vec![scan] }
+}
+
+async fn examine(mut desk: Desk, node: u64) {
+    let requests = Vec::from_iter((0..ROOTS).map(request));
+    let pause = Duration::from_millis(if desk.office.world.is_port(node) { 500 } else { 1_500 });
+    while !desk.office.over() {
+        let root = desk.rng.below(ROOTS);
+        let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, call(EXAMINE, root));
+        desk.office.history.aim(number, node);
+        let told = desk.client.examine(requests[root as usize].clone()).await;
+        let result = |answer: v1::InspectResponse| {
+            let chip = answer.travellers.into_iter().next().and_then(|traveller| traveller.chip);
+            Answer::Chip(chip.map(|chip| chip.result).unwrap_or_default())
+        };
+        desk.office.history.end(number, told.map(result));
+        tokio::time::sleep(pause).await;
+    }
+}

@@ -91,6 +91,7 @@ impl Client {
             None if path == rpc::faces::PHOTOGRAPHS.path => self.read().after_waiting(PHOTOGRAPHS_WAIT_MS),
             None => self.read(),
         };
+        let plan = plan.for_trust(path, message.len());
         let mut answers = Vec::new();
         let mut keep = |bytes: &[u8]| {
             let worth = match (inspects, screens) {

@@ -63,6 +63,7 @@ mod stream;
 mod subjects;
 mod subscriptions;
 mod team;
+mod trust;
 mod turns;
 mod work;
 

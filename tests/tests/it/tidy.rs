@@ -8,7 +8,7 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
+const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
     ("aamva", &[]),
     ("model", &["aamva"]),
     ("table", &[]),
@@ -23,10 +23,10 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
     ("search", &["model"]),
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
-    ("node-core", &["access", "channel", "model", "portrait", "proto", "raft", "search"]),
+    ("node-core", &["access", "channel", "emrtd", "model", "portrait", "proto", "raft", "search"]),
     // No back-office crate depends on another, so that an edit to one rebuilds one.
     ("node-accounts", &["access", "model", "node-core", "proto", "raft"]),
-    ("node-admin", &["model", "node-core", "proto", "raft", "search"]),
+    ("node-admin", &["emrtd", "model", "node-core", "proto", "raft", "search"]),
     ("node-cases", &["access", "model", "node-core", "proto", "raft"]),
     ("node-partners", &["access", "edifact", "model", "node-core", "portrait", "proto", "raft", "search"]),
     ("node-records", &["access", "model", "node-core", "proto", "raft", "search"]),
@@ -36,6 +36,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
         &[
             "channel",
             "edifact",
+            "emrtd",
             "model",
             "node-accounts",
             "node-admin",
@@ -59,6 +60,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
             "cli-base",
             "client",
             "edifact",
+            "emrtd",
             "gateway",
             "generator",
             "lists",
@@ -72,9 +74,9 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
     ("lists", &["cli-base", "client", "generator", "model", "table"]),
     ("batch", &["cli-base", "client", "lists", "model", "table"]),
     ("verify", &["cli-base", "client", "model"]),
-    ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
+    ("tests", &["channel", "client", "emrtd", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "raft", "search"]),
-    ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
+    ("chaos", &["client", "emrtd", "generator", "model", "node", "raft", "search"]),
 ];
 
 /// Third-party crates that only these of ours may depend on.

@@ -26,4 +26,6 @@ pub mod standing;
 pub mod team;
 #[cfg(test)]
 pub(crate) mod testing;
+#[doc(hidden)]
+pub mod trust_roots;
 pub use crate::records::labels;

@@ -20,6 +20,7 @@ pub mod screening;
 pub mod search;
 pub mod shards;
 pub mod stays;
+pub mod trust;
 mod wiring;
 pub mod writing;
 

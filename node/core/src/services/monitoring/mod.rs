@@ -3,6 +3,7 @@
 mod cluster;
 mod record_index;
 mod scans;
+mod trust;
 
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ use crate::services::manifests::work::ManifestWork;
 pub use cluster::ClusterMetrics;
 #[doc(hidden)]
 pub use record_index::RecordIndexMetrics;
+#[doc(hidden)]
+pub use trust::TrustMetrics;
 
 const REFERENCE_HEAD: &str = "\
 # Metrics
@@ -69,6 +72,8 @@ pub struct Metrics {
     #[doc(hidden)]
     pub record_index: RecordIndexMetrics,
     pub(crate) scans: scans::ScanMetrics,
+    #[doc(hidden)]
+    pub trust: TrustMetrics,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -130,6 +135,7 @@ impl Metrics {
             )?,
             record_index: RecordIndexMetrics::new(&registry)?,
             scans: scans::ScanMetrics::new(&registry)?,
+            trust: TrustMetrics::new(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(

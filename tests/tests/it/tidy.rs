@@ -8,10 +8,11 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 29] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 30] = [
     ("model", &[]),
     ("table", &[]),
     ("edifact", &[]),
+    ("emrtd", &[]),
     ("gateway", &["channel", "client", "edifact", "model", "proto", "rest", "table"]),
     ("access", &["model"]),
     ("proto", &["model"]),

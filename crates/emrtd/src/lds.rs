@@ -1,0 +1,57 @@
+//! The files of a chip (Doc 9303 part 10): EF.SOD, its list of hashes, and DG1.
+
+use std::collections::BTreeMap;
+
+use crate::ber::{self, INTEGER, OCTET_STRING, Reader, SEQUENCE};
+use crate::crypto::hash::Hash;
+use crate::error::{Fault, Parsed};
+use crate::pki::cms::SignedData;
+use crate::zone::Zone;
+
+pub(crate) const SOD: u32 = 0x77;
+pub(crate) const DG1: u32 = 0x61;
+pub(crate) const ZONE: u32 = 0x5f1f;
+/// Of data groups 1 to 16.
+const TAGS: [u8; 16] = [0x61, 0x75, 0x63, 0x76, 0x65, 0x66, 0x67, 0x68, 0x69, 0x6a, 0x6b, 0x6c, 0x6d, 0x6e, 0x6f, 0x70];
+
+/// The number of a data group, by its tag.
+pub fn data_group_number(bytes: &[u8]) -> Option<u8> {
+    (1..).zip(&TAGS).find(|(_, tag)| bytes.first() == Some(tag)).map(|(number, _)| number)
+}
+
+/// Readers may strip the outer tag, or return the file's padding.
+pub(crate) fn read_sod(bytes: &[u8]) -> Parsed<SignedData<'_>> {
+    let mut file = Reader::new(bytes);
+    let outer = file.any()?;
+    if !file.rest().iter().all(|byte| matches!(byte, 0 | 0xff)) {
+        file.end()?;
+    }
+    SignedData::read(if outer.tag == SOD { ber::only(outer.body, SEQUENCE)? } else { outer })
+}
+
+pub(crate) struct SecurityObject<'a> {
+    /// `None` if it is not supported.
+    pub hash: Option<Hash>,
+    /// By the number of the data group.
+    pub hashes: BTreeMap<u32, &'a [u8]>,
+}
+
+impl<'a> SecurityObject<'a> {
+    pub fn read(content: &'a [u8]) -> Parsed<Self> {
+        let mut fields = ber::only(content, SEQUENCE)?.children();
+        fields.read(INTEGER)?;
+        let (hash, mut hashes) = (Hash::read(fields.any()?)?, BTreeMap::new());
+        for entry in fields.read(SEQUENCE)?.children().elements() {
+            let mut entry = entry?.expect(SEQUENCE)?.children();
+            if hashes.insert(entry.any()?.small()?, entry.read(OCTET_STRING)?.body).is_some() {
+                return Err(Fault("it lists a data group twice"));
+            }
+        }
+        Ok(Self { hash, hashes })
+    }
+}
+
+pub(crate) fn read_dg1(bytes: &[u8]) -> Option<Zone> {
+    let zone = Reader::new(bytes).read(DG1).ok()?.children().read(ZONE).ok()?;
+    Zone::read(std::str::from_utf8(zone.body).ok()?)
+}

@@ -1,0 +1,74 @@
+//! Certificate revocation lists.
+
+use super::name::Name;
+use super::signed::{self, Envelope, Extension, Issued};
+use crate::ber::{GENERALIZED_TIME, INTEGER, SEQUENCE, UTC_TIME};
+use crate::crypto::hash::sha256;
+use crate::error::Parsed;
+use crate::{oid, time};
+
+/// Doc 9303 part 12 requires a new CRL at least this often.
+const LONGEST_INTERVAL: i64 = 90 * time::DAY;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Crl {
+    pub fingerprint: [u8; 32],
+    pub issued: Issued,
+    pub number: Vec<u8>,
+    pub this_update: i64,
+    pub next_update: Option<i64>,
+    /// Sorted.
+    pub serials: Vec<Vec<u8>>,
+    /// It lists all of its issuer's revoked signers: it is no delta, indirect or partial list.
+    pub complete: bool,
+}
+
+impl Crl {
+    /// Whether the signed part has a date where a certificate has its validity.
+    pub fn is_one(der: &[u8]) -> bool {
+        Envelope::read(der).is_ok_and(|it| it.signed.children().elements().take(4).flatten().any(time::is_time))
+    }
+
+    pub fn read(der: &[u8]) -> Parsed<Self> {
+        let envelope = Envelope::read(der)?;
+        let mut fields = envelope.signed.children();
+        fields.optional(INTEGER)?;
+        let signature = envelope.signature(fields.any()?)?;
+        let mut issued = Issued { by: Name::read(fields.any()?)?, key_id: Vec::new(), signature };
+        let this_update = time::read(fields.any()?)?;
+        let next_update =
+            fields.optional(UTC_TIME)?.or(fields.optional(GENERALIZED_TIME)?).map(time::read).transpose()?;
+        let mut serials = Vec::new();
+        for entry in fields.optional(SEQUENCE)?.into_iter().flat_map(|it| it.children().elements()) {
+            serials.push(signed::serial(entry?.expect(SEQUENCE)?.children().any()?)?);
+        }
+        serials.sort_unstable();
+        let (mut number, mut complete) = (Vec::new(), true);
+        for Extension { id, critical, mut value } in signed::extensions(fields.optional(0xa0)?)? {
+            match id {
+                oid::AUTHORITY_KEY_ID => issued.key_id = signed::authority_key_id(value),
+                oid::CRL_NUMBER => number = value.any().and_then(signed::serial).unwrap_or_default(),
+                oid::DELTA_CRL => complete = false,
+                // Its address, and "only end entities", leave no signer out.
+                oid::ISSUING_POINT => {
+                    for field in value.read(SEQUENCE)?.children().elements() {
+                        let field = field?;
+                        complete &= matches!(field.tag, 0xa0 | 0x81) || !signed::is_true(field);
+                    }
+                }
+                oid::ISSUER_ALT_NAME => {}
+                _ => complete &= !critical,
+            }
+        }
+        fields.end()?;
+        Ok(Self { fingerprint: sha256(der), issued, number, this_update, next_update, serials, complete })
+    }
+
+    pub fn lists(&self, serial: &[u8]) -> bool {
+        self.serials.binary_search_by(|it| it.as_slice().cmp(serial)).is_ok()
+    }
+
+    pub fn current_until(&self) -> i64 {
+        self.next_update.unwrap_or(self.this_update + LONGEST_INTERVAL)
+    }
+}

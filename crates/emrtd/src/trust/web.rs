@@ -1,0 +1,164 @@
+//! What follows from the anchors of one state: its trusted CSCA certificates and their genuine CRLs.
+//!
+//! Nothing here depends on the time, so it is worked out once for each store.
+
+use std::sync::Arc;
+
+use crate::crypto::key::Check;
+use crate::pki::certificate::{CRL_SIGNING, Certificate};
+use crate::pki::crl::Crl;
+use crate::pki::signed::Issued;
+
+/// One state's items, none of them verified.
+#[derive(Debug, Default)]
+pub(super) struct Material {
+    pub anchors: Vec<Arc<Certificate>>,
+    pub links: Vec<Arc<Certificate>>,
+    pub crls: Vec<Arc<Crl>>,
+}
+
+/// A trusted CSCA certificate.
+#[derive(Debug)]
+pub(crate) struct Csca {
+    pub certificate: Arc<Certificate>,
+    /// The earliest end on its best path from an anchor.
+    pub until: i64,
+    /// It is a link, and it or a link above it is on a CRL.
+    pub revoked: bool,
+    /// Shared by the certificates of one CSCA: those with the same name or key, and those that links join.
+    family: usize,
+    /// `None` for an anchor.
+    parent: Option<usize>,
+}
+
+impl Csca {
+    pub fn is_valid(&self, now: i64) -> bool {
+        !self.revoked && (self.certificate.not_before..=self.until).contains(&now)
+    }
+}
+
+#[derive(Debug)]
+struct GenuineCrl {
+    crl: Arc<Crl>,
+    signer: usize,
+}
+
+/// Why no trusted key made a signature.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Untrusted {
+    Unknown,
+    /// It names a trusted key by its identifier.
+    Forged,
+    Unsupported,
+}
+
+#[derive(Debug)]
+pub(crate) struct Web {
+    pub cscas: Vec<Csca>,
+    crls: Vec<GenuineCrl>,
+}
+
+impl Web {
+    pub(super) fn new(material: &Material) -> Self {
+        let mut web = Self { cscas: follow_links(material), crls: Vec::new() };
+        web.join_families();
+        for crl in material.crls.iter().filter(|crl| crl.complete) {
+            if let Ok(signer) = web.crl_signer(crl) {
+                web.crls.push(GenuineCrl { crl: crl.clone(), signer });
+            }
+        }
+        // Parents come before their links.
+        for at in 0..web.cscas.len() {
+            let Some(parent) = web.cscas[at].parent else { continue };
+            let orphaned = web.with_key_of(parent).all(|it| it.revoked);
+            web.cscas[at].revoked = orphaned || web.revokes(parent, &web.cscas[at].certificate.serial);
+        }
+        web
+    }
+
+    fn join_families(&mut self) {
+        for one in 0..self.cscas.len() {
+            for other in 0..self.cscas.len() {
+                let (a, b) = (&self.cscas[one], &self.cscas[other]);
+                let (kept, merged) = (a.family, b.family);
+                let (link, issuer) = (&a.certificate, &b.certificate);
+                let same = || link.subject.id == issuer.subject.id || link.key == issuer.key || a.parent == Some(other);
+                let renamed = || issuer.may_have_made(&link.issued) && issuer.key.made(&link.issued.signature);
+                if kept != merged && (same() || renamed()) {
+                    self.cscas.iter_mut().filter(|it| it.family == merged).for_each(|it| it.family = kept);
+                }
+            }
+        }
+    }
+
+    /// The certificate whose key made this signature.
+    pub fn issuer(&self, issued: &Issued) -> Result<usize, Untrusted> {
+        let (mut failure, mut tried) = (Untrusted::Unknown, Vec::new());
+        for (at, Csca { certificate, .. }) in self.cscas.iter().enumerate() {
+            if !certificate.may_have_made(issued) || tried.contains(&&certificate.key) {
+                continue;
+            }
+            tried.push(&certificate.key);
+            match certificate.key.check(&issued.signature) {
+                Check::Good => return Ok(at),
+                Check::Bad if !issued.key_id.is_empty() && certificate.key_id == issued.key_id => {
+                    failure = Untrusted::Forged;
+                }
+                Check::Unsupported if failure == Untrusted::Unknown => failure = Untrusted::Unsupported,
+                Check::Bad | Check::Unsupported => {}
+            }
+        }
+        Err(failure)
+    }
+
+    pub fn crl_signer(&self, crl: &Crl) -> Result<usize, Untrusted> {
+        if let Some(known) = self.crls.iter().find(|it| it.crl.fingerprint == crl.fingerprint) {
+            return Ok(known.signer);
+        }
+        let signer = self.issuer(&crl.issued)?;
+        let allowed = self.with_key_of(signer).any(|it| it.certificate.allows(CRL_SIGNING));
+        if allowed { Ok(signer) } else { Err(Untrusted::Unsupported) }
+    }
+
+    /// A key is often in both a root and a link, with different dates.
+    pub fn with_key_of(&self, csca: usize) -> impl Iterator<Item = &Csca> {
+        self.cscas.iter().filter(move |it| it.certificate.key == self.cscas[csca].certificate.key)
+    }
+
+    pub fn key_is_valid(&self, csca: usize, now: i64) -> bool {
+        self.with_key_of(csca).any(|it| it.is_valid(now))
+    }
+
+    fn crls_of(&self, csca: usize) -> impl Iterator<Item = &GenuineCrl> {
+        self.crls.iter().filter(move |it| self.cscas[it.signer].family == self.cscas[csca].family)
+    }
+
+    /// Any genuine CRL of the CSCA counts, however old: a revocation is never taken back.
+    pub fn revokes(&self, csca: usize, serial: &[u8]) -> bool {
+        self.crls_of(csca).any(|it| it.crl.lists(serial))
+    }
+
+    /// The CSCA's CRL that lasts longest, among those whose key is valid now.
+    pub fn latest_crl(&self, csca: usize, now: i64) -> Option<&Crl> {
+        let usable = self.crls_of(csca).filter(|it| self.key_is_valid(it.signer, now));
+        usable.map(|it| &*it.crl).max_by_key(|crl| (crl.current_until(), crl.this_update))
+    }
+}
+
+/// The anchors, and every link that can be reached from them.
+fn follow_links(material: &Material) -> Vec<Csca> {
+    let mut waiting: Vec<_> = material.anchors.iter().map(|it| (it, it.not_after, None)).collect();
+    let mut links: Vec<_> = material.links.iter().collect();
+    let mut cscas = Vec::new();
+    // Taking the latest end first gives each link its best path.
+    while let Some(next) = (0..waiting.len()).max_by_key(|at| waiting[*at].1) {
+        let (certificate, until, parent) = waiting.swap_remove(next);
+        let at = cscas.len();
+        let issued = |link: &mut &Arc<Certificate>| {
+            certificate.may_have_made(&link.issued) && certificate.key.made(&link.issued.signature)
+        };
+        waiting.extend(links.extract_if(.., issued).map(|link| (link, until.min(link.not_after), Some(at))));
+        cscas.push(Csca { certificate: certificate.clone(), until, revoked: false, family: at, parent });
+    }
+    cscas
+}

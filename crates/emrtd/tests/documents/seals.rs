@@ -1,0 +1,58 @@
+//! Seals from the specimen maker.
+
+use emrtd::specimen::{NOT_AFTER, NOT_BEFORE, SEAL_SIGNER_SERIAL};
+
+use super::*;
+
+fn sealed(store: &TrustStore, seal: &[u8]) -> String {
+    let report = verify_seal(store, seal, NOW).unwrap();
+    line(report.result, &report.reasons)
+}
+
+#[test]
+fn a_visa_of_either_size_gives_its_terms_and_holder() {
+    for zone in [VISA.to_owned(), VISA.replace('\n', "<<<<<<<<\n") + "<<<<<<<<"] {
+        let report = verify_seal(&utopia().store(), &utopia().visa_seal(&zone, "L898902C3", 2, 90), NOW).unwrap();
+        assert_eq!((line(report.result, &report.reasons).as_str(), report.kind), ("valid", SealKind::Visa));
+        assert_eq!((report.entries, report.stay.as_ref().map(|it| it.days)), (Some(2), Some(90)));
+        assert_eq!((report.issued.as_str(), report.zone.as_deref()), ("2020-01-01", Some(zone.trim_end_matches('<'))));
+        assert_eq!([ZONE, &zone].map(|it| report.compare_holder(it)), [ZoneMatch::Matches; 2]);
+        for (from, to) in [("L898902C3", "L898902C4"), ("MARIA<", "MARIAN"), ("740812", "740813"), ("6UTO", "6FRA")] {
+            assert_eq!(report.compare_holder(&ZONE.replace(from, to)), ZoneMatch::Differs, "{to}");
+        }
+        assert_eq!(report.compare_holder("no zone"), ZoneMatch::NotCompared);
+    }
+}
+
+#[test]
+fn a_name_that_fills_the_visa_may_be_longer_in_the_passport() {
+    let visa = VISA.replace("MARIA<<<<<<<<<<<", "MARIA<KATHARINA<");
+    let report = verify_seal(&utopia().store(), &utopia().visa_seal(&visa, "L898902C3", 0, 0), NOW).unwrap();
+    assert_eq!(report.compare_holder(&ZONE.replace("MARIA<<<<<<<<<<<<<<", "MARIA<KATHARINA<EVA")), ZoneMatch::Matches);
+}
+
+#[test]
+fn a_seal_needs_a_trusted_unrevoked_signer_of_its_state() {
+    let authority = utopia();
+    let (seal, anchors) = (authority.emergency_seal(TD2), [authority.csca()]);
+    let (signer, impostor) = (authority.seal_signer(), authority.successor().seal_signer());
+    let revocation = authority.crl_with(NOT_BEFORE, NOT_AFTER, &[SEAL_SIGNER_SERIAL]);
+    assert_eq!(verify_seal(&authority.store(), &seal, NOW).unwrap().compare_holder(TD2), ZoneMatch::Matches);
+    assert_eq!(sealed(&store_of(&anchors, &[authority.crl()]), &seal), "undetermined no-signer");
+    assert_eq!(sealed(&store_of(&[], std::slice::from_ref(&signer)), &seal), "undetermined unknown-csca");
+    assert_eq!(sealed(&store_of(std::slice::from_ref(&signer), &[]), &seal), "valid approved-signer");
+    assert_eq!(sealed(&store_of(&anchors, &[signer.clone(), revocation]), &seal), "invalid signer-revoked");
+    let both = store_of(&anchors, &[signer, impostor, authority.crl()]);
+    assert_eq!(sealed(&both, &seal), "valid");
+    assert_eq!(sealed(&both, &authority.successor().emergency_seal(TD2)), "invalid bad-signature");
+    assert_eq!(sealed(&both, &authority.visa_seal(&VISA.replacen("UTO", "FRA", 1), "X", 1, 1)), "invalid wrong-state");
+}
+
+#[test]
+fn a_damaged_seal_is_refused() {
+    let (store, seal) = (utopia().store(), utopia().emergency_seal(TD2));
+    let code = |bytes: &[u8]| verify_seal(&store, bytes, NOW).unwrap_err().code();
+    (0..seal.len()).for_each(|end| assert_eq!(code(&seal[..end]), "malformed"));
+    assert_eq!(code(&[&seal[..], &[2, 0]].concat()), "malformed");
+    assert_eq!(code(&vec![0xdc; MAX_SEAL_BYTES + 1]), "too-large");
+}

@@ -13,6 +13,7 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
     ("model", &["aamva"]),
     ("table", &[]),
     ("edifact", &[]),
+    ("emrtd", &[]),
     ("portrait", &[]),
     ("gateway", &["channel", "client", "edifact", "model", "proto", "rest", "table"]),
     ("access", &["model"]),

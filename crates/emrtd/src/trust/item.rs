@@ -111,6 +111,21 @@ impl Item {
         hex::encode(self.fingerprint)
     }
 
+    /// A digest of the public key that is the same in every certificate for it. `None` for a CRL or an unsupported key.
+    pub fn key_fingerprint(&self) -> Option<[u8; 32]> {
+        use crate::crypto::key::PublicKey;
+        let value = match &self.certificate()?.key {
+            PublicKey::Rsa { modulus, .. } => modulus.as_slice(),
+            // The x coordinate, so that a compressed point gives the same digest.
+            PublicKey::Ec { point, .. } => match point.split_first()? {
+                (2 | 3, x) => x,
+                (_, both) => &both[..both.len() / 2],
+            },
+            PublicKey::Unsupported(_) => return None,
+        };
+        Some(crate::crypto::hash::sha256(value))
+    }
+
     pub fn key_id_hex(&self) -> String {
         hex::encode(&self.key_id)
     }

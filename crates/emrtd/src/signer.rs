@@ -26,6 +26,9 @@ pub(crate) fn judge(store: &TrustStore, signer: &Certificate, claim: &Claim<'_>,
     dates(signer, claim.current, now, findings);
     issuing_state(signer, claim.state, findings);
     chain(store, signer, claim.role, now, findings);
+    if store.distrusts(signer) {
+        findings.invalid("signer-distrusted", "An operator has distrusted the signer's key.");
+    }
 }
 
 fn usage(signer: &Certificate, role: Role, findings: &mut Findings) {

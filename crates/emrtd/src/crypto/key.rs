@@ -3,7 +3,7 @@
 use rsa::{BoxedUint, Pkcs1v15Sign, Pss};
 
 use super::curve::Curve;
-use super::hash::Hash;
+use super::hash::{Hash, sha256};
 use super::scheme::{Method, Scheme, Signature};
 use crate::ber::{self, Element, INTEGER, NULL, OCTET_STRING, OID, SEQUENCE, unsigned};
 use crate::error::Parsed;
@@ -63,6 +63,19 @@ impl PublicKey {
 
     pub fn is_supported(&self) -> bool {
         !matches!(self, Self::Unsupported(_))
+    }
+
+    /// The same for every encoding of one key.
+    pub fn fingerprint(&self) -> Option<[u8; 32]> {
+        Some(sha256(match self {
+            Self::Rsa { modulus, .. } => modulus,
+            // The x coordinate, which is all that a compressed or compact point has.
+            Self::Ec { point, .. } => match point.split_first()? {
+                (2 | 3 | 5, x) => x,
+                (_, both) => &both[..both.len() / 2],
+            },
+            Self::Unsupported(_) => return None,
+        }))
     }
 
     pub fn describe(&self) -> String {
@@ -142,4 +155,32 @@ fn digest_info(hash: Hash, parameters: &[u8], length: usize) -> Vec<u8> {
     let head =
         [SEQUENCE as u8, (4 + algorithm + length) as u8, SEQUENCE as u8, algorithm as u8, OID as u8, id.len() as u8];
     [&head, id, parameters, &[OCTET_STRING as u8, length as u8]].concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::specimen::der::{self, id, number, sequence, tagged};
+
+    fn fingerprint(algorithm: &[Vec<u8>], key: &[u8]) -> Option<[u8; 32]> {
+        let info = sequence(&[sequence(algorithm), der::bits(key)]);
+        PublicKey::read(ber::only(&info, SEQUENCE).unwrap()).unwrap().fingerprint()
+    }
+
+    #[test]
+    fn every_encoding_of_a_key_has_one_fingerprint() {
+        let rsa = |algorithm, zeros, byte| {
+            let modulus = tagged(INTEGER, &[vec![0; zeros], vec![byte; 256]].concat());
+            fingerprint(&[id(algorithm)], &sequence(&[modulus, number(65_537)])).unwrap()
+        };
+        assert_eq!([rsa(oid::RSA, 0, 0xc1), rsa(oid::RSA_PSS, 3, 0xc1)], [rsa(oid::RSA, 1, 0xc1); 2]);
+        assert_ne!(rsa(oid::RSA, 1, 0xc1), rsa(oid::RSA, 1, 0xc3));
+
+        let ec = |parts: &[&[u8]]| fingerprint(&[id(oid::EC), id(oid::P256)], &parts.concat());
+        let (x, y) = (Vec::from_iter(0..32), [9; 32]);
+        let whole = ec(&[&[4], &x, &y]);
+        assert_eq!([2, 3, 5].map(|form| ec(&[&[form], &x])), [whole; 3]);
+        assert_ne!(ec(&[&[4], &y, &x]), whole);
+        assert_eq!((ec(&[]), fingerprint(&[id(oid::SHA256)], &x)), (None, None));
+    }
 }

@@ -106,7 +106,11 @@ impl Authority {
 
     /// This authority vouches for the key of `to`.
     pub fn link(&self, to: &Authority) -> Vec<u8> {
-        self.root().certify(&to.root(), &Terms::csca(LINK_SERIAL + to.generation))
+        self.link_until(to, NOT_AFTER)
+    }
+
+    pub fn link_until(&self, to: &Authority, not_after: i64) -> Vec<u8> {
+        self.root().certify(&to.root(), &Terms { not_after, ..Terms::csca(LINK_SERIAL + to.generation) })
     }
 
     pub fn crl(&self) -> Vec<u8> {

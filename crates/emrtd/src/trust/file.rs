@@ -132,7 +132,7 @@ impl TrustFile {
         for entry in entries.elements() {
             self.add(entry.map_err(|fault| fault.of("rest of the master list")).and_then(|it| Item::from_der(it.raw)))?;
         }
-        self.master_lists.push(MasterList::check(&signed, &self.items, start..self.items.len()));
+        self.master_lists.push(MasterList::check(der, &signed, &self.items, start..self.items.len()));
         Ok(())
     }
 }

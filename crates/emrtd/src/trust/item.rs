@@ -113,17 +113,12 @@ impl Item {
 
     /// A digest of the public key that is the same in every certificate for it. `None` for a CRL or an unsupported key.
     pub fn key_fingerprint(&self) -> Option<[u8; 32]> {
-        use crate::crypto::key::PublicKey;
-        let value = match &self.certificate()?.key {
-            PublicKey::Rsa { modulus, .. } => modulus.as_slice(),
-            // The x coordinate, so that a compressed point gives the same digest.
-            PublicKey::Ec { point, .. } => match point.split_first()? {
-                (2 | 3, x) => x,
-                (_, both) => &both[..both.len() / 2],
-            },
-            PublicKey::Unsupported(_) => return None,
-        };
-        Some(crate::crypto::hash::sha256(value))
+        self.certificate()?.key.fingerprint()
+    }
+
+    /// Whether a seal's header can name it. Seals need their signer in the store, while chips carry their own.
+    pub fn may_sign_seals(&self) -> bool {
+        self.kind == ItemKind::Signer && self.certificate().is_some_and(|it| it.subject.common_name.len() == 2)
     }
 
     pub fn key_id_hex(&self) -> String {

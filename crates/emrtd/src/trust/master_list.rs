@@ -15,6 +15,8 @@ const MAX_ISSUERS: usize = 16;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MasterList {
+    /// The signed list, which can be read as a file of its own.
+    pub der: Vec<u8>,
     /// Its part of the file's items.
     pub items: Range<usize>,
     /// Empty if the signer's certificate is not enclosed.
@@ -42,7 +44,7 @@ pub(super) fn entries<'a>(signed: &'a SignedData<'_>) -> Parsed<Reader<'a>> {
 
 impl MasterList {
     /// Judges by the first signer.
-    pub(super) fn check(signed: &SignedData<'_>, all: &[Item], items: Range<usize>) -> Self {
+    pub(super) fn check(der: &[u8], signed: &SignedData<'_>, all: &[Item], items: Range<usize>) -> Self {
         let enclosed: Vec<Item> = signed.certificates.iter().filter_map(|der| Item::from_der(der).ok()).collect();
         let info = signed.signers.first();
         let item =
@@ -55,6 +57,7 @@ impl MasterList {
             _ => (Err("The list is unsigned, or its signer's certificate is not enclosed."), Err("")),
         };
         Self {
+            der: der.to_vec(),
             items,
             signer: item.map(|it| it.subject.clone()).unwrap_or_default(),
             state: item.map(|it| it.state.clone()).unwrap_or_default(),

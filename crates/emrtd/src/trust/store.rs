@@ -24,6 +24,7 @@ pub struct TrustStore(Arc<Contents>);
 struct Contents {
     len: usize,
     anchors: BTreeSet<Fingerprint>,
+    distrusted_keys: BTreeSet<Fingerprint>,
     states: BTreeMap<String, State>,
     /// Certificates of document and seal signers, by serial number.
     signers: BTreeMap<Vec<u8>, Vec<Arc<Certificate>>>,
@@ -44,7 +45,15 @@ impl State {
 }
 
 impl Contents {
+    fn distrusts(&self, certificate: &Certificate) -> bool {
+        certificate.key.fingerprint().is_some_and(|key| self.distrusted_keys.contains(&key))
+    }
+
     fn add_certificate(&mut self, certificate: Arc<Certificate>, approved: bool) {
+        // A distrusted signer stays, so that its seals are found to be invalid.
+        if certificate.looks_like_csca() && self.distrusts(&certificate) {
+            return;
+        }
         if approved {
             self.anchors.insert(certificate.fingerprint);
         }
@@ -73,12 +82,18 @@ impl TrustStore {
     /// `anchors` are the certificates that operators approved. `others`, and all CRLs, give trust only by verification.
     /// Checks no signature.
     pub fn new(anchors: Vec<Item>, others: Vec<Item>) -> TrustStore {
+        Self::distrusting(anchors, others, BTreeSet::new())
+    }
+
+    /// The same without trust in these keys, each given by [`Item::key_fingerprint`]. They vouch for nothing, and a chip or
+    /// seal that one of them signed is invalid.
+    pub fn distrusting(anchors: Vec<Item>, others: Vec<Item>, keys: BTreeSet<[u8; 32]>) -> TrustStore {
         // By fingerprint, so that no result depends on the order of the items.
         let mut distinct = BTreeMap::new();
         for (items, approved) in [(others, false), (anchors, true)] {
             distinct.extend(items.into_iter().map(|item| (item.fingerprint, (item.body, approved))));
         }
-        let mut contents = Contents { len: distinct.len(), ..Contents::default() };
+        let mut contents = Contents { len: distinct.len(), distrusted_keys: keys, ..Contents::default() };
         for (body, approved) in distinct.into_values() {
             match body {
                 Body::Certificate(certificate) => contents.add_certificate(certificate, approved),
@@ -135,6 +150,9 @@ impl TrustStore {
         if !certificate.key.is_supported() || (csca && certificate.subject.country.is_empty()) {
             return Ok(Standing::Unsupported);
         }
+        if self.distrusts(certificate) {
+            return Ok(Standing::Revoked);
+        }
         if self.is_anchor(certificate) {
             let revoked = !csca && self.issuer(certificate).is_ok_and(|(web, at)| web.revokes(at, &certificate.serial));
             return Ok(if revoked { Standing::Revoked } else { dated(Standing::Anchor) });
@@ -186,6 +204,10 @@ impl TrustStore {
 
     fn web(&self, state: &str) -> Result<&Web, Untrusted> {
         self.0.states.get(state).map(State::web).ok_or(Untrusted::Unknown)
+    }
+
+    pub(crate) fn distrusts(&self, certificate: &Certificate) -> bool {
+        self.0.distrusts(certificate)
     }
 
     pub(crate) fn is_anchor(&self, certificate: &Certificate) -> bool {

@@ -103,3 +103,43 @@ fn a_master_list_gives_anchors_only_if_it_is_intact() {
     assert_eq!(judge(&flipped(&list, list.len() - 1, 1)), "undetermined unknown-csca");
     assert_eq!(judge(&flipped(&list, find(&list, b"\x13\x02FR") + 2, 1)), "undetermined unknown-csca");
 }
+
+#[test]
+fn a_distrusted_key_signs_and_vouches_for_nothing() {
+    let (old, new) = (utopia(), utopia().successor());
+    let without = |der: Vec<u8>| {
+        let others = [old.link(&new), old.crl(), old.seal_signer()].map(|der| item(&der));
+        TrustStore::distrusting(vec![item(&old.csca())], others.into(), [item(&der).key_fingerprint().unwrap()].into())
+    };
+    let results = |store: TrustStore| {
+        let seal = verify_seal(&store, &old.emergency_seal(TD2), NOW).unwrap();
+        let [first, second] = [&old, &new].map(|it| judged(&store, &it.passport(ZONE, FACE)));
+        [first, second, line(seal.result, &seal.reasons)]
+    };
+    assert_eq!(results(without(old.signer())), ["invalid signer-distrusted", "valid", "valid"]);
+    assert_eq!(results(without(old.seal_signer())), ["valid", "valid", "invalid signer-distrusted"]);
+    assert_eq!(results(without(new.csca())), ["valid", "undetermined unknown-csca", "valid"]);
+    assert_eq!(results(without(old.csca())), ["undetermined unknown-csca"; 3]);
+    assert_eq!(without(old.signer()).standing(&item(&old.signer()), NOW), Standing::Revoked);
+    assert_eq!(item(&old.crl()).key_fingerprint(), None);
+}
+
+#[test]
+fn a_root_outlasts_its_link_only_if_it_is_approved() {
+    let (old, new) = (utopia(), utopia().successor());
+    let (others, root) = ([old.link_until(&new, NOW - 1), new.csca(), new.crl()], item(&new.csca()));
+    let (linked, chip) = (store_of(&[old.csca()], &others), new.passport(ZONE, FACE));
+    assert_eq!([NOW - 1, NOT_AFTER].map(|at| linked.standing(&root, at)), [Standing::Verified, Standing::Expired]);
+    assert_eq!(judged(&linked, &chip), "undetermined csca-expired no-crl");
+    assert_eq!(judged(&store_of(&[old.csca(), new.csca()], &others), &chip), "valid");
+}
+
+#[test]
+fn a_master_list_can_be_taken_from_its_file_and_a_seal_signer_told_from_others() {
+    let authority = utopia();
+    let list = authority.master_list(&[authority.csca()]);
+    let file = read_trust_file((authority.trust_pem() + &pem("CMS", &list)).as_bytes()).unwrap();
+    assert_eq!(file.master_lists[0].der, list);
+    let all = [authority.seal_signer(), authority.signer(), authority.csca(), authority.crl()];
+    assert_eq!(all.map(|der| item(&der).may_sign_seals()), [true, false, false, false]);
+}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use emrtd::{Item, TrustStore};
+use emrtd::{Item, ItemKind, TrustStore};
 use model::base::ids::to_hex;
 use model::crypto::merkle::Hash;
 use model::records::record::Stamp;
@@ -61,9 +61,10 @@ impl Contents {
             let stored = self.rows.values().filter(|row| matches!(row.mark, Mark::Approved(_)) == is_approved);
             let mut items = Vec::from_iter(stored.map(|row| row.item.clone()));
             items.extend(more.iter().map(|item| Item::clone(item)));
-            items.retain(|item| !self.is_distrusted(item));
+            // The store is told the distrusted keys, since a chip carries its own signer.
+            items.retain(|item| item.kind == ItemKind::Signer || !self.is_distrusted(item));
             items
         };
-        TrustStore::new(side(true, more_anchors), side(false, more_others))
+        TrustStore::distrusting(side(true, more_anchors), side(false, more_others), self.distrusted_keys.clone())
     }
 }

@@ -21,6 +21,7 @@ use model::command::later::Later;
 use model::command::trust::{Change, ChangeTrust, FUNCTION};
 use model::crypto::merkle::Hash;
 use model::crypto::sha::sha256;
+use model::storage::trust::TrustHead;
 use node_core::audit::Released;
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::rpcs;
@@ -40,7 +41,10 @@ use tokio_util::sync::CancellationToken;
 
 use plan::Plan;
 
-const MEASURE_EVERY: Duration = Duration::from_secs(5);
+/// A look reads one local row.
+const LOOK_EVERY: Duration = Duration::from_secs(5);
+/// While the store is unchanged.
+const MEASURE_EVERY_SECONDS: i64 = 60;
 /// Files that the audit event of an import names.
 const AUDITED_FILES_MAX: usize = 32;
 
@@ -224,29 +228,37 @@ impl TrustService {
         Ok(all.filter(|it| it.status == CrlStatus::Stale).map(|it| it.state).collect())
     }
 
-    /// Keeps the gauges, and rebuilds the store after a change, so that few inspections have to.
+    /// Keeps the gauges. After a change it also rebuilds the store and verifies its links and revocation lists, so that
+    /// few inspections have to.
     pub(crate) async fn keep_measuring(self: Arc<Self>, stopping: CancellationToken) {
         let work = async {
+            let mut measured = None;
             loop {
-                tokio::time::sleep(MEASURE_EVERY).await;
-                self.measure().await;
+                tokio::time::sleep(LOOK_EVERY).await;
+                let (outcome, unreadable) = (self.measure(measured).await, &self.metrics.trust.unreadable);
+                if let Err(error) = &outcome
+                    && unreadable.get() == 0
+                {
+                    tracing::warn!(%error, "the trust store cannot be read");
+                }
+                unreadable.set(i64::from(outcome.is_err()));
+                measured = outcome.ok();
             }
         };
         stopping.run_until_cancelled(work).await;
     }
 
-    async fn measure(&self) {
-        let (gauges, revocations) = (&self.metrics.trust, self.revocations().await);
-        if let Err(error) = &revocations
-            && gauges.unreadable.get() == 0
-        {
-            tracing::warn!(%error, "the trust store cannot be read");
+    /// Returns the version and the period that the gauges are of.
+    async fn measure(&self, before: Option<(TrustHead, i64)>) -> Result<(TrustHead, i64), ApiError> {
+        let head = self.cache.contents().await?.head;
+        let present = (head, seconds(self.gate.now()) / MEASURE_EVERY_SECONDS);
+        if before != Some(present) {
+            let revocations = self.revocations().await?;
+            for status in [CrlStatus::Current, CrlStatus::Stale, CrlStatus::Missing] {
+                let states = revocations.iter().filter(|it| it.status == status).count();
+                self.metrics.trust.states.with_label_values(&[status.as_str()]).set(states as i64);
+            }
         }
-        gauges.unreadable.set(i64::from(revocations.is_err()));
-        let Ok(revocations) = revocations else { return };
-        for status in [CrlStatus::Current, CrlStatus::Stale, CrlStatus::Missing] {
-            let states = revocations.iter().filter(|it| it.status == status).count();
-            gauges.states.with_label_values(&[status.as_str()]).set(states as i64);
-        }
+        Ok(present)
     }
 }

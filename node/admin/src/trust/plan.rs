@@ -97,7 +97,8 @@ impl<'a> Judge<'a> {
         let (mut roots, mut links): (Vec<&Item>, Vec<&Item>) = offered
             .iter()
             .copied()
-            .filter(|item| is_authority(item) && !present.standing(item, now).is_genuine())
+            .filter(|item| is_authority(item))
+            .filter(|item| !present.standing(item, now).is_genuine() || outlasts_its_link(&present, item, now))
             .partition(|item| item.is_self_signed());
         // A master list also carries keys whose only certificate is a link from a root that it no longer lists.
         let with_roots = contents.store_with(&roots, &offered);
@@ -162,6 +163,12 @@ fn refusal(contents: &Contents, item: &Item, source: Source) -> Option<Fate> {
     } else {
         None
     }
+}
+
+/// Whether a root would stop counting before its own end, because only a link that ends earlier vouches for it.
+fn outlasts_its_link(store: &TrustStore, root: &Item, now: i64) -> bool {
+    let lapses = |end: i64| now <= end && store.standing(root, end) == Standing::Expired;
+    root.kind == ItemKind::Root && root.not_after.is_some_and(lapses) && root.is_self_signed()
 }
 
 fn is_authority(item: &Item) -> bool {

@@ -75,6 +75,20 @@ fn new_roots_need_approval_and_what_verifies_under_a_root_does_not() {
 }
 
 #[test]
+fn a_root_that_outlasts_its_link_needs_approval_before_and_after_the_link_ends() {
+    let old = Authority::new("UT", 1);
+    let next = old.successor();
+    for end in [NOW + DAY, NOW - DAY] {
+        let files = [old.link_until(&next, end), next.csca()];
+        let outcome = |mark: Mark| {
+            let rows = vec![row(&old.csca(), approved()), row(&files[0], Mark::Imported(())), row(&files[1], mark)];
+            fate(&plan(&contents(rows), &files), &files[1]).0.to_string()
+        };
+        assert_eq!([outcome(Mark::Imported(())), outcome(approved())], ["needs-approval", "known"]);
+    }
+}
+
+#[test]
 fn a_link_without_its_root_is_proposed_only_from_an_intact_master_list() {
     let (lost, signer) = (Authority::new("UT", 1), Authority::new("SE", 2));
     let (link, empty) = (lost.link(&lost.successor()), Contents::default());

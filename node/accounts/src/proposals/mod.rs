@@ -9,14 +9,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::access::function::Function;
-use model::access::proposal::FUNCTIONS;
+use model::access::proposal::{Bundle, FUNCTIONS};
 use model::access::session::STEP_UP_FUNCTIONS;
 use model::audit::event::{EventKind, Term};
-use model::base::ids::{RecordId, RequestId};
+use model::base::ids::{GroupId, RecordId, RequestId};
 use model::base::limits::AUTHORITY_CHARS_MAX;
 use model::command::later::Later;
 use model::command::people::user::SealedPersonal;
 use model::command::proposal::{ApproveProposal, CloseProposal, Propose, Signing, id_of};
+use model::command::trust;
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::records::Records;
 use node_core::rpcs;
@@ -63,7 +64,7 @@ fn of_bundle(request: &message::ProposeRequest) -> Call {
         Some(Asked::Invitation(_) | Asked::Delegation(_) | Asked::Profile(_)) => {
             Need::Function(Function::FunctionGrant)
         }
-        Some(Asked::TrustRoots(_)) => Need::Function(model::command::trust::FUNCTION),
+        Some(Asked::TrustRoots(_)) => Need::Function(trust::FUNCTION),
         // A request without a bundle is refused as invalid.
         Some(Asked::SigningKey(_)) | None => Need::Session,
     };
@@ -103,6 +104,10 @@ fn with_terms(call: Call, admitted: &Admitted, more: impl IntoIterator<Item = (&
     named
 }
 
+fn is_stale(admitted: &Admitted) -> bool {
+    admitted.session().is_some_and(|session| !session.is_fresh(admitted.at))
+}
+
 impl ProposalService {
     /// The functions that the access policies allow the caller, among those that a proposal can need.
     fn functions(&self, admitted: &Admitted) -> Result<BTreeSet<Function>, ApiError> {
@@ -125,6 +130,14 @@ impl ProposalService {
         Ok(Signing { functions, step_event: self.writer.change_event(admitted, EventKind::Administration, request)? })
     }
 
+    /// Signing for roots needs a fresh factor, although the other uses of its function do not. Call it after a
+    /// linearizable read, since the user may have just re-authenticated.
+    async fn check_factor_for_roots(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        let mut renewed = admitted.clone();
+        self.gate.authorise(&mut renewed, Need::Function(trust::FUNCTION)).await?;
+        if is_stale(&renewed) { Err(ApiError::StepUpNeeded) } else { Ok(()) }
+    }
+
     async fn propose_bundle(
         &self,
         call: Call,
@@ -141,6 +154,10 @@ impl ProposalService {
         terms.extend(shown::subjects(&bundle).into_iter().map(|subject| ("subject", subject)));
         let admitted = with_terms(call, admitted, terms);
         let signing = self.signing(&admitted, id).await?;
+        if is_stale(&admitted) && matches!(bundle, Bundle::TrustRoots(_)) {
+            self.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
+            self.check_factor_for_roots(&admitted).await?;
+        }
         let event = self.writer.change_event(&admitted, call.kind, id)?;
         let command = Later::Propose(Box::new(Propose { bundle, personal, signing, event }));
         self.writer.change_by(&admitted, id, command.into(), Vec::new()).await
@@ -154,6 +171,10 @@ impl ProposalService {
         let (request, (id, text)) = (request_id(&request.request_id)?, approval_from(&request)?);
         let admitted = with_terms(APPROVE, admitted, None);
         let signing = self.signing(&admitted, request).await?;
+        let may_sign_for_roots = signing.functions.contains(&trust::FUNCTION);
+        if is_stale(&admitted) && may_sign_for_roots && self.is_of_roots(&admitted, id).await? {
+            self.check_factor_for_roots(&admitted).await?;
+        }
         let event = self.writer.change_event(&admitted, APPROVE.kind, request)?;
         let command = Later::ApproveProposal(Box::new(ApproveProposal { id, text, signing, event }));
         self.writer.change_by(&admitted, request, command.into(), Vec::new()).await

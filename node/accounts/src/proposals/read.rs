@@ -119,6 +119,12 @@ impl ProposalService {
         self.work.run(work).await.ok_or_else(|| ApiError::Internal("reading proposals failed".into()))??
     }
 
+    /// Whether a proposal that the caller may see asks to trust certificates.
+    pub(super) async fn is_of_roots(&self, admitted: &Admitted, id: RecordId) -> Result<bool, ApiError> {
+        let seen = self.read(admitted, move |reading| reading.get(id)).await?;
+        Ok(seen.is_some_and(|(proposal, _)| matches!(proposal.bundle, Bundle::TrustRoots(_))))
+    }
+
     pub(super) async fn get_proposal(
         &self,
         admitted: &Admitted,

@@ -156,6 +156,36 @@ fn a_chip_is_valid_at_a_port_from_the_second_signature_until_its_root_is_distrus
 }
 
 #[test]
+fn a_distrusted_signer_makes_its_chips_invalid_until_two_people_reinstate_it() {
+    let (cluster, authority) = (staffed(), Authority::new("UT", 1));
+    import_and_approve(&cluster, &[authority.csca(), authority.crl(), authority.signer()]);
+    let [dora, eve, ann] = ["dora", "eve", "ann"].map(|name| User::signed_on(&cluster, name));
+    let removal = json!({"fingerprint": fingerprint(&authority.signer()), "reason": "Key compromised"});
+    eve.call("Trust/Remove", removal).unwrap();
+    assert_eq!(ann.result(&authority), "invalid");
+    eve.approve(&dora.propose(&dora.import(&[authority.signer()]), true).unwrap()).unwrap();
+    assert_eq!(ann.result(&authority), "valid");
+}
+
+#[test]
+fn signing_for_roots_needs_a_fresh_factor_and_importing_does_not() {
+    let (cluster, authority) = (staffed(), Authority::new("UT", 1));
+    let [dora, eve] = ["dora", "eve"].map(|name| User::signed_on(&cluster, name));
+    let proposal = dora.propose(&dora.import(&[authority.csca()]), false).unwrap();
+    let root = roots_to_propose(&dora.import(&[Authority::new("SE", 2).csca()]), false).remove(0);
+    cluster.pass(std::time::Duration::from_secs(6 * 60));
+    let fresh = User::signed_on(&cluster, "eve");
+    eventually(|| fresh.call("Trust/Status", json!({})).ok());
+
+    dora.call("Trust/Import", json!({"files": [{"name": "file", "content": "AAAA"}]})).unwrap();
+    let roots = json!([{"fingerprint": root.fingerprint, "state": root.state, "name": root.name}]);
+    let refused = dora.call("Proposals/Propose", json!({"trust_roots": {"roots": roots}}));
+    assert!(refused.unwrap_err().contains("step-up-needed"));
+    assert!(eve.approve(&proposal).unwrap_err().contains("step-up-needed"));
+    assert_eq!(fresh.approve(&proposal).unwrap()["change"], "approved");
+}
+
+#[test]
 fn a_stale_revocation_list_is_reported_and_a_newer_one_cannot_be_rolled_back() {
     let (cluster, authority) = (staffed(), Authority::new("UT", 1));
     import_and_approve(&cluster, &[authority.csca(), authority.crl_with(NOT_BEFORE, NOT_BEFORE + 60, &[])]);

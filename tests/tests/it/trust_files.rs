@@ -62,9 +62,22 @@ fn the_commands_judge_specimens_that_another_program_made() {
     let (cli, path) = (Cli::new(), |name: &str| made.join(name).to_string_lossy().into_owned());
     assert_eq!(cli.json(&["trust", "check", &path("masterlist.ml")])["certificates"], 7);
     for (name, result, code) in [
+        ("rsa", "valid", 0),
+        ("rsa-pss", "valid", 0),
+        ("p256", "valid", 0),
+        ("brainpool256", "valid", 0),
+        ("brainpool384", "valid", 0),
+        ("sha1", "valid", 0),
+        ("key-id", "valid", 0),
         ("linked", "valid", 0),
         ("zone-differs", "valid", 6),
+        ("dg1-changed", "invalid", 6),
+        ("dg2-changed", "invalid", 6),
+        ("bad-signature", "invalid", 6),
         ("revoked", "invalid", 6),
+        ("other-state", "invalid", 6),
+        ("signer-expired", "invalid", 6),
+        ("unknown-csca", "undetermined", 6),
         ("no-signer", "undetermined", 6),
     ] {
         let [sod, dg1, dg2, zone] =

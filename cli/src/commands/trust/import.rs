@@ -9,20 +9,29 @@ use cli_base::output::{confirm, note};
 use client::convert::trust::{NEEDS_APPROVAL, roots_to_propose};
 use client::v1;
 use client::v1::propose_request::Bundle;
+use emrtd::MAX_TRUST_FILE_BYTES;
 use model::access::trust_roots::ROOTS_MAX;
 use model::command::trust::FUNCTION;
-use model::storage::trust::IMPORT_BYTES_MAX;
 use serde_json::json;
 
-use super::{day, files};
+use super::{day, files, parts};
 use crate::commands::accounts::proposal::{Progress, paragraphs, propose};
 use crate::context::Globals;
 use crate::messages::to_json;
 use crate::view::columns;
 
+/// Of the files of one command.
+const BYTES_MAX: usize = 4 * MAX_TRUST_FILE_BYTES;
+
+const REPEAT: &str =
+    "The files were sent in parts. After the approval, import them again for what is under the new roots.";
+
 pub(super) const HELP: &str = r#"It shows what the files hold, and asks before it changes anything. Links, signers and revocation lists that verify
 under an approved root count at once. New roots become a proposal, which a second person approves with
-`portcullis approve`; what is under them counts from then on. The files may have 3 MB together.
+`portcullis approve`; what is under them counts from then on.
+
+Files of more than 3 MB together, such as a download of the ICAO directory, are sent in parts and without document
+signers. Repeat such an import once its new roots are approved.
 
 Exits with 1 if the files hold nothing usable.
 
@@ -52,10 +61,10 @@ pub(crate) struct Args {
 fn read(paths: &[PathBuf]) -> Result<Vec<v1::TrustFile>, CliError> {
     let (mut read, mut bytes) = (Vec::new(), 0);
     for path in files::expand(paths)? {
-        let content = files::read(&path, IMPORT_BYTES_MAX)?;
+        let content = files::read(&path, MAX_TRUST_FILE_BYTES)?;
         bytes += content.len();
-        if bytes > IMPORT_BYTES_MAX {
-            let text = format!("the files are larger than {IMPORT_BYTES_MAX} bytes together; import them in parts");
+        if bytes > BYTES_MAX {
+            let text = format!("the files are larger than {BYTES_MAX} bytes together; import them in parts");
             return Err(CliError::Usage(text));
         }
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -102,9 +111,13 @@ fn show(
 }
 
 pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
-    let files = read(&args.files)?;
+    let divided = parts::divide(read(&args.files)?)?;
     let client = globals.client_for(FUNCTION)?;
-    let preview = client.preview_trust(files.clone()).await?;
+    let mut previews = Vec::new();
+    for files in &divided {
+        previews.push(client.preview_trust(files.clone()).await?);
+    }
+    let preview = parts::join(previews);
     let roots = roots_to_propose(&preview, args.reinstate);
     let is_useless = roots.is_empty() && count(&preview, &["new", "known", "superseded"]) == 0;
     if args.dry_run || is_useless {
@@ -126,7 +139,12 @@ pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     } else if !args.yes && new > 0 {
         confirm("Import?")?;
     }
-    let imported = client.import_trust(files).await?;
+    let repeat = (divided.len() > 1 && !roots.is_empty()).then(|| REPEAT.to_string());
+    let mut reports = Vec::new();
+    for files in divided {
+        reports.push(client.import_trust(files).await?);
+    }
+    let imported = parts::join(reports);
     let progress = match roots.is_empty() {
         true => None,
         false => Some(propose(&client, Bundle::TrustRoots(v1::ProposedTrustRoots { roots })).await?),
@@ -135,6 +153,6 @@ pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         0 => "Nothing new was stored.".to_string(),
         items => format!("Items stored: {items}. The trust store has version {}.", imported.version),
     };
-    let text = paragraphs([Some(stored), progress.as_ref().map(Progress::to_text)]);
+    let text = paragraphs([Some(stored), progress.as_ref().map(Progress::to_text), repeat]);
     show(globals, &imported, progress.as_ref(), text)
 }

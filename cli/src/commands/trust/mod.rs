@@ -3,6 +3,7 @@
 mod check;
 mod files;
 mod import;
+mod parts;
 mod store;
 pub(crate) mod verify;
 

@@ -176,8 +176,19 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
     assert_eq!(outcome(&overlong), json!(["compare", ["scan-unreadable"]]));
     assert_eq!(each(&overlong["travellers"][0]["warnings"], "field"), json!(["visa"]));
     ann.rebuilt(&overlong);
-    ann.fails("Primary/Examine", examination(json!([{}]), json!([of_nils, of_nils])), "scans[1].traveller");
-    ann.fails("Primary/Examine", examination(json!([{}]), json!([{"traveller": 2}])), "scans[0].traveller");
+    for (scans, field) in [
+        (json!([{"traveller": 1}, of_nils]), "scans[1].traveller"),
+        (json!([{"traveller": 3}]), "scans[0].traveller"),
+        (json!([{"traveller": 0}]), "scans[0].traveller"),
+    ] {
+        let answer = ann.call("Primary/Examine", examination(json!([{"mrz": anna()}, {"mrz": nils()}]), scans));
+        let [first, second] = [0, 1].map(|at| &answer["travellers"][at]);
+        assert_eq!(first["verdict"]["advice"], "ask-again", "{answer}");
+        assert!(first["warnings"].to_string().contains(field), "{answer}");
+        assert_eq!(each(&second["hits"], "id"), json!([wanted]));
+        ann.rebuilt(&answer);
+    }
+    ann.fails("Primary/Examine", examination(json!([]), json!([of_nils])), "scans[0].traveller");
 
     // Secondary is warned of the identity that only the chip had.
     let answer = ann.examine(json!({"mrz": anna()}), &of_nils);
@@ -185,6 +196,15 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
     let secondary = &case["details"]["secondary"];
     assert_eq!(secondary["safety"], json!(["armed-and-dangerous"]));
     assert!(secondary["reason"].as_str().unwrap().contains("The chip differs"), "{secondary}");
+}
+
+#[test]
+fn scans_are_refused_until_every_node_keeps_their_findings() {
+    let cluster = Cluster::at_level(model::cluster::level::Level::REPAIR);
+    let ann = User::of(&cluster, "ann", "CBP");
+    ann.fails("Primary/Examine", with_a_forgery(), "need feature level 14");
+    let without = ann.call("Primary/Examine", examination(json!([{"mrz": anna()}]), json!([])));
+    assert_eq!(without["advice"], "go", "{without}");
 }
 
 #[test]

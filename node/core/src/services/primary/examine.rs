@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::join;
 use model::audit::event::Term;
-use model::base::ids::Purpose;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{GroupId, Purpose};
+use model::cluster::level::Level;
 use model::screening::verdict::{Flag, State};
 use proto::v1 as message;
 use tokio::time::Instant;
@@ -29,6 +31,14 @@ impl Inspector {
         admitted: &Admitted,
         message::ExamineRequest { inspection, scans }: message::ExamineRequest,
     ) -> Result<Released<message::InspectResponse>, ApiError> {
+        // A node of an earlier release would take the decision without the findings, and would not redact their terms.
+        if !scans.is_empty() && self.groups.get(GroupId::Directory)?.machine().level() < Level::NATIONAL {
+            let text = format!(
+                "chips, seals and visas need feature level {}: check the party without them, and finish the upgrade",
+                Level::NATIONAL
+            );
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
         let mut request = inspection.unwrap_or_default();
         check_count(request.travellers.len())?;
         let scans = Arc::new(Scan::all(&mut request.travellers, scans)?);

@@ -15,6 +15,8 @@ use crate::services::stays::read_visa;
 
 const CHIP_ZONE: &str = "chip_mrz";
 const VISA: &str = "visa";
+const LEFT_OUT: &str = "scan_left_out";
+const SCANS: &str = "scans";
 
 /// What a traveller showed besides the printed zone and the typed details.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -23,15 +25,17 @@ pub struct AlsoShown {
     pub chip_zone: String,
     /// A zone, or `NUMBER[:COUNTRY]`.
     pub visa: String,
+    /// Why a scan that may be this traveller's was not checked.
+    pub left_out: String,
 }
 
 impl AlsoShown {
     pub(super) fn is_empty(&self) -> bool {
-        self.chip_zone.is_empty() && self.visa.is_empty()
+        *self == Self::default()
     }
 
     pub(super) fn terms(&self) -> Vec<Term> {
-        stated([(CHIP_ZONE, self.chip_zone.clone()), (VISA, self.visa.clone())])
+        stated([(CHIP_ZONE, self.chip_zone.clone()), (VISA, self.visa.clone()), (LEFT_OUT, self.left_out.clone())])
     }
 
     /// Of each traveller in an event.
@@ -42,6 +46,7 @@ impl AlsoShown {
                 (TRAVELLER, _) => all.push(Self::default()),
                 (CHIP_ZONE, Some(Self { chip_zone, .. })) => chip_zone.clone_from(value),
                 (VISA, Some(Self { visa, .. })) => visa.clone_from(value),
+                (LEFT_OUT, Some(Self { left_out, .. })) => left_out.clone_from(value),
                 _ => {}
             }
         }
@@ -51,6 +56,10 @@ impl AlsoShown {
     /// Makes a traveller's search cover the chip's identity and the visa, and returns the visa.
     pub(super) fn add_to(&self, presented: &mut Presented, at: UnixMillis, tables: &Tables) -> Option<ShownDocument> {
         let read = |input: Input<'_>| Presented::read(input, at, tables).ok().filter(|it| !it.is_empty());
+        if !self.left_out.is_empty() {
+            presented.warnings.push(Warning::new(SCANS, format!("{}: {}", Warning::NOT_CHECKED, self.left_out)));
+            presented.checklist.fail(SCANS, self.left_out.as_str());
+        }
         if !self.chip_zone.is_empty()
             && let Some(chip) = read(Input { mrz: &self.chip_zone, ..Input::default() })
         {
@@ -95,23 +104,31 @@ pub struct Scan {
     pub printed: Option<String>,
     /// Whether the lane gave anything that the chip can be compared with.
     pub has_details: bool,
+    /// As in [`AlsoShown`].
+    left_out: Option<String>,
 }
 
 impl Scan {
-    /// One for each traveller, in their order. A traveller without a printed zone gets the chip's.
+    /// One for each traveller, in their order. A traveller without a printed zone gets the chip's. A scan that names no
+    /// traveller may be anybody's, so nobody is clear.
     pub(super) fn all(
         travellers: &mut [message::Traveller],
         scans: Vec<message::DocumentScan>,
     ) -> Result<Vec<Self>, Invalid> {
         let mut all = Vec::from_iter(travellers.iter().map(|_| Self::default()));
+        let mut stray: Option<Invalid> = None;
         for (index, read) in scans.into_iter().enumerate() {
-            let wrong = |reason: String| Invalid::new(format!("scans[{index}].traveller"), reason);
+            let field = || format!("scans[{index}].traveller");
             let (place, count) = (read.traveller as usize, all.len());
             let Some(at) = place.checked_sub(1).filter(|at| *at < count) else {
-                return Err(wrong(format!("is {place}, but the party has {count} travellers, counted from 1")));
+                stray.get_or_insert_with(|| {
+                    Invalid::new(field(), format!("is {place}, but the party has {count} travellers, counted from 1"))
+                });
+                continue;
             };
             if all[at].read.traveller != 0 {
-                return Err(wrong(format!("is {place}, which already has a scan")));
+                all[at].left_out.get_or_insert_with(|| format!("{}: is {place}, which already has a scan", field()));
+                continue;
             }
             let traveller = &mut travellers[at];
             let chip_zone = read.data_groups.iter().find_map(|group| zone_in(group));
@@ -122,7 +139,12 @@ impl Scan {
             if let (None, Some(zone)) = (&printed, &chip_zone) {
                 traveller.mrz.clone_from(zone);
             }
-            all[at] = Self { read, chip_zone, printed, has_details };
+            all[at] = Self { read, chip_zone, printed, has_details, left_out: None };
+        }
+        match stray {
+            Some(stray) if all.is_empty() => return Err(stray),
+            Some(stray) => all.iter_mut().for_each(|scan| scan.left_out = Some(stray.to_string())),
+            None => {}
         }
         Ok(all)
     }
@@ -141,7 +163,11 @@ impl Scan {
         let is_other = |zone: &String| self.printed.as_deref().is_some_and(|it| compact(it) != compact(zone));
         // One character more than a zone may have, so that an overlong one is still refused.
         let visa = String::from_iter(self.read.visa.trim().chars().take(MRZ_CHARS_MAX + 1));
-        AlsoShown { chip_zone: self.chip_zone.clone().filter(is_other).unwrap_or_default(), visa: ssn::guarded(&visa) }
+        AlsoShown {
+            chip_zone: self.chip_zone.clone().filter(is_other).unwrap_or_default(),
+            visa: ssn::guarded(&visa),
+            left_out: self.left_out.clone().unwrap_or_default(),
+        }
     }
 }
 
@@ -193,7 +219,7 @@ mod tests {
 
     #[test]
     fn what_was_also_shown_is_read_from_its_travellers_terms() {
-        let shown = AlsoShown { chip_zone: ZONE.into(), visa: "V1234567:USA".into() };
+        let shown = AlsoShown { chip_zone: ZONE.into(), visa: "V1234567:USA".into(), left_out: "a second scan".into() };
         let mut terms = stated([(TRAVELLER, "1".to_string()), (TRAVELLER, "2".into()), (TRAVELLER, "3".into())]);
         add_terms(&mut terms, 2, shown.terms());
         assert_eq!(AlsoShown::from_terms(&terms), [AlsoShown::default(), shown, AlsoShown::default()]);

@@ -288,6 +288,40 @@ fn a_partners_clear_answer_does_not_clear_a_forged_chip() {
 }
 
 #[test]
+fn partners_are_asked_about_an_identity_that_only_the_chip_has() {
+    use emrtd::specimen::{Authority, ZONE};
+    let hub = hub();
+    let (system, ann) = (partner(&hub), hub.user("ann"));
+    let chip = Authority::new("UTO", 1).passport(ZONE, b"face");
+    // The page is unreadable, so the typed name is subject 0, and the chip is subject 1.
+    for follows in [false, true] {
+        let answer = |_: &str| json!({"hits": [{"subject": 1, "reference": "W1", "dangerous": true}]});
+        let verdict = answering(&system, answer, || {
+            let first = hub.cluster.run(1, async |_| {
+                let travellers =
+                    vec![v1::Traveller { name: "Tobiah Okonkwo".into(), mrz: "?".into(), ..Default::default() }];
+                let inspection = Some(v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() });
+                let (sod, data_groups) = (chip.sod.clone(), chip.data_groups());
+                let scans = vec![v1::DocumentScan { traveller: 1, sod, data_groups, ..Default::default() }];
+                let mut request = ann.1.asked(v1::ExamineRequest { inspection, scans });
+                if follows {
+                    request.metadata_mut().insert(proto::metadata::PARTNERS, proto::metadata::FOLLOW.parse().unwrap());
+                }
+                v1::primary_client::PrimaryClient::new(ann.1.channel()).examine(request).await.unwrap().into_inner()
+            });
+            if !follows {
+                return json!(first.travellers[0].verdict.as_ref().unwrap().reasons);
+            }
+            let follow = json!({"token": first.as_of.unwrap().partners.unwrap().follow, "wait_ms": 1_000});
+            let is_final = |it: &Value| it["partners"]["pending"] == false;
+            let last = eventually(|| Some(ann.call("Federation/Follow", follow.clone())).filter(is_final));
+            last["travellers"][0]["reasons"].clone()
+        });
+        assert!(verdict.to_string().contains("partner-armed-and-dangerous"), "{verdict}");
+    }
+}
+
+#[test]
 fn doubt_reads_compare_and_instructions_reach_the_lane() {
     let hub = hub();
     let [ann, analyst] = ["ann", "analyst"].map(|user| hub.user(user));

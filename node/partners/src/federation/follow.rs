@@ -32,7 +32,8 @@ impl FederationService {
         if admitted.at.since(encounter.time()) >= KEPT_MS {
             return Err(no_query());
         }
-        let wanted = Consultation::of_encounter(encounter, "", ticket.request.unwrap_or_default());
+        let mut wanted = Consultation::of_encounter(encounter, "", ticket.request.unwrap_or_default());
+        wanted.chip_zones = ticket.chip_zones;
         self.consultations.consult(admitted, &wanted).await?;
         let until = Instant::now() + wait_of(request.wait_ms).min(admitted.left()?.saturating_sub(RESERVE));
         let result =

@@ -29,6 +29,7 @@ use crate::services::partners::link::PartnerLinks;
 use crate::services::partners::repeat::Unfinished;
 use crate::services::partners::result::Answers;
 use crate::services::partners::stored::{QUERY, Query, Recipient, TaskId, answer_key, folder, home, queue};
+use crate::services::primary::scans::add_chip_zones;
 use crate::services::requests::terms::AuditTerms;
 use crate::services::search::verdict::Flags;
 use crate::services::shards::Shards;
@@ -39,6 +40,8 @@ use crate::services::writing::RecordWriter;
 pub struct Consultation {
     pub id: RecordId,
     pub request: message::AskPartnersRequest,
+    /// Of each traveller, the zone in the chip if it is not the printed one. Empty without scans.
+    pub chip_zones: Vec<String>,
     /// For a batch row or a manifest entry: what the audit event names instead of the traveller.
     pub bulk: Option<String>,
     /// How long after an attempt a partner that failed is asked again. None: never.
@@ -50,14 +53,20 @@ impl Consultation {
     pub fn of_encounter(encounter: RequestId, part: &str, request: message::AskPartnersRequest) -> Self {
         // It keeps the encounter's time, because partners get their tasks in the order of these ids.
         let random = RecordId::of_object("partner-query", &format!("{encounter}/{part}"));
-        Self { id: RecordId(RequestId::new(encounter.time(), random.0).0), request, bulk: None, retry_ms: None }
+        Self {
+            id: RecordId(RequestId::new(encounter.time(), random.0).0),
+            request,
+            chip_zones: Vec::new(),
+            bulk: None,
+            retry_ms: None,
+        }
     }
 
     /// A query that waits behind those of people.
     pub fn in_bulk(subject: String, request: message::AskPartnersRequest) -> Self {
         let mut id = RecordId::of_object("partner-query", &subject);
         id.0[0] = u8::MAX;
-        Self { id, request, bulk: Some(subject), retry_ms: None }
+        Self { id, request, chip_zones: Vec::new(), bulk: Some(subject), retry_ms: None }
     }
 }
 
@@ -148,6 +157,7 @@ impl Consultations {
             None => Box::pin(self.partner_subjects(asker, &wanted.request)).await?,
         };
         if earlier.is_none() {
+            Box::pin(self.add_chip_subjects(asker, &mut query, &wanted.chip_zones)).await?;
             (query.user, query.expires_ms) = (asker.caller.user.to_string(), asker.at.after(KEPT_MS).0);
         }
         let mut asker = asker.renewed(asker.left()?);
@@ -157,6 +167,7 @@ impl Consultations {
             None => (EventKind::FederatedQuery, wanted.request.terms()),
         };
         asker.terms = terms;
+        add_chip_zones(&mut asker.terms, &wanted.chip_zones);
         let (batch, audited) = self.queued(&asker, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
         self.writer.write_entries_audited(&audited, kind, (self.gate.request_id(), &wanted.id.0), batch).await?;
         self.entries.catch_up(folder(wanted.id), asker.left()?).await?;

@@ -38,6 +38,9 @@ pub struct Ticket {
     /// Without partners: the party's verdict, then each traveller's.
     #[prost(message, repeated, tag = "5")]
     pub local: Vec<message::Verdict>,
+    /// As in [`Consultation`].
+    #[prost(string, repeated, tag = "6")]
+    pub chip_zones: Vec<String>,
 }
 
 /// Whether there is anything that partners are asked about. Flights, vessels' names and tags are not.
@@ -60,7 +63,7 @@ impl Consultations {
     pub(crate) async fn partner_flags(
         &self,
         admitted: &Admitted,
-        request: &message::AskPartnersRequest,
+        (request, chip_zones): (&message::AskPartnersRequest, &[String]),
         kind: EventKind,
     ) -> Flags {
         let names = self.partner_names();
@@ -80,7 +83,10 @@ impl Consultations {
         let wanted = match kind {
             EventKind::BatchRow => Consultation::in_bulk(format!("batch row {}", admitted.request), request.clone()),
             _ if admitted.follows_partners() => return unchecked(&names, status::PENDING),
-            _ => Consultation::of_encounter(admitted.request, "", request.clone()),
+            _ => Consultation {
+                chip_zones: chip_zones.to_vec(),
+                ..Consultation::of_encounter(admitted.request, "", request.clone())
+            },
         };
         let left = admitted.left().unwrap_or_default();
         let until = Instant::now() + left.saturating_sub(AUDIT_TIME.max(left / 4));
@@ -109,7 +115,7 @@ impl Consultations {
         &self,
         admitted: &Admitted,
         as_of: &mut message::AsOf,
-        request: message::AskPartnersRequest,
+        (request, chip_zones): (message::AskPartnersRequest, Vec<String>),
         (local, flags): (&PartyFindings, &Flags),
     ) {
         let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
@@ -123,6 +129,7 @@ impl Consultations {
             encounter: admitted.request.to_string(),
             request: Some(request),
             local: [party].into_iter().chain(travellers).collect(),
+            chip_zones,
         };
         // Without a token the verdict stays as it is, which is not GO.
         coverage.follow = self.records.place_token(&ticket.encode_to_vec()).unwrap_or_default();

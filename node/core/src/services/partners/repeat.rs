@@ -30,7 +30,8 @@ impl Unfinished {
 
 impl Consultations {
     fn check_digest(&self, asker: &Admitted, wanted: &Consultation) -> Token {
-        let bytes = [asker.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
+        let mut bytes = [asker.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
+        bytes.extend_from_slice(wanted.chip_zones.join("\0").as_bytes());
         self.records.keys().ring().content(&bytes)
     }
 

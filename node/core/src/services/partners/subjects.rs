@@ -95,6 +95,21 @@ impl Consultations {
         Ok(query)
     }
 
+    /// Adds the identities that only the travellers' chips have.
+    pub(super) async fn add_chip_subjects(
+        &self,
+        admitted: &Admitted,
+        query: &mut Query,
+        zones: &[String],
+    ) -> Result<(), ApiError> {
+        for (traveller, mrz) in (1_u32..).zip(zones) {
+            if !mrz.is_empty() {
+                self.add_subjects(admitted, query, traveller, Input { mrz, ..Input::default() }).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// A digest of each traveller and of the plate, by position. A scan and its typed fields have the same.
     pub(super) fn subject_digests(
         &self,

@@ -240,13 +240,15 @@ impl Inspector {
         let mut flags = self.party_flags(admitted, &reach, (party, &members)).await;
         flags.raised.extend(evidence_flags(&members));
         let for_partners = message::AskPartnersRequest { travellers, plate, ..Default::default() };
-        flags.extend(Box::pin(self.consultations.partner_flags(admitted, &for_partners, INSPECT.kind)).await);
+        let chip_zones = Vec::from_iter(party.also_shown.iter().map(|it| it.chip_zone.clone()));
+        let asked = (&for_partners, chip_zones.as_slice());
+        flags.extend(Box::pin(self.consultations.partner_flags(admitted, asked, INSPECT.kind)).await);
         let instructions = self.searcher.instructions(members.iter().flat_map(|member| &member.hits));
         let is_partial = payload.partial.is_some();
         let Answer { body, terms, local, .. } =
             answer_of(admitted.request, (party, members), (&flags, &instructions), is_partial, &payload);
         payload.terms.extend(terms);
-        self.consultations.offer_follow(admitted, &mut as_of, for_partners, (&local, &flags));
+        self.consultations.offer_follow(admitted, &mut as_of, (for_partners, chip_zones), (&local, &flags));
         if let Some(verdict) = &body.verdict {
             self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
         }

@@ -171,6 +171,13 @@ impl Scan {
     }
 }
 
+/// Adds the chip's zone of each traveller to the terms of a query to partners.
+pub(crate) fn add_chip_zones(terms: &mut Vec<Term>, zones: &[String]) {
+    for (place, zone) in (1_u16..).zip(zones) {
+        add_terms(terms, place, stated([(CHIP_ZONE, zone.clone())]));
+    }
+}
+
 /// Adds terms to those of the traveller at a position from 1. Redaction hides a document's terms by their traveller.
 pub(super) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
     let place = place.to_string();

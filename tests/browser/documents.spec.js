@@ -123,12 +123,14 @@ test("valid, differing, undetermined and unreadable chips are told apart", async
   await present("genuine", [...site.chip("genuine"), site.file("visa-seal.bin")]);
   await expect(result).toContainText(/Chip valid[^]*does not detect a cloned chip[^]*Visa seal valid/);
   await expect(page.getByAltText("Photograph in the chip")).toHaveJSProperty("naturalWidth", 240);
-  await expect(verdict(page)).toHaveText("GO");
+  await expect(verdict(page)).toHaveText("COMPARE");
+  await expect(result).toContainText("The issuer has not reported this visa");
   await check("chip-valid");
 
   await present("jpeg2000", site.chip("jpeg2000"));
   await expect(page.getByAltText("Photograph in the chip")).toHaveJSProperty("naturalWidth", 240);
   await expect(page.locator(".face")).toContainText("Signed by the issuer");
+  await expect(verdict(page)).toHaveText("GO");
 
   await present("jpeg2000", site.chip("genuine"));
   await expect(verdict(page)).toHaveText("REFER");

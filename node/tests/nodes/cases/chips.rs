@@ -3,6 +3,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use emrtd::specimen::{Authority, Chip, Forgery};
+use model::screening::verdict::Flag;
 
 use super::offline::{island, reconnect};
 use super::retention::eventually;
@@ -138,16 +139,36 @@ fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_l
     let seal = |name: &str| state().visa_seal(&visa_zone(name), "L898902C3", 1, 90);
     let (sound, mut broken) = (seal("ERIKSSON<<ANNA<MARIA"), seal("ERIKSSON<<ANNA<MARIA"));
     *broken.last_mut().unwrap() ^= 1;
+    // No issuer has reported the sealed visa, which is a doubt of its own.
     for (traveller, seal, expected) in [
-        (&printed, sound.clone(), json!(["go", []])),
-        (&own, sound.clone(), json!(["go", []])),
-        (&other, sound, json!(["refer", ["seal-differs"]])),
+        (&printed, sound.clone(), json!(["compare", []])),
+        (&own, sound.clone(), json!(["compare", []])),
+        (&other, sound.clone(), json!(["refer", ["seal-differs"]])),
         (&printed, seal("HOLGERSSON<<NILS"), json!(["refer", ["seal-differs"]])),
         (&printed, broken, json!(["refer", ["seal-invalid"]])),
         (&printed, vec![0xdc], json!(["compare", ["scan-unreadable"]])),
     ] {
         let answer = ann.examine(traveller.clone(), &json!({"traveller": 1, "seals": [STANDARD.encode(seal)]}));
-        assert_eq!(outcome(&answer), expected, "{answer}");
+        let mut found = outcome(&answer);
+        let is_from_scan = |code: &Value| code.as_str().and_then(Flag::from_code).is_some_and(Flag::is_from_scan);
+        found[1].as_array_mut().unwrap().retain(is_from_scan);
+        assert_eq!(found, expected, "{answer}");
+        ann.rebuilt(&answer);
+    }
+
+    // A seal's visa is checked, and must have the dates that are printed on the visa.
+    let current = visa_zone("ERIKSSON<<ANNA<MARIA");
+    let ended = state().visa_seal(&current.replace(&dates()[1], &checked("200101")), "L898902C3", 1, 90);
+    for (seals, visa, advice, reason) in [
+        (vec![&ended], "", "refer", Some("visa-expired")),
+        (vec![&ended], current.as_str(), "refer", Some("seal-differs")),
+        (vec![&sound], current.as_str(), "go", None),
+        (vec![&sound, &ended], "", "go", None),
+    ] {
+        let seals = Vec::from_iter(seals.into_iter().map(|seal| STANDARD.encode(seal)));
+        let answer = ann.examine(printed.clone(), &json!({"traveller": 1, "seals": seals, "visa": visa}));
+        assert_eq!(json!([answer["advice"], answer["travellers"][0]["visa"]["number"]]), json!([advice, "V47110815"]));
+        assert!(reason.is_none_or(|code| outcome(&answer).to_string().contains(code)), "{answer}");
         ann.rebuilt(&answer);
     }
 }

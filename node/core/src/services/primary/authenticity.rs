@@ -16,8 +16,9 @@ use search::presented::Probe;
 use search::travel_document::fill;
 use sha2::{Digest, Sha256};
 
-use crate::services::primary::scans::Scan;
+use crate::services::primary::scans::{Scan, visa_zone};
 use crate::services::requests::terms::stated;
+use crate::services::stays::read_visa;
 
 /// Seals of one traveller.
 pub const SEALS_MAX: usize = 4;
@@ -104,7 +105,7 @@ impl Verifier<'_> {
 
     fn chip(&self, store: &TrustStore, scan: &Scan, shown: &Query, flags: &mut Vec<Flag>) -> message::ChipCheck {
         let message::DocumentScan { sod, data_groups, .. } = &scan.read;
-        let (mut check, mut zone) = match emrtd::verify(store, sod, data_groups, scan.printed.as_deref(), self.now()) {
+        let (mut check, mut zone) = match emrtd::verify(store, sod, data_groups, scan.printed_zone(), self.now()) {
             Ok(report) => {
                 flags.extend(flag_of(report.result, Flag::ChipInvalid, Flag::ChipUndetermined));
                 let check = message::ChipCheck {
@@ -169,9 +170,10 @@ impl Verifier<'_> {
             }
         };
         // A visa's own zone does not have the number of the passport that its seal names.
-        let zone = scan.printed.as_ref().or(scan.chip_zone.as_ref());
+        let zone = scan.printed_zone().or(scan.chip_zone.as_deref());
         let zone = zone.filter(|_| shown.issued.kind != Some(DocumentKind::Visa));
         let holder = match zone.map(|zone| report.compare_holder(zone)) {
+            _ if self.is_visa_altered(&report, scan) => ZoneMatch::Differs,
             None | Some(ZoneMatch::NotCompared) => self.compare_holder(&report, &shown.query),
             Some(compared) => compared,
         };
@@ -184,6 +186,17 @@ impl Verifier<'_> {
             holder: holder.to_string(),
             signer: shortened(&report.signer),
         }
+    }
+
+    /// Whether a visa's printed zone has the number in its seal, but other dates.
+    fn is_visa_altered(&self, report: &SealReport, scan: &Scan) -> bool {
+        let Some(sealed) = visa_zone(report).and_then(|zone| read_visa(&zone, self.at).ok()) else { return false };
+        let texts = [Some(scan.read.visa.as_str()), scan.printed_zone()];
+        texts.into_iter().flatten().filter_map(|text| read_visa(text, self.at).ok()).any(|printed| {
+            printed.number == sealed.number
+                && printed.expires.is_some()
+                && (printed.expires, printed.birth_date) != (sealed.expires, sealed.birth_date)
+        })
     }
 
     /// Compares a seal's holder with a traveller's details, where there is no zone to compare with.

@@ -1,15 +1,17 @@
 //! Reads the scans of an examination as far as the search needs them, without any cryptography.
 
+use emrtd::{SealKind, SealReport, TrustStore};
 use model::audit::event::{TRAVELLER, Term};
 use model::base::error::{Invalid, Warning};
 use model::base::limits::MRZ_CHARS_MAX;
 use model::base::time::UnixMillis;
-use model::identity::ssn;
+use model::identity::{licence, ssn};
 use model::records::travel_document::ShownDocument;
 use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
+use crate::services::primary::authenticity::SEALS_MAX;
 use crate::services::requests::terms::stated;
 use crate::services::stays::read_visa;
 
@@ -158,17 +160,37 @@ impl Scan {
         self.chip_zone.as_ref().filter(|_| self.printed.is_none())
     }
 
+    /// The printed zone. A licence's barcode is none, even if it has a zone's length.
+    pub(super) fn printed_zone(&self) -> Option<&str> {
+        self.printed.as_deref().filter(|text| !licence::is_barcode(text))
+    }
+
+    /// The zone of the sealed visa that ends last. An empty store has no signer, so no signature is checked.
+    fn sealed_visa(&self) -> Option<String> {
+        let seals = self.read.seals.iter().take(SEALS_MAX);
+        let reports = seals.filter_map(|seal| emrtd::verify_seal(&TrustStore::default(), seal, 0).ok());
+        let visas = reports.filter_map(|it| Some((it.holder.as_ref()?.expiry_date.clone(), visa_zone(&it)?)));
+        visas.max().map(|(_, zone)| zone)
+    }
+
     pub(super) fn also_shown(&self) -> AlsoShown {
         let compact = |zone: &str| String::from_iter(zone.split_whitespace());
         let is_other = |zone: &String| self.printed.as_deref().is_some_and(|it| compact(it) != compact(zone));
         // One character more than a zone may have, so that an overlong one is still refused.
         let visa = String::from_iter(self.read.visa.trim().chars().take(MRZ_CHARS_MAX + 1));
+        let visa = if visa.is_empty() { self.sealed_visa().unwrap_or_default() } else { visa };
         AlsoShown {
             chip_zone: self.chip_zone.clone().filter(is_other).unwrap_or_default(),
             visa: ssn::guarded(&visa),
             left_out: self.left_out.clone().unwrap_or_default(),
         }
     }
+}
+
+/// The zone in a visa's seal, with fillers for the optional data that a seal lacks.
+pub(super) fn visa_zone(seal: &SealReport) -> Option<String> {
+    let (first, second) = seal.zone.as_deref().filter(|_| seal.kind == SealKind::Visa)?.split_once('\n')?;
+    Some(format!("{first}\n{second:<<width$}", width = first.len()))
 }
 
 /// Adds the chip's zone of each traveller to the terms of a query to partners.
@@ -230,6 +252,16 @@ mod tests {
         let mut terms = stated([(TRAVELLER, "1".to_string()), (TRAVELLER, "2".into()), (TRAVELLER, "3".into())]);
         add_terms(&mut terms, 2, shown.terms());
         assert_eq!(AlsoShown::from_terms(&terms), [AlsoShown::default(), shown, AlsoShown::default()]);
+    }
+
+    #[test]
+    fn a_barcode_is_not_compared_as_a_zone() {
+        let printed = |text: &str| Scan { printed: Some(text.into()), ..Scan::default() };
+        let barcode = licence::condensed(
+            "@\n\x1e\rANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2\r",
+        );
+        assert_eq!(printed(&barcode).printed_zone(), None);
+        assert_eq!(printed(ZONE).printed_zone(), Some(ZONE));
     }
 
     proptest! {

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use emrtd::specimen::{Authority, Chip, Forgery};
 use model::screening::verdict::Flag;
 
-use super::offline::{island, reconnect};
+use super::offline::{island, isolate, reconnect};
 use super::retention::eventually;
 use super::*;
 use crate::shards::OPERATOR;
@@ -271,9 +271,20 @@ fn an_offline_port_catches_a_forgery_and_keeps_the_referral_through_a_restart() 
     let undecided = ann.call("Primary/Examine", with_a_forgery());
 
     reconnect(&mut cluster);
-    let (ann, chief) = (User(&cluster, session), User::signed_on(&cluster, "chief"));
+    let (ann, chief) = (User(&cluster, session.clone()), User::signed_on(&cluster, "chief"));
     let id = ann.call("Primary/Decide", decision(&undecided, &anna(), "referred"))["cases"][0]["id"].take();
     assert_eq!(ann.get(&id)["details"]["secondary"]["reason"], FORGED);
     let history = chief.call("Primary/Queries", json!({"document": "L898902C3"}))["queries"].take();
     assert_eq!(each(&history, "referred"), json!([true, true]));
+
+    // After a restart the port has forgotten the examination, and offline it cannot read the event.
+    let forgotten = ann.call("Primary/Examine", with_a_forgery());
+    reconnect(&mut cluster);
+    User(&cluster, session.clone()).call("Secondary/Queue", json!({}));
+    isolate(&mut cluster, true);
+    let ann = User(&cluster, session);
+    ann.fails("Primary/Decide", decision(&forgotten, &anna(), "admitted"), "against the advice");
+    ann.call("Primary/Decide", decision(&forgotten, &anna(), "referred"));
+    let waiting = ann.call("Primary/Referrals", json!({}))["referrals"].take();
+    assert_eq!(waiting.as_array().unwrap().last().unwrap()["reason"], Flag::ScanReferred.line());
 }

@@ -49,13 +49,19 @@ pub(super) fn island(is_port: bool) -> (Cluster, Person) {
     ann.dispose(json!({"traveller": traveller("Early Bird", "E1"), "disposition": "referred"}));
     ann.call("Secondary/Queue", json!({}));
     let ann = ann.1;
+    isolate(&mut cluster, is_port);
+    (cluster, ann)
+}
+
+/// Stops the other nodes of a cluster from [`island`].
+pub(super) fn isolate(cluster: &mut Cluster, is_port: bool) {
+    status_when(cluster, |it| it.spools == "ready");
     if is_port {
         cluster.cut_off(1);
     }
     cluster.cut_off(2);
     cluster.cut_off(3);
-    status_when(&cluster, |it| !it.connected);
-    (cluster, ann)
+    status_when(cluster, |it| !it.connected);
 }
 
 pub(super) fn reconnect(cluster: &mut Cluster) {

@@ -96,12 +96,17 @@ impl RecentExaminations {
 }
 
 /// Gives each examined traveller's findings to the same traveller now. One who was described anew is known by position,
-/// if the party still has its size.
+/// if the party still has its size. Otherwise it may be anybody who was not examined.
 fn assigned(examined: &[Noted], mut now: Vec<Noted>) -> Vec<Noted> {
     let is_whole = examined.len() == now.len();
+    let mut newcomers = Vec::from_iter(0..now.len());
+    newcomers.retain(|at| examined.iter().all(|then| !now[*at].is_same_traveller(then)));
     for (position, then) in examined.iter().enumerate() {
         let mut places = Vec::from_iter((0..now.len()).filter(|at| now[*at].is_same_traveller(then)));
-        if is_whole && (places.is_empty() || places.contains(&position)) {
+        if places.is_empty() {
+            places.clone_from(&newcomers);
+        }
+        if is_whole && places.contains(&position) {
             places = vec![position];
         }
         places.into_iter().for_each(|at| now[at].add(then));
@@ -223,5 +228,7 @@ mod tests {
         assert_eq!(flagged(&["B2", "A1"]), [true, false]);
         assert_eq!((flagged(&["A1"]), flagged(&["B2"])), (vec![false], vec![true]));
         assert_eq!(flagged(&["A1", "C3"]), [false, true], "the number was corrected");
+        assert_eq!((flagged(&["C3", "A1"]), flagged(&["C3"])), (vec![true, false], vec![true]));
+        assert_eq!(flagged(&["C3", "D4"]), [false, true]);
     }
 }

@@ -5,7 +5,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::cluster::island::{AnnexedDecision, LaneDecision};
 use model::cluster::level::Level;
 use model::records::case::partner::{PARTNER_HITS_MAX, PartnerHit};
-use model::records::case::party::{Concern, DISCRETION};
+use model::records::case::party::{Concern, DISCRETION, is_about_companion};
 use model::records::case::{Annex, CaseFile, Details, Match};
 use model::records::crossing::Direction;
 use model::screening::primary::{Advice, Cause};
@@ -65,6 +65,19 @@ fn with_scans(reason: &str, codes: &[String]) -> String {
             lines.push(flag.line());
         }
     }
+    lines.join("; ")
+}
+
+/// A case's new reason, after the traveller's own scan findings that only the earlier one has. A later screening may
+/// be unable to read them.
+fn keeping_scans(earlier: &str, reason: &str) -> String {
+    let own = |text: &str| Vec::from_iter(text.split("; ").take_while(|it| !is_about_companion(it)).map(String::from));
+    let (mut lines, said) = (own(earlier), own(reason));
+    lines.retain(|line| {
+        !said.contains(line)
+            && Flag::ALL.iter().any(|it| it.is_from_scan() && it.state() == State::Refer && it.line() == line.as_str())
+    });
+    lines.push(reason.into());
     lines.join("; ")
 }
 
@@ -128,8 +141,9 @@ impl PartyFindings {
             // Partners' answers alone do not replace what the lookouts said.
             if !self.is_screened && !["", DISCRETION].contains(&earlier.as_str()) && inspection.reason != earlier {
                 let is_said = earlier.contains(&inspection.reason);
-                inspection.reason = if is_said { earlier } else { format!("{earlier}; {}", inspection.reason) };
+                inspection.reason = if is_said { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
             }
+            inspection.reason = keeping_scans(&earlier, &inspection.reason);
             inspection.screening_incomplete = self.incomplete.unwrap_or(inspection.screening_incomplete);
         }
         Ok(has_partner_hit)
@@ -202,5 +216,19 @@ impl Inspector {
             annexed.annexes.extend(stores_annexes.then_some((*id, file.annex)));
         }
         Ok(annexed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_reason_keeps_the_travellers_own_forged_chip() {
+        let forged = Flag::ChipInvalid.line();
+        let both = format!("Lookout; {forged}");
+        assert_eq!(keeping_scans(&both, "Armed"), format!("{forged}; Armed"));
+        assert_eq!(keeping_scans(forged, &both), both);
+        assert_eq!(keeping_scans(&format!("Travelling with Ann: {both}"), "Armed"), "Armed");
     }
 }

@@ -53,7 +53,7 @@ pub(super) enum Mark {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Noted {
     number: Option<String>,
-    person: Option<(String, BirthDate)>,
+    person: Option<(String, Option<BirthDate>)>,
     also_shown: AlsoShown,
     flags: Vec<Flag>,
 }
@@ -62,7 +62,12 @@ impl Noted {
     pub fn new(presented: &Presented, also_shown: AlsoShown, flags: Vec<Flag>) -> Self {
         let query = &presented.main.query;
         let number = query.document.as_deref().map(normalise_number);
-        Self { number, person: query.name.as_deref().and_then(sorted_words).zip(query.birth_date), also_shown, flags }
+        Self {
+            number,
+            person: query.name.as_deref().and_then(sorted_words).zip(Some(query.birth_date)),
+            also_shown,
+            flags,
+        }
     }
 
     fn is_same_traveller(&self, other: &Self) -> bool {

@@ -3,8 +3,9 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use emrtd::specimen::{Authority, Chip, Forgery};
+use model::screening::verdict::Flag;
 
-use super::offline::{island, reconnect};
+use super::offline::{island, isolate, reconnect};
 use super::retention::eventually;
 use super::*;
 use crate::shards::OPERATOR;
@@ -138,16 +139,36 @@ fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_l
     let seal = |name: &str| state().visa_seal(&visa_zone(name), "L898902C3", 1, 90);
     let (sound, mut broken) = (seal("ERIKSSON<<ANNA<MARIA"), seal("ERIKSSON<<ANNA<MARIA"));
     *broken.last_mut().unwrap() ^= 1;
+    // No issuer has reported the sealed visa, which is a doubt of its own.
     for (traveller, seal, expected) in [
-        (&printed, sound.clone(), json!(["go", []])),
-        (&own, sound.clone(), json!(["go", []])),
-        (&other, sound, json!(["refer", ["seal-differs"]])),
+        (&printed, sound.clone(), json!(["compare", []])),
+        (&own, sound.clone(), json!(["compare", []])),
+        (&other, sound.clone(), json!(["refer", ["seal-differs"]])),
         (&printed, seal("HOLGERSSON<<NILS"), json!(["refer", ["seal-differs"]])),
         (&printed, broken, json!(["refer", ["seal-invalid"]])),
         (&printed, vec![0xdc], json!(["compare", ["scan-unreadable"]])),
     ] {
         let answer = ann.examine(traveller.clone(), &json!({"traveller": 1, "seals": [STANDARD.encode(seal)]}));
-        assert_eq!(outcome(&answer), expected, "{answer}");
+        let mut found = outcome(&answer);
+        let is_from_scan = |code: &Value| code.as_str().and_then(Flag::from_code).is_some_and(Flag::is_from_scan);
+        found[1].as_array_mut().unwrap().retain(is_from_scan);
+        assert_eq!(found, expected, "{answer}");
+        ann.rebuilt(&answer);
+    }
+
+    // A seal's visa is checked, and must have the dates that are printed on the visa.
+    let current = visa_zone("ERIKSSON<<ANNA<MARIA");
+    let ended = state().visa_seal(&current.replace(&dates()[1], &checked("200101")), "L898902C3", 1, 90);
+    for (seals, visa, advice, reason) in [
+        (vec![&ended], "", "refer", Some("visa-expired")),
+        (vec![&ended], current.as_str(), "refer", Some("seal-differs")),
+        (vec![&sound], current.as_str(), "go", None),
+        (vec![&sound, &ended], "", "go", None),
+    ] {
+        let seals = Vec::from_iter(seals.into_iter().map(|seal| STANDARD.encode(seal)));
+        let answer = ann.examine(printed.clone(), &json!({"traveller": 1, "seals": seals, "visa": visa}));
+        assert_eq!(json!([answer["advice"], answer["travellers"][0]["visa"]["number"]]), json!([advice, "V47110815"]));
+        assert!(reason.is_none_or(|code| outcome(&answer).to_string().contains(code)), "{answer}");
         ann.rebuilt(&answer);
     }
 }
@@ -176,8 +197,19 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
     assert_eq!(outcome(&overlong), json!(["compare", ["scan-unreadable"]]));
     assert_eq!(each(&overlong["travellers"][0]["warnings"], "field"), json!(["visa"]));
     ann.rebuilt(&overlong);
-    ann.fails("Primary/Examine", examination(json!([{}]), json!([of_nils, of_nils])), "scans[1].traveller");
-    ann.fails("Primary/Examine", examination(json!([{}]), json!([{"traveller": 2}])), "scans[0].traveller");
+    for (scans, field) in [
+        (json!([{"traveller": 1}, of_nils]), "scans[1].traveller"),
+        (json!([{"traveller": 3}]), "scans[0].traveller"),
+        (json!([{"traveller": 0}]), "scans[0].traveller"),
+    ] {
+        let answer = ann.call("Primary/Examine", examination(json!([{"mrz": anna()}, {"mrz": nils()}]), scans));
+        let [first, second] = [0, 1].map(|at| &answer["travellers"][at]);
+        assert_eq!(first["verdict"]["advice"], "ask-again", "{answer}");
+        assert!(first["warnings"].to_string().contains(field), "{answer}");
+        assert_eq!(each(&second["hits"], "id"), json!([wanted]));
+        ann.rebuilt(&answer);
+    }
+    ann.fails("Primary/Examine", examination(json!([]), json!([of_nils])), "scans[0].traveller");
 
     // Secondary is warned of the identity that only the chip had.
     let answer = ann.examine(json!({"mrz": anna()}), &of_nils);
@@ -185,6 +217,15 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
     let secondary = &case["details"]["secondary"];
     assert_eq!(secondary["safety"], json!(["armed-and-dangerous"]));
     assert!(secondary["reason"].as_str().unwrap().contains("The chip differs"), "{secondary}");
+}
+
+#[test]
+fn scans_are_refused_until_every_node_keeps_their_findings() {
+    let cluster = Cluster::at_level(model::cluster::level::Level::REPAIR);
+    let ann = User::of(&cluster, "ann", "CBP");
+    ann.fails("Primary/Examine", with_a_forgery(), "need feature level 14");
+    let without = ann.call("Primary/Examine", examination(json!([{"mrz": anna()}]), json!([])));
+    assert_eq!(without["advice"], "go", "{without}");
 }
 
 #[test]
@@ -230,9 +271,20 @@ fn an_offline_port_catches_a_forgery_and_keeps_the_referral_through_a_restart() 
     let undecided = ann.call("Primary/Examine", with_a_forgery());
 
     reconnect(&mut cluster);
-    let (ann, chief) = (User(&cluster, session), User::signed_on(&cluster, "chief"));
+    let (ann, chief) = (User(&cluster, session.clone()), User::signed_on(&cluster, "chief"));
     let id = ann.call("Primary/Decide", decision(&undecided, &anna(), "referred"))["cases"][0]["id"].take();
     assert_eq!(ann.get(&id)["details"]["secondary"]["reason"], FORGED);
     let history = chief.call("Primary/Queries", json!({"document": "L898902C3"}))["queries"].take();
     assert_eq!(each(&history, "referred"), json!([true, true]));
+
+    // After a restart the port has forgotten the examination, and offline it cannot read the event.
+    let forgotten = ann.call("Primary/Examine", with_a_forgery());
+    reconnect(&mut cluster);
+    User(&cluster, session.clone()).call("Secondary/Queue", json!({}));
+    isolate(&mut cluster, true);
+    let ann = User(&cluster, session);
+    ann.fails("Primary/Decide", decision(&forgotten, &anna(), "admitted"), "against the advice");
+    ann.call("Primary/Decide", decision(&forgotten, &anna(), "referred"));
+    let waiting = ann.call("Primary/Referrals", json!({}))["referrals"].take();
+    assert_eq!(waiting.as_array().unwrap().last().unwrap()["reason"], Flag::ScanReferred.line());
 }

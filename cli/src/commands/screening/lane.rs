@@ -2,6 +2,7 @@
 //! columns.
 
 use std::io::{BufRead, IsTerminal, Read};
+use std::time::{Duration, Instant};
 
 use cli_base::error::CliError;
 use cli_base::output::note;
@@ -49,6 +50,8 @@ const ZONES: [(usize, usize); 3] = [(30, 90), (36, 72), (44, 88)];
 /// Bytes of a line, and lines of one party. No person or document reader types more, so more ends the command.
 const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
 const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
+/// A scanner types its next line sooner than this, and an officer later.
+const SCANNER_PAUSE_MAX: Duration = Duration::from_millis(250);
 
 /// Serves encounters until the input ends. An error in one is printed, and the lane stays open.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
@@ -58,18 +61,22 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 /// As [`run`], with the value of `--strict`.
 pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Result<(), CliError> {
     let Args { lane, direction, mode } = args;
-    let strict = strict || std::io::stdin().is_terminal();
+    let is_terminal = std::io::stdin().is_terminal();
+    let strict = strict || is_terminal;
     check_code("lane", &lane)?;
     let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
     let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
     let (mut stands, mut entered) = (nobody.clone(), Vec::<String>::new());
     note("\nNext:");
+    let mut last_line = Instant::now();
     while let Some(line) = next_line().await? {
-        // The header of a barcode has empty lines after its `@`.
-        let is_in_header =
-            entered.iter().rfind(|it| it.contains(|c: char| !c.is_control())).is_some_and(|it| it == "@");
-        if !line.is_empty() || is_in_header {
+        let pause = is_terminal.then(|| last_line.elapsed());
+        last_line = Instant::now();
+        if line.is_empty() && is_within_barcode(&entered, pause) {
+            continue;
+        }
+        if !line.is_empty() {
             entered.push(line);
             if entered.len() > PARTY_LINES_MAX {
                 return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
@@ -96,6 +103,13 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
         ));
     }
     Ok(())
+}
+
+/// Whether an empty line after these is part of a barcode. `pause` is the time since the last line, on a terminal.
+fn is_within_barcode(entered: &[String], pause: Option<Duration>) -> bool {
+    let is_in_header = entered.iter().rfind(|it| it.contains(|c: char| !c.is_control())).is_some_and(|it| it == "@");
+    // A terminal turns a carriage return into a line feed, and a barcode may have both.
+    is_in_header || (pause.is_some_and(|it| it < SCANNER_PAUSE_MAX) && licence::is_barcode(&entered.join("\n")))
 }
 
 fn too_much(reason: &str) -> CliError {
@@ -301,4 +315,19 @@ fn decision(line: &str) -> Option<v1::Disposition> {
         }
     }
     Some(decided)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_scanners_empty_line_submits_nobody_and_an_officers_does() {
+        let entered =
+            ["Eva Lenz", "@", "\x1e", "ANSI 636045090001DL00310080DLDAQWDL7X1234", "DCSOAKES"].map(String::from);
+        let pauses = [Some(Duration::from_millis(5)), Some(Duration::from_secs(1)), None];
+        for (lines, expected) in [(1, [false; 3]), (2, [true; 3]), (3, [true; 3]), (5, [true, false, false])] {
+            assert_eq!(pauses.map(|pause| is_within_barcode(&entered[..lines], pause)), expected, "{lines} lines");
+        }
+    }
 }

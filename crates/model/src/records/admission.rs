@@ -216,11 +216,6 @@ impl ClassRules {
         classes_in(visa_class).any(|class| self.visa_classes.contains(&class))
     }
 
-    /// Whether a national of a country gets an I-94 without a term of the officer's.
-    pub fn issues_i94(&self, nationality: Option<&str>) -> bool {
-        self.form.is_some() && nationality.is_none_or(|own| !self.exempt.contains(&own))
-    }
-
     /// The usual end of a stay, counting the day of arrival.
     pub fn usual_term(&self, arrived: Day) -> Option<AdmitUntil> {
         let after_last = match self.term? {

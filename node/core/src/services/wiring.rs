@@ -232,6 +232,7 @@ impl Core {
             writer: writer.clone(),
             operations: operations.clone(),
         });
+        let pointers = Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone()));
         let stays = Arc::new(StayReader {
             groups: parts.groups.clone(),
             records: parts.records.clone(),
@@ -239,6 +240,7 @@ impl Core {
             documents: documents.clone(),
             crossings: crossings.clone(),
             case_reader: case_reader.clone(),
+            pointers: pointers.clone(),
             terms: Default::default(),
             visas: Default::default(),
         });
@@ -266,7 +268,7 @@ impl Core {
             examinations: Arc::default(),
             trust: trust.clone(),
             work: parts.work,
-            pointers: Arc::new(Pointers::new(parts.groups.clone(), parts.records.clone())),
+            pointers,
         });
         let dispositions = Arc::new(Dispositions {
             gate: parts.gate.clone(),

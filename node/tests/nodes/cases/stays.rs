@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use model::base::time::Clock;
 use portcullis_node::cut::Cuts;
 
 use super::admission::{admit, decision, national};
@@ -114,6 +115,21 @@ fn an_overstay_is_shown_to_those_who_may_see_its_i94_and_refers_nobody() {
 }
 
 #[test]
+fn a_decision_tells_nothing_about_a_visa_to_an_account_that_may_not_query() {
+    let cluster = Cluster::staffed_by(&[
+        ("ann", General, &[PrimaryQuery, CrossingRecord, RecordCreate, DocumentFeed, RecordView], Dataset::ALL),
+        ("bob", General, &[CrossingRecord, RecordView], Dataset::ALL),
+    ]);
+    let [ann, bob] = ["ann", "bob"].map(|user| User::signed_on(&cluster, user));
+    ann.issue_visa("N4471902", Day(18_000), "multiple");
+    let omar = json!({"name": "Omar Haddad", "nationality": "JOR", "document": "visa:N4471902:USA"});
+    eventually(|| (ann.inspected(&omar)["visa"]["state"] == "valid").then_some(()));
+    let as_student = || decision(json!([admit(&omar, "F1")]));
+    let told = [&ann, &bob].map(|user| user.call("Primary/Dispose", as_student()).to_string().contains("B1/B2"));
+    assert_eq!(told, [true, false]);
+}
+
+#[test]
 fn the_usual_term_ends_with_the_days_left() {
     let cluster = Cluster::start();
     let today = noon(&cluster);
@@ -170,5 +186,15 @@ fn a_port_finds_an_i94_in_its_first_round_with_and_without_pointers() {
             let queries = [&zoe, &citizen].map(|it| cluster.queries_for(|| drop(ann.inspected(it))));
             assert_eq!(queries[0], queries[1]);
         }
+
+        // Only the crossing tells that this visa was used, and it is beyond the first page.
+        let omar = national("Omar Haddad", "JOR");
+        ann.issue_visa("N4471902", Day(Day::of(cluster.clock(1).now()).0 - 10), "one");
+        ann.dispose(admit(&omar, "B2"));
+        for _ in 0..17 {
+            ann.dispose(json!({"traveller": omar, "disposition": "departed"}));
+        }
+        let state = || ann.examined(&omar, VISA)["travellers"][0]["visa"]["state"].take();
+        eventually(|| (state() == "entries-used").then_some(()));
     }
 }

@@ -190,7 +190,7 @@ fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     let ivo = traveller("Ivo Brandt", "G1000001");
     await_coverage(&cluster);
     // Coverage allows a new pointer to lag, so the count is of use only once it has grown by the crossing's query.
-    eventually(|| (queries(&cluster, "USCG", &ivo) <= 5).then_some(()));
+    eventually(|| (queries(&cluster, "USCG", &ivo) <= 7).then_some(()));
     let of_tokens = (0..3).map(|_| queries(&cluster, "USCG", &ivo)).min().unwrap();
     let own = cross(&cluster, "USCG", (&ivo, ""), "departed");
     eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
@@ -237,7 +237,11 @@ fn after_the_backfill_an_inspection_asks_a_few_of_many_groups_and_gives_the_same
     cluster.power_cut();
     cluster.power_on();
     // The document and the person among crossings and manifests, and the issuer record.
-    eventually(|| (queries(&cluster, "CBP", &stranger) <= 5).then_some(()));
+    let mut citizen = stranger.clone();
+    citizen["nationality"] = json!("USA");
+    eventually(|| (queries(&cluster, "CBP", &citizen) <= 5).then_some(()));
+    // A visitor's among I-94s too.
+    eventually(|| (queries(&cluster, "CBP", &stranger) <= 7).then_some(()));
     await_coverage(&cluster);
     assert_eq!(found(&cluster), before);
 

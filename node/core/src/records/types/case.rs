@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::base::ids::Token;
-use model::records::case::{Case, CaseFile, CaseKey, Details, Person};
+use model::records::case::{Case, CaseFile, CaseKey, Person};
 use model::records::record::{Draft, RecordHeader, RecordKind};
 use proto::convert::cases::person_to;
 use proto::v1;
@@ -17,16 +17,9 @@ impl Records {
         self.keys().ring().case(key)
     }
 
-    /// The tokens of the pointers to a person's I-94s. Each ends like a token of the person's crossings, so it has the
-    /// same slot, and a lane asks no further group for it.
+    /// The tokens by which a lane finds a person's I-94s. Those of every release have them.
     pub fn stay_tokens(&self, person: &Person) -> Vec<Token> {
-        let mut tokens = Vec::new();
-        for way in person.ways() {
-            let mut token = self.case_token(&CaseKey(format!("stays {}", CaseKey::traveller(&way).0)));
-            token.0[14..].copy_from_slice(&self.keys().ring().crossing(&way).0[14..]);
-            tokens.push(token);
-        }
-        tokens
+        person.ways().iter().map(|way| self.case_token(&CaseKey::traveller(way))).collect()
     }
 
     /// Encrypts a case. Without an annex it keeps the first layout, which earlier releases read.
@@ -50,11 +43,7 @@ impl RecordType for Case {
     }
 
     fn tokens(&self, records: &Records) -> Vec<Token> {
-        let mut tokens = BTreeSet::from_iter(self.keys().iter().map(|key| records.case_token(key)));
-        if let (Details::I94(_), [holder]) = (&self.details, &self.people[..]) {
-            tokens.extend(records.stay_tokens(holder));
-        }
-        Vec::from_iter(tokens)
+        Vec::from_iter(self.keys().iter().map(|key| records.case_token(key)).collect::<BTreeSet<_>>())
     }
 
     /// What every reader sees. The service adds the parts that depend on the reader.

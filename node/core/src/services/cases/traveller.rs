@@ -1,6 +1,7 @@
 //! The cases and crossings of one traveller.
 
 use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::base::time::UnixMillis;
 use model::records::case::{CaseKey, CaseState, Details, Person};
 use model::records::crossing::Crossing;
 
@@ -23,7 +24,7 @@ impl CaseReader {
 
     /// An open I-94 with its departure, if the crossings show one; any other case unchanged. The day of departure is
     /// part of the I-94, so its reader need not be allowed to see crossings.
-    pub async fn with_departure(&self, admitted: &Admitted, mut seen: SeenCase) -> Result<SeenCase, ApiError> {
+    pub async fn with_departure(&self, admitted: &Admitted, seen: SeenCase) -> Result<SeenCase, ApiError> {
         let (Details::I94(i94), CaseState::Admitted, [holder]) =
             (&seen.case.details, seen.case.state, &seen.case.people[..])
         else {
@@ -37,13 +38,23 @@ impl CaseReader {
                 crossings.push((row.at, self.records.open_as::<Crossing>(&record)?));
             }
         }
+        self.with_departure_among(seen, &crossings).await
+    }
+
+    /// [`Self::with_departure`] among the holder's crossings since the arrival.
+    pub(crate) async fn with_departure_among(
+        &self,
+        mut seen: SeenCase,
+        crossings: &[(UnixMillis, Crossing)],
+    ) -> Result<SeenCase, ApiError> {
+        let has_crossing = matches!(&seen.case.details, Details::I94(i94) if i94.crossing.is_some());
         // A sign-off can come after the traveller has left again.
-        let parent = match seen.case.parent.filter(|_| i94.crossing.is_some()) {
+        let parent = match seen.case.parent.filter(|_| has_crossing) {
             Some(inspection) => self.store.any(inspection, 0).await?,
             None => None,
         };
         let (created, zones) = (parent.map_or(seen.header.created.at, |it| it.header.created.at), self.port_zones()?);
-        seen.case.match_local_departure(created, &crossings, |port, at| zones.day(port, at));
+        seen.case.match_local_departure(created, crossings, |port, at| zones.day(port, at));
         Ok(seen)
     }
 }

@@ -61,11 +61,6 @@ impl Pointers {
         reach.missing.is_empty() && self.covered(&reach.routing).is_some_and(|covered| has_all(&covered))
     }
 
-    /// Whether [`Self::read`] would find the records of any group by pointers.
-    pub fn cover_any(&self, reach: &Reach) -> bool {
-        reach.missing.is_empty() && self.covered(&reach.routing).is_some()
-    }
-
     /// The start of each list. The groups whose part is lacking are added to the missing ones.
     pub async fn read(&self, reach: &mut Reach, reading: &Reading<'_>) -> Vec<Listed> {
         let (routing, mut all) = (reach.routing.clone(), vec![Listed::default(); reading.lists.len()]);

@@ -171,7 +171,7 @@ impl Inspector {
     }
 
     /// Whether this node can find a decision under a request id.
-    async fn was_recorded(&self, admitted: &Admitted, request: RequestId) -> Result<bool, ApiError> {
+    pub(super) async fn was_recorded(&self, admitted: &Admitted, request: RequestId) -> Result<bool, ApiError> {
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
         let pending = self.pending.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await;
         let stored = reach.of_all(self.store.get(CROSSINGS, RecordId::of_request(request)));

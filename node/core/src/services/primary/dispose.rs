@@ -126,7 +126,8 @@ impl Dispositions {
         );
         let marks = Box::pin(compared).await?;
         // After the comparison, which recalls the visas of an inspection on another node.
-        Box::pin(self.check_entries(admitted, &request, &mut decision.decision, (incomplete, &mut warnings))).await?;
+        Box::pin(self.check_entries(admitted, (id, &request), &mut decision.decision, (incomplete, &mut warnings)))
+            .await?;
         let flagged = (!marks.is_empty()).then(|| {
             let mut flagged = Box::new(admitted.clone());
             flagged.terms.extend(marks);
@@ -264,7 +265,7 @@ impl Dispositions {
     async fn check_entries(
         &self,
         admitted: &Admitted,
-        request: &message::DisposeRequest,
+        (request_id, request): (RequestId, &message::DisposeRequest),
         LaneDecision { crossings, cases, .. }: &mut LaneDecision,
         (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
     ) -> Result<(), ApiError> {
@@ -280,10 +281,16 @@ impl Dispositions {
             checks.push(self.inspector.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
         }
         let checked = join_all(checks).await;
-        for (place, (notes, (_, crossing))) in checked.into_iter().zip(crossings.iter()).enumerate() {
+        for (place, notes) in checked.into_iter().enumerate() {
+            let has_reason = crossings[place].1.comment.is_some();
             for Note { warning: own, needs_reason } in notes? {
+                if !self.inspector.is_told_advice(admitted) {
+                    continue;
+                }
                 let field = field_of(place);
-                if needs_reason && incomplete == Incomplete::Refuse && crossing.comment.is_none() {
+                let lacks_reason = needs_reason && incomplete == Incomplete::Refuse && !has_reason;
+                // The count may have changed since an earlier attempt was recorded.
+                if lacks_reason && !Box::pin(self.inspector.was_recorded(admitted, request_id)).await? {
                     let reason = format!("give a reason for this admission: {}", own.text);
                     return Err(Invalid::new(format!("{field}.comment"), reason).into());
                 }

@@ -231,23 +231,20 @@ impl Inspector {
             lists.extend(list);
         }
         let (manifests, mut stays, mut has_stay_list) = (lists.len(), Vec::new(), Vec::new());
-        let (has_level, by_pointers) = (self.pointers.has_level(), self.pointers.cover_any(&reach));
+        let has_level = self.pointers.has_level();
         for (place, input) in party.travellers.iter().enumerate() {
-            let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented, by_pointers)).flatten();
+            let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented)).flatten();
             has_stay_list.push(list.is_some());
             lists.extend(list);
-            stays.push(StayRows { visa: visas.get(place).cloned().flatten(), by_pointers, ..StayRows::default() });
+            stays.push(StayRows { visa: visas.get(place).cloned().flatten(), ..StayRows::default() });
         }
         let mut numbers = numbers_of(party.presented());
         numbers.extend(visas.iter().flatten().map(|visa| visa.number.as_str()));
         let (mut round, mut listed) =
             self.read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers).await;
         let mut i94s = listed.split_off(manifests).into_iter();
-        // Pointers may have come into use meanwhile, and they have other tokens.
-        let is_missed = !by_pointers && self.pointers.cover_any(&round.reach);
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
-            let own = has_list.then(|| i94s.next()).flatten();
-            rows.i94s = own.map(|it| Listed { is_unknown: it.is_unknown || is_missed, ..it });
+            rows.i94s = has_list.then(|| i94s.next()).flatten();
         }
 
         let reader = Reader { admitted, with_enhanced, sight: sight.as_ref() };

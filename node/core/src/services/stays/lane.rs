@@ -7,7 +7,7 @@ use model::base::ids::{RecordId, RequestId};
 use model::base::time::UnixMillis;
 use model::identity::ssn;
 use model::records::admission::is_entry;
-use model::records::case::{CaseKey, Day};
+use model::records::case::Day;
 use model::records::crossing::Direction;
 use model::records::record::{Dataset, StoredRecord};
 use model::records::stay_limit::StayLimit;
@@ -48,8 +48,6 @@ pub struct StayRows {
     pub visa: Option<ShownDocument>,
     /// None if they were not asked for.
     pub i94s: Option<Listed>,
-    /// Whether they were found by pointers, which the I-94s of earlier releases lack.
-    pub by_pointers: bool,
     /// The newest crossings with other documents.
     pub other_crossings: Vec<VisibleCrossing>,
     /// Whether a group or a slot is missing from the lists.
@@ -94,19 +92,10 @@ impl<'a> AtTheLane<'a> {
         self.found.crossings.iter().flatten().chain(&self.rows.other_crossings).collect()
     }
 
-    /// The class and nationality of each admission among the newest crossings.
-    fn admissions(self) -> Vec<(&'a str, Option<&'a str>)> {
+    /// The class of each admission among the newest crossings.
+    fn classes(self) -> Vec<&'a str> {
         let entries = self.crossings().into_iter().map(|it| &it.crossing).filter(|it| is_entry(it));
-        entries.filter_map(|it| Some((it.class_of_admission.as_deref()?, it.nationality.as_deref()))).collect()
-    }
-
-    /// Whether the traveller has, or may have, I-94s that the first round lacks.
-    fn has_more_i94s(self, terms: &Terms) -> bool {
-        let Some(listed) = &self.rows.i94s else { return false };
-        let expects_one = || self.admissions().iter().any(|(class, nation)| terms.of(class).issues_i94(*nation));
-        listed.is_unknown
-            || listed.continues_after.is_some()
-            || (self.rows.by_pointers && listed.records.is_empty() && expects_one())
+        entries.filter_map(|it| it.class_of_admission.as_deref()).collect()
     }
 }
 
@@ -125,15 +114,11 @@ fn first_day(date: PartialDate) -> Option<Day> {
 
 impl StayReader {
     /// The list of a traveller's I-94s for the first round. Groups answer from memory that there are none.
-    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented, by_pointers: bool) -> Option<List> {
+    pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented) -> Option<List> {
         if is_citizen(presented) || !has_dataset(admitted, Dataset::Niis) {
             return None;
         }
-        let person = person_of(presented);
-        let tokens = match by_pointers {
-            true => self.records.stay_tokens(&person),
-            false => person.ways().iter().map(|way| self.records.case_token(&CaseKey::traveller(way))).collect(),
-        };
+        let tokens = self.records.stay_tokens(&person_of(presented));
         let list = List { dataset: Dataset::Niis, tokens, after: None, limit: FIRST_READ, is_by_document: false };
         (!list.tokens.is_empty()).then_some(list)
     }
@@ -149,10 +134,10 @@ impl StayReader {
         if traveller.rows.i94s.as_ref().is_some_and(|it| *it != Listed::default()) {
             return None;
         }
-        let admissions = traveller.admissions();
-        if !admissions.is_empty() {
+        let classes = traveller.classes();
+        if !classes.is_empty() {
             let terms = self.terms().ok()?;
-            if admissions.iter().any(|(class, _)| terms.limit(class).is_some()) || traveller.has_more_i94s(&terms) {
+            if classes.iter().any(|class| terms.limit(class).is_some()) {
                 return None;
             }
         }
@@ -206,6 +191,10 @@ impl StayReader {
         if is_visitor {
             checked = stays_of(&travels, (&terms, &of_visa), (Day::of(clock), occasion.direction), is_complete);
         }
+        // A namesake's or a hidden I-94 must not turn a gap amber.
+        if shown.is_none() && records.is_empty() && checked.stay.as_ref().is_none_or(|it| it.allowances.is_empty()) {
+            checked.flags.remove(&Flag::StayUnchecked);
+        }
         if let Some(shown) = shown {
             let is_needed = is_visitor && occasion.direction == Direction::Inbound;
             let visa = travels.check_visa(&terms, (shown, issuer), (clock, is_needed));
@@ -239,9 +228,9 @@ impl StayReader {
         }
         if let Some(listed) = &traveller.rows.i94s {
             gathered.add_i94s(&listed.records);
-        }
-        if traveller.has_more_i94s(terms) {
-            gathered.read_i94s().await;
+            if listed.is_unknown || listed.continues_after.is_some() {
+                gathered.read_i94s().await;
+            }
         }
         let counted = issuer.visible().filter(|visa| entries_allowed(visa).is_some());
         let mut starts = Vec::from_iter(counted.map(|visa| visa.issued.and_then(first_day).unwrap_or(Day(0))));

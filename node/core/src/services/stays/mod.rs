@@ -2,6 +2,7 @@
 
 mod entry;
 mod lane;
+mod pages;
 mod travels;
 mod visas;
 
@@ -28,6 +29,7 @@ use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::CaseReader;
 use crate::services::crossings::CrossingReader;
 use crate::services::documents::DocumentLookup;
+use crate::services::pointers::Pointers;
 use crate::services::shards::Shards;
 
 /// Reads a traveller's visa, I-94s and crossings with the visibility of the caller.
@@ -38,6 +40,7 @@ pub struct StayReader {
     pub(crate) documents: Arc<DocumentLookup>,
     pub(crate) crossings: Arc<CrossingReader>,
     pub(crate) case_reader: Arc<CaseReader>,
+    pub(crate) pointers: Arc<Pointers>,
     pub(crate) terms: Decoded<Terms>,
     pub(crate) visas: RecentVisas,
 }

@@ -1,18 +1,18 @@
 //! Reads the I-94s and crossings of one traveller beyond the lane's first round.
 
-use model::base::ids::{RecordId, RequestId};
-use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::base::ids::{RecordId, RequestId, Token};
 use model::base::time::UnixMillis;
 use model::records::admission::passes;
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{CaseState, Day, Details, Person};
-use model::records::crossing::Way;
+use model::records::crossing::{Crossing, Way};
 use model::records::labels::Label;
 use model::records::record::{Dataset, RecordState, StoredRecord};
 use model::screening::stays::{Passage, Stay, Travels};
 use tokio::time::{Instant, sleep_until};
 
 use super::StayReader;
+use super::pages::Pages;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
@@ -106,21 +106,21 @@ impl<'a> Gathered<'a> {
         of_crossings.chain(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.class.as_str())).collect()
     }
 
-    /// Reads all of the traveller's I-94s, from every group.
+    /// Reads all of the traveller's I-94s.
     pub async fn read_i94s(&mut self) {
         let Self { reader, admitted, reach, .. } = *self;
         if !has_dataset(admitted, Dataset::Niis) || self.traveller.ways().is_empty() {
             return;
         }
         self.begun.get_or_insert_with(Instant::now);
-        let read = reach.of_all(Box::pin(reader.i94s_of(admitted, &self.traveller))).await;
+        let read = reach.of_all(Box::pin(reader.i94s_of(admitted, reach, &self.traveller))).await;
         if let Some((records, is_all)) = self.keep(read) {
             self.is_complete &= is_all;
             self.add_i94s(&records);
         }
     }
 
-    /// Reads the crossings of the traveller and of their visa since a day, from every group.
+    /// Reads the crossings of the traveller and of their visa since a day.
     pub async fn read_crossings(&mut self, since: Day, visa: Option<&str>) {
         let Self { reader, admitted, reach, .. } = *self;
         if !has_dataset(admitted, CROSSINGS) || (self.traveller.ways().is_empty() && visa.is_none()) {
@@ -129,7 +129,7 @@ impl<'a> Gathered<'a> {
         self.begun.get_or_insert_with(Instant::now);
         // A port's date can be a day ahead.
         let from = Day(since.0.saturating_sub(1)).start();
-        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, (&self.traveller, visa), from))).await;
+        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, reach, (&self.traveller, visa), from))).await;
         if let Some((crossings, is_all)) = self.keep(read) {
             self.is_complete &= is_all;
             self.passages.clear();
@@ -160,7 +160,7 @@ impl<'a> Gathered<'a> {
         for place in overdue.into_iter().take(CONFIRMED_MAX) {
             self.begun.get_or_insert_with(Instant::now);
             let seen = self.i94s[place].0.clone();
-            let matched = reach.of_all(Box::pin(reader.case_reader.with_departure(admitted, seen))).await;
+            let matched = reach.of_all(Box::pin(reader.with_departure(admitted, reach, seen))).await;
             if let Some(matched) = self.keep(matched) {
                 self.i94s[place].0 = matched;
             }
@@ -222,18 +222,30 @@ impl Current {
 }
 
 impl StayReader {
+    fn crossing_tokens(&self, ways: &[Way]) -> Vec<Token> {
+        let mut tokens = Vec::from_iter(ways.iter().map(|way| self.records.keys().ring().crossing(way)));
+        tokens.sort_unstable();
+        tokens.dedup();
+        tokens
+    }
+
     /// The I-94s that may be a person's, under no access rule, and whether that is all of them.
-    async fn i94s_of(&self, admitted: &Admitted, person: &Person) -> Result<(Vec<StoredRecord>, bool), ApiError> {
-        let (mut walk, mut found) = (self.case_reader.walk_person(admitted, person), Vec::new());
-        while let Some(row) = walk.next_row().await? {
-            if found.len() == RECORDS_MAX || walk.taken > LIST_LOOKED_AT_MAX {
+    async fn i94s_of(
+        &self,
+        admitted: &Admitted,
+        reach: &Reach,
+        person: &Person,
+    ) -> Result<(Vec<StoredRecord>, bool), ApiError> {
+        let mut pages = Pages::new(self, admitted, reach, (Dataset::Niis, self.records.stay_tokens(person)));
+        let mut found = Vec::new();
+        while let Some(page) = pages.next_page().await? {
+            found.extend(page);
+            if found.len() > RECORDS_MAX {
+                found.truncate(RECORDS_MAX);
                 return Ok((found, false));
             }
-            if row.dataset == Dataset::Niis {
-                found.extend(walk.record(row).await?);
-            }
         }
-        Ok((found, true))
+        Ok((found, pages.is_done()))
     }
 
     /// The visible crossings of a person and a visa from a time on, and whether that is all of them. They include the
@@ -241,29 +253,47 @@ impl StayReader {
     async fn crossings_of(
         &self,
         admitted: &Admitted,
+        reach: &Reach,
         (person, visa): (&Person, Option<&str>),
         from: UnixMillis,
     ) -> Result<(Vec<VisibleCrossing>, bool), ApiError> {
-        let mut walk = self.case_reader.walk_cases(admitted, &[], (None, None));
-        for way in person.ways().into_iter().chain(visa.map(Way::document).unwrap_or_default()) {
-            walk.tokens.push(self.records.keys().ring().crossing(&way));
-        }
-        walk.tokens.sort_unstable();
-        walk.tokens.dedup();
+        let mut ways = person.ways();
+        ways.extend(visa.map(Way::document).unwrap_or_default());
+        let mut pages = Pages::new(self, admitted, reach, (CROSSINGS, self.crossing_tokens(&ways)));
         let mut found = Vec::new();
-        while let Some(row) = walk.next_row().await? {
-            if found.len() == RECORDS_MAX || walk.taken > LIST_LOOKED_AT_MAX {
-                return Ok((found, false));
-            }
-            let record = walk.record(row).await?;
-            // Their documents are only compared with the traveller's, and never shown.
-            let Some(seen) = self.crossings.open_crossing(admitted, record, true).await? else { continue };
-            let is_last = row.at < from && passes(&seen.crossing.disposition) && person.is(&Person::of(&seen.crossing));
-            found.push(seen);
-            if is_last {
-                break;
+        while let Some(page) = pages.next_page().await? {
+            for record in page {
+                // Their documents are only compared with the traveller's, and never shown.
+                let Some(seen) = self.crossings.open_crossing(admitted, Some(record), true).await? else { continue };
+                if found.len() == RECORDS_MAX {
+                    return Ok((found, false));
+                }
+                let is_last = seen.header.created.at < from
+                    && passes(&seen.crossing.disposition)
+                    && person.is(&Person::of(&seen.crossing));
+                found.push(seen);
+                if is_last {
+                    return Ok((found, true));
+                }
             }
         }
-        Ok((found, true))
+        Ok((found, pages.is_done()))
+    }
+
+    /// An open I-94 with the departure that any crossing of its holder shows, even a hidden one.
+    async fn with_departure(&self, admitted: &Admitted, reach: &Reach, seen: SeenCase) -> Result<SeenCase, ApiError> {
+        let (Some(i94), [holder]) = (i94_of(&seen), &seen.case.people[..]) else { return Ok(seen) };
+        let (from, tokens) = (i94.arrived.start().min(seen.header.created.at), self.crossing_tokens(&holder.ways()));
+        let mut pages = Pages::new(self, admitted, reach, (CROSSINGS, tokens)).with_hidden();
+        let mut crossings = Vec::new();
+        'pages: while let Some(page) = pages.next_page().await? {
+            for record in page {
+                if record.header.created.at < from {
+                    break 'pages;
+                }
+                crossings.push((record.header.created.at, self.records.open_as::<Crossing>(&record)?));
+            }
+        }
+        self.case_reader.with_departure_among(seen, &crossings).await
     }
 }

@@ -126,6 +126,13 @@ test("valid, differing, undetermined and unreadable chips are told apart", async
   await expect(verdict(page)).toHaveText("GO");
   await check("chip-valid");
 
+  await test.step("the next visitor does not inherit the chip, even with the same page", async () => {
+    await page.getByLabel("Scan documents").fill("");
+    await enter(page, site.zone("genuine"));
+    await expect(verdict(page)).toHaveText("GO");
+    await expect(page.locator(".evidence")).toHaveCount(0);
+  });
+
   await present("jpeg2000", site.chip("jpeg2000"));
   await expect(page.getByAltText("Photograph in the chip")).toHaveJSProperty("naturalWidth", 240);
   await expect(page.locator(".face")).toContainText("Signed by the issuer");

@@ -53,6 +53,13 @@ export function noteOwners(rows) {
 
 export const forgetFiles = () => held.clear();
 
+/** Call it after each input. A page that is scanned anew may be a copy, and must not get the chip that was read before. */
+export function forgetOrphans() {
+  for (const [id, { owner }] of held) {
+    if (!`\n${box.value}\n`.includes(`\n${owner}`)) held.delete(id);
+  }
+}
+
 /** After an edit of the box itself, files stay with a traveller whose lines are intact, and pass to nobody else. */
 export function followOwners() {
   for (const [id, { owner }] of held) {

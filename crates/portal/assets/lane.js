@@ -3,7 +3,7 @@
 import { awaitBarcode, endBarcodes, isInBarcode, routeBarcode } from "./lane-barcode.js";
 import { applyChoices, withoutTraveller } from "./lane-choices.js";
 import { loadFaces } from "./lane-faces.js";
-import { followOwners, forgetFiles, hold, withFiles } from "./lane-files.js";
+import { followOwners, forgetFiles, forgetOrphans, hold, withFiles } from "./lane-files.js";
 import { forgetDecision, keepDecision, keepParty, offerParty, showKept, unsaved } from "./lane-kept.js";
 import { allLines, box, copyOf, entry, field, find, focusBox, gather, request, result } from "./lane-page.js";
 import { isInVisaZone, routeCharacter } from "./lane-reader.js";
@@ -266,6 +266,7 @@ addEventListener("click", (event) => {
 entry.addEventListener("input", ({ target }) => {
   const row = target instanceof Element ? target.closest("li") : null;
   if (row) applyEditor(row);
+  forgetOrphans();
   if (!rowsAreCurrent()) {
     clearRows();
     choices = {};

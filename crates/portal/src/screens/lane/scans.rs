@@ -15,6 +15,8 @@ const FILE_BYTES_MAX: usize = 512 * 1024;
 #[derive(Debug, PartialEq)]
 enum Kind {
     SecurityObject,
+    /// EF.SOD from a reader that strips its tag, or EF.CardSecurity.
+    Untagged,
     DataGroup,
     Seal,
     /// EF.COM and EF.CardAccess, which readers save too. Nothing in them is signed.
@@ -26,6 +28,7 @@ enum Kind {
 fn kind_of(content: &[u8]) -> Kind {
     match content.first() {
         Some(0x77) => Kind::SecurityObject,
+        Some(0x30) => Kind::Untagged,
         Some(0x61 | 0x63 | 0x65..=0x70 | 0x75 | 0x76) => Kind::DataGroup,
         Some(0xdc) => Kind::Seal,
         Some(0x60 | 0x31) => Kind::Unsigned,
@@ -66,6 +69,7 @@ pub fn of(form: &Form, party: &Party) -> (Vec<Value>, Vec<Vec<String>>) {
 fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
     let (mut sod, mut groups, mut seals, mut notes) = (String::new(), Vec::new(), Vec::new(), Vec::new());
     let mut others = Vec::new();
+    let has = |kind: Kind| files.iter().any(|it| kind_of(&it.content) == kind);
     for file in files {
         let (content, kind) = (STANDARD.encode(&file.content), kind_of(&file.content));
         let mut note = |text: &str| notes.push(format!("“{}” {text}.", file.name));
@@ -74,9 +78,10 @@ fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
         }
         match kind {
             Kind::SecurityObject if sod.is_empty() => sod = content,
+            Kind::Untagged if sod.is_empty() && !has(Kind::SecurityObject) => sod = content,
             Kind::DataGroup => groups.push(content),
             Kind::Seal => seals.push(content),
-            Kind::Unsigned if files.iter().any(|it| kind_of(&it.content) == Kind::SecurityObject) => {}
+            Kind::Unsigned if has(Kind::SecurityObject) || has(Kind::Untagged) => {}
             // As a seal the node reports it, and it cannot blur what the chip's own files prove.
             _ => {
                 note(match kind {
@@ -126,6 +131,15 @@ mod tests {
         let (scans, notes) = of(&form(&[("b", b"\x77"), ("b", b"\x77\x01"), ("b", b"%PDF"), ("b", b"")]), &party);
         assert_eq!((&scans[0]["sod"], &scans[0]["seals"]), (&json!("dw=="), &json!(["dwE=", "JVBERg==", ""])));
         assert_eq!(notes[0].len(), 3);
+    }
+
+    #[test]
+    fn a_security_object_without_its_tag_is_checked_unless_another_has_it() {
+        let party = Party::parse("Bo Ek;\nfiles: b").expect("valid");
+        let (scans, notes) = of(&form(&[("b", b"\x60"), ("b", b"\x30")]), &party);
+        assert_eq!((&scans[0]["sod"], notes[0].len()), (&json!("MA=="), 0));
+        let (scans, notes) = of(&form(&[("b", b"\x30"), ("b", b"\x77")]), &party);
+        assert_eq!((&scans[0]["sod"], notes[0].len()), (&json!("dw=="), 1));
     }
 
     #[test]

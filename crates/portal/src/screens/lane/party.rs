@@ -1,6 +1,9 @@
 //! Reads the lines of the scan box as travellers and a vehicle.
 
 use model::base::limits::TRAVELLERS_MAX;
+use model::base::time::UnixMillis;
+use model::identity::fields::DocumentKind;
+use model::identity::mrz::{self, Mrz};
 use model::identity::{licence, reader};
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +17,8 @@ const CHARS_MAX: usize = TRAVELLERS_MAX * licence::BARCODE_CHARS_MAX;
 const CARD_WIDTH: usize = 30;
 /// The length of the shortest zone that is sent as one line.
 const ZONE_CHARS_MIN: usize = 72;
+/// Zones are only compared with each other here, so any day serves to complete their years.
+const ANY_DAY: UnixMillis = UnixMillis(1_800_000_000_000);
 
 /// Serialises as the API's `Traveller`. Beside a zone, the other fields are corrections; the node screens both.
 #[derive(Default, Serialize, Deserialize)]
@@ -66,6 +71,21 @@ impl Traveller {
         let given = further.into_iter().filter(|(_, value)| !value.is_empty());
         given.fold(person, |lines, (word, value)| format!("{lines}{word}{value}\n"))
     }
+}
+
+/// A zone as the one line that `visa:` takes.
+fn joined(zone: &str) -> String {
+    zone.split_whitespace().collect()
+}
+
+/// A zone that names its holder beyond doubt. A licence has none.
+fn verified(scan: &str) -> Option<Mrz> {
+    if licence::is_barcode(scan) {
+        return None;
+    }
+    let zone = mrz::read(&joined(scan), ANY_DAY).ok()?;
+    let is_sure = zone.name.is_some() && zone.birth_date.is_some() && zone.unverified().next().is_none();
+    is_sure.then_some(zone)
 }
 
 /// All who cross together.
@@ -195,7 +215,7 @@ impl Party {
             return Err("a traveller has only one visa");
         }
         // A zone that is pasted into one field has a space between its lines.
-        owner.visa = if visa.contains('<') { visa.split_whitespace().collect() } else { visa.into() };
+        owner.visa = if visa.contains('<') { joined(visa) } else { visa.into() };
         Ok(())
     }
 
@@ -218,11 +238,36 @@ impl Party {
     fn add_document(&mut self, traveller: Traveller) {
         // A document that is scanned twice is one traveller.
         let known = self.travellers.iter().position(|known| known.mrz == traveller.mrz);
+        let known = known.or_else(|| self.pair(&traveller.mrz));
         self.just_scanned = (!traveller.lacks_a_line()).then_some(known.unwrap_or(self.travellers.len()));
         self.latest = self.just_scanned;
         if known.is_none() {
             self.travellers.push(traveller);
         }
+    }
+
+    /// Makes one traveller of a visa and its holder's document, in either order, and returns their place. Apart, they
+    /// would be admitted twice.
+    fn pair(&mut self, scan: &str) -> Option<usize> {
+        let zone = verified(scan).filter(|_| self.travellers.len() <= TRAVELLERS_MAX)?;
+        let (is_visa, line) = (zone.kind == DocumentKind::Visa, joined(scan));
+        if let Some(place) = self.travellers.iter().position(|it| is_visa && it.visa == line) {
+            return Some(place);
+        }
+        let completes = |other: Mrz| {
+            (other.kind == DocumentKind::Visa) != is_visa
+                && other.name == zone.name
+                && other.birth_date == zone.birth_date
+        };
+        let place = self.travellers.iter().position(|it| {
+            // The corrections of a visa are not those of a passport.
+            let is_corrected =
+                [&it.name, &it.birth_date, &it.nationality, &it.document].iter().any(|text| !text.is_empty());
+            it.visa.is_empty() && (is_visa || !is_corrected) && verified(&it.mrz).is_some_and(completes)
+        })?;
+        let holder = self.travellers.get_mut(place)?;
+        holder.visa = if is_visa { line } else { joined(&std::mem::replace(&mut holder.mrz, scan.into())) };
+        Some(place)
     }
 
     fn add_typed(&mut self, line: &str) {

@@ -91,6 +91,26 @@ fn a_visa_and_files_belong_to_the_traveller_before_them() {
 }
 
 #[test]
+fn a_scanned_visa_joins_its_holder_and_nobody_else() {
+    let visa = "V<USAERIKSSON<<ANNA<MARIA<<<<<<<<<<<\nL8988901C4SWE7408122F3504152<<<<<<<<";
+    let line = joined(visa);
+    for text in [format!("{PASSPORT}\nBo Ek;\n{visa}\n{visa}"), format!("{visa}\nBo Ek;\n{PASSPORT}\n{visa}")] {
+        let party = read(&text).expect("valid");
+        let found: Vec<_> = party.travellers.iter().map(|it| (&*it.mrz, &*it.visa)).collect();
+        assert_eq!(found, [(PASSPORT, &*line), ("", "")]);
+    }
+    let (of_twin, misread) = (visa.replace("ANNA", "ELSA"), visa.replace("1C4", "1C5").replace("4152", "4153"));
+    for text in [
+        format!("{PASSPORT}\n{of_twin}"),
+        format!("{PASSPORT}\n{misread}"),
+        format!("{PASSPORT}\nvisa: V1\n{visa}"),
+        format!("{visa}\ncorrection: Bo Ek\n{PASSPORT}"),
+    ] {
+        assert_eq!(read(&text).expect("valid").travellers.len(), 2, "{text}");
+    }
+}
+
+#[test]
 fn a_barcode_is_one_traveller_in_one_line_and_hides_nobody() {
     let barcode =
         "@\n\u{1e}\nANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2";

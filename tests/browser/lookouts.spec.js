@@ -1,5 +1,6 @@
 // Safe lookouts: duplicates, photographs, the trial and encounters.
 
+import { readFileSync } from "node:fs";
 import { desk, refer } from "./cases.js";
 import { expect, test } from "./harness.js";
 import { lookout } from "./lane.js";
@@ -65,6 +66,14 @@ test("a new lookout is tried, compared with others and saved with its photograph
   });
   expect(height).toBeLessThanOrEqual(1600);
   expect(width / height).toBeCloseTo(2 / 3, 1);
+
+  await test.step("the node converts JPEG 2000, which the browser cannot read", async () => {
+    await begin(page, { "names[0].full": "Oswin Quarrendon" });
+    await choose(readFileSync(new URL("../../crates/portrait/tests/images/lossless.jp2", import.meta.url)));
+    await expect(page.getByAltText("JPEG 2000")).toBeVisible();
+    await press("Create lookout");
+    await expect(page.getByAltText("Image: Photograph")).toHaveJSProperty("naturalWidth", 48);
+  });
 
   await test.step("a photograph that the node refuses does not cost the lookout", async () => {
     await begin(page, { "names[0].full": "Tancred Vollenhove" });

@@ -8,7 +8,12 @@ const PIXELS_MAX = 50_000_000;
 const FILE_BYTES_MAX = 100_000_000;
 /** How JPEG and PNG files begin in base64. */
 const SIGNATURES = { "image/jpeg": "/9j/", "image/png": "iVBORw0KGg" };
-const UNREADABLE = "This file cannot be read as an image. Choose a JPEG or PNG file.";
+/** The same for JP2 and a raw codestream. Few browsers decode them, but a node does. */
+const JPEG_2000 = ["AAAADGpQ", "/0//U"];
+const UNREADABLE = "This file cannot be read as an image. Choose a JPEG or PNG file, or a smaller JPEG 2000 file.";
+
+/** @param {string} base64 */
+const isJpeg2000 = (base64) => JPEG_2000.some((start) => base64.startsWith(start));
 
 /** @param {string} base64 */
 const mediaType = (base64) => Object.entries(SIGNATURES).find(([, start]) => base64.startsWith(start))?.[0];
@@ -62,6 +67,7 @@ function shrink(image, bytesMax) {
  * @param {number} bytesMax
  */
 export async function prepare(file, bytesMax) {
+  if (file.size <= bytesMax && isJpeg2000(await read(file.slice(0, 6)))) return read(file);
   // A camera stores the orientation beside the pixels, and the canvas would drop it.
   const image = await createImageBitmap(file, { imageOrientation: "from-image" });
   try {
@@ -83,7 +89,8 @@ function enhance(field) {
 
   /** @param {string} content */
   const keep = (content) => {
-    const type = mediaType(content);
+    const type = isJpeg2000(content) ? "image/jp2" : mediaType(content);
+    image.alt = isJpeg2000(content) ? "The chosen image: JPEG 2000, shown once it is saved" : "The chosen image";
     hidden.value = type ? content : "";
     if (type) image.src = `data:${type};base64,${content}`;
     image.parentElement?.toggleAttribute("hidden", !type);

@@ -55,7 +55,10 @@ fn posted(form: &Form) -> Result<Vec<u8>, Error> {
         (resized, _) => STANDARD.decode(resized).ok(),
     };
     content.filter(|content| content.len() <= IMAGE_BYTES_MAX).ok_or_else(|| {
-        Error::invalid("image", format!("choose one JPEG or PNG file of at most {} KiB", IMAGE_BYTES_MAX / 1024))
+        Error::invalid(
+            "image",
+            format!("choose one JPEG, PNG or JPEG 2000 file of at most {} KiB", IMAGE_BYTES_MAX / 1024),
+        )
     })
 }
 

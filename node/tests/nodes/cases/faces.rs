@@ -105,6 +105,7 @@ fn hub() -> Hub {
     Hub::start(&[
         ("ann", General, &OFFICER, Dataset::ALL),
         ("analyst", General, &WRITER, Dataset::ALL),
+        ("novice", General, &[PrimaryQuery], Dataset::ALL),
         ("keeper", General, &[DisclosureRead, RecordView], Dataset::ALL),
         ("auditor", General, &[AuditRead], Dataset::ALL),
     ])
@@ -229,6 +230,13 @@ fn a_stored_photograph_leaves_only_if_it_may_and_is_then_a_disclosure() {
         assert_eq!(json!([answer["status"], task, disclosures(&withheld)]), json!(["withheld", null, []]));
     }
     ann.fails(COMPARE, with(json!({"live": PNG}), hidden), "no-record-available");
+    let shown = hub.user("novice").call(PHOTOGRAPHS, json!({"lookouts": [open["record"]]}));
+    let (auditor, search) = (hub.user("auditor"), json!({"kinds": ["image-view"], "user": "novice"}));
+    let is_audited = (0..600).any(|_| {
+        std::thread::sleep(Duration::from_millis(100));
+        auditor.call("Audit/Search", search.clone())["events"].to_string().contains("refused")
+    });
+    assert!(is_audited && shown["photographs"] == json!([]), "a record without its function is left out, and audited");
     analyst.call("Images/Detach", open.clone());
     ann.fails(COMPARE, with(json!({"live": PNG}), open), "detached");
 }

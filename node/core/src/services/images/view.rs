@@ -1,6 +1,7 @@
 //! Views of images within another call. Each is authorised, charged and audited as `Images.Get` is.
 
 use model::access::admit::Visible;
+use model::access::denial::Denial;
 use model::records::image::Image;
 use model::records::record::{RecordKind, StoredRecord};
 use proto::v1 as message;
@@ -36,25 +37,27 @@ impl ImageService {
         Ok(View { admitted, record })
     }
 
-    /// None if the record is hidden, missing or of another kind. That does not count towards a suspension, because a
-    /// lane is told the ids of lookouts that it may not open.
+    /// None if the record is hidden, missing or of another kind. That is audited, but does not count towards a
+    /// suspension, because a lane is told the ids of lookouts that it may not open.
     pub async fn view_if_visible(
         &self,
         admitted: &Admitted,
         kind: RecordKind,
         record: &str,
     ) -> Result<Option<View>, ApiError> {
-        if self.gate.also_as(admitted, function_for(GET, kind)).is_none() {
-            return Ok(None);
-        }
-        match self.view(admitted, record).await {
-            Ok(view) => Ok(Some(view).filter(|view| view.kind() == kind)),
-            Err(error @ (ApiError::NoRecord | ApiError::Hidden(_) | ApiError::Denied { .. })) => {
-                self.requests.audit_omission(GET, &self.part_of(admitted, record)?, &error);
-                Ok(None)
-            }
-            Err(error) => Err(error),
-        }
+        let viewed = if self.gate.also_as(admitted, function_for(GET, kind)).is_some() {
+            self.view(admitted, record).await
+        } else {
+            Err(ApiError::Hidden(Denial::Function))
+        };
+        let error = match viewed {
+            Ok(view) if view.kind() == kind => return Ok(Some(view)),
+            Ok(_) => ApiError::NoRecord,
+            Err(error @ (ApiError::NoRecord | ApiError::Hidden(_) | ApiError::Denied { .. })) => error,
+            Err(error) => return Err(error),
+        };
+        self.requests.audit_omission(GET, &self.part_of(admitted, record)?, &error);
+        Ok(None)
     }
 
     /// The record's images, oldest first. Nothing of them may leave without [`Self::show`].

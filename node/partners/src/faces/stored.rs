@@ -73,3 +73,25 @@ pub fn terms_of(answer: &message::FaceAnswer) -> Vec<Term> {
         ("status", answer.status.clone()),
     ])
 }
+
+#[cfg(test)]
+mod tests {
+    use model::base::ids::to_hex;
+    use prost::Message;
+
+    use super::*;
+
+    #[test]
+    fn a_queued_comparison_is_written_as_its_fixtures() {
+        let [user, agency, port, record, image] = ["ann", "CBP", "2404", "r", "i"].map(String::from);
+        let task = Task { user, agency, port, record, image };
+        let [live, chip] = [("image/png", "live"), ("image/jpeg", "chip")].map(|(media_type, content)| {
+            Some(message::FaceImage { media_type: media_type.into(), content: content.as_bytes().to_vec() })
+        });
+        let sent = Photographs { live, chip };
+        for (name, bytes) in [("FaceTask", task.encode_to_vec()), ("FacePhotographs", sent.encode_to_vec())] {
+            let line = format!("Entry/{name} {}", to_hex(&bytes));
+            assert!(include_str!("../../../../formats/stored.txt").lines().any(|it| it == line), "{line}");
+        }
+    }
+}

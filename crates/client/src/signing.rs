@@ -86,6 +86,7 @@ signable! {
     };
     SetPersonalRequest(_it) => None;
     AskPartnersRequest(_it) => None;
+    AnswerFaceTaskRequest(_it) => None;
     ConfirmHitRequest(_it) => None;
     AskPersonnelRequest(_it) => None;
     AnswerPartnerTaskRequest(_it) => None;

@@ -11,7 +11,7 @@ use crate::identity::written::WrittenDocument;
 
 const ORDINARY: &str = "driver-licence";
 const ENHANCED: &str = "enhanced-licence";
-const UNKNOWN: &str = "unknown";
+pub(super) const UNKNOWN: &str = "unknown";
 
 /// A licence and its issuer, written where the kind of a document stands: `driver-licence:US-VA`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! Licences as the rules see them.
 
+use super::kind::UNKNOWN;
 use super::*;
 use crate::audit::event::Term;
 use crate::audit::redact::without_enhanced_documents;

@@ -228,7 +228,7 @@ test("photographs stand side by side, and a partner's comparison only informs", 
     await attach(page, 1, site.chip("genuine"));
     await expect(page.locator(".face strong")).toHaveText(["Chip", "Lookout"]);
   };
-  await cluster.cli("image", "attach", await lookout(cluster, { name: "Elin Sandelius", dob: "1985-06-14" }), site.path("live.jpg"));
+  await cluster.cli("image", "attach", await lookout(cluster, { name: "Elin Sandelius", dob: "1985-06-14" }), site.path("live.jpg"), "--caption", "Booking");
   await present();
   await expect(page.locator("[data-compare]")).toHaveCount(0);
 

@@ -126,8 +126,13 @@ pub fn replace<T>(
 }
 
 fn document_of(text: &str) -> Result<Document, Invalid> {
-    let model::records::lookout::Document { kind, number, country: issuer, state } = written::document(text)?.into();
-    let country = issuer.map(|issuer| country("document", &issuer)).transpose()?.unwrap_or_default();
+    let written = written::document(text)?;
+    let names_a_state =
+        model::identity::licence::LicenceKind::of_written(&written).is_some_and(|it| it.state().is_some());
+    let model::records::lookout::Document { kind, number, country: issuer, state } = written.into();
+    let issuer =
+        issuer.map(|issuer| if names_a_state { Ok(issuer.to_uppercase()) } else { country("document", &issuer) });
+    let country = issuer.transpose()?.unwrap_or_default();
     Ok(Document {
         kind: kind.to_string(),
         number,

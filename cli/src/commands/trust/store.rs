@@ -90,7 +90,7 @@ fn status_text(status: &v1::TrustStatusResponse) -> String {
         let states = status.states.iter().filter(|it| it.revocation == revocation);
         let states = Vec::from_iter(states.map(|it| it.state.as_str()));
         if !states.is_empty() {
-            lines.push(format!("{what}, so chips are undetermined: {}", states.join(", ")));
+            lines.push(format!("{what} for a root of: {}. Chips under that root are undetermined.", states.join(", ")));
         }
     }
     lines.join("\n")

@@ -50,9 +50,14 @@ fn a_port_shows_each_source_and_no_sign_of_a_hidden_lookout() {
     for lookout in [&open, &hidden] {
         analyst.call("Images/Attach", image(lookout, "Booking"));
     }
-    let [passport, licence] = [("passport", "G77"), ("enhanced-licence", "D23145890")].map(|(kind, number)| {
-        let document = json!({"kind": kind, "number": number, "country": "USA", "names": ["Ivo Brandt"]});
-        analyst.call("Documents/Create", json!({"document": document}))["id"].take()
+    let document = json!({"kind": "passport", "number": "G77", "country": "USA", "names": ["Ivo Brandt"]});
+    let passport = analyst.call("Documents/Create", json!({"document": document}))["id"].take();
+    crate::feeds::issue_on(&cluster, &analyst.1, "enhanced-licence", "D23145890");
+    let shown =
+        json!({"lane": "1", "travellers": [{"document": "D23145890:USA", "document_kind": "enhanced-licence"}]});
+    let licence = eventually(|| {
+        let id = ann.call("Primary/Inspect", shown.clone())["travellers"][0]["document"]["id"].take();
+        (id != "").then_some(id)
     });
     let of_issuer = with(image(&passport, "Issued"), json!({"content": STANDARD.encode(JPEG_2000)}));
     assert!(analyst.call("Images/Attach", of_issuer)["warnings"].to_string().contains("PNG of 48 by 64"));

@@ -76,7 +76,12 @@ fn issue(hub: &Hub, kind: &str, number: &str) {
 }
 
 pub fn issue_as(hub: &Hub, user: &str, kind: &str, number: &str) {
-    let (ann, names) = (hub.user(user).1, vec!["Mia Solano".into()]);
+    issue_on(&hub.cluster, &hub.user(user).1, kind, number);
+}
+
+/// The same on any cluster.
+pub fn issue_on(cluster: &Cluster, ann: &Person, kind: &str, number: &str) {
+    let names = vec!["Mia Solano".into()];
     let document = v1::TravelDocument {
         kind: kind.into(),
         number: number.into(),
@@ -87,7 +92,7 @@ pub fn issue_as(hub: &Hub, user: &str, kind: &str, number: &str) {
     let entries = vec![v1::DocumentEntry { row: 1, source_ref: "1".into(), document: Some(document) }];
     let begin = v1::FeedBegin { source: kind.into(), import_id: new_id().to_string(), partial: true };
     let steps = [Step::Begin(begin), Step::Batch(v1::FeedBatch { entries, kept: Vec::new() })];
-    hub.cluster.run(1, async |channel| {
+    cluster.run(1, async |channel| {
         let steps = futures_util::stream::iter(steps.map(|step| v1::FeedRequest { step: Some(step) }));
         let mut answers =
             v1::documents_client::DocumentsClient::new(channel).feed(ann.asked(steps)).await.unwrap().into_inner();

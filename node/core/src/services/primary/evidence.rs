@@ -15,12 +15,16 @@ use crate::services::stays::{TravellerStay, shown_ids};
 
 /// A row of an event whose `hits` is at least this holds evidence, of the member at the difference.
 const FIRST_ROW: usize = 1 << 20;
+/// Set in the `hits` of such a row if the visa's record was hidden from the officer.
+const HIDDEN_VISA: usize = 1 << 21;
 
 #[derive(Default)]
 pub struct Evidence {
     pub chip: Option<message::ChipCheck>,
     pub seals: Vec<message::SealCheck>,
     pub visa: Option<message::VisaStanding>,
+    /// Whether `visa` rests on a record that it does not name.
+    pub is_visa_hidden: bool,
     pub stay: Option<message::StayStanding>,
     /// An event keeps these among its terms.
     pub flags: BTreeSet<Flag>,
@@ -29,7 +33,7 @@ pub struct Evidence {
 impl Evidence {
     /// Adds the visa and the stays, and returns their records.
     pub(super) fn add_stay(&mut self, found: TravellerStay) -> Vec<StoredRecord> {
-        (self.visa, self.stay) = (found.visa, found.stay);
+        (self.visa, self.is_visa_hidden, self.stay) = (found.visa, found.is_visa_hidden, found.stay);
         self.flags.extend(found.flags);
         found.records
     }
@@ -39,20 +43,16 @@ impl Evidence {
         shown_ids(self.visa.as_ref(), self.stay.as_ref())
     }
 
-    /// Whether it gives the state of a visa's record without naming the record.
-    pub(super) fn has_unnamed_record(&self) -> bool {
-        self.visa.as_ref().is_some_and(|it| it.id.is_empty() && !["unknown", "unchecked"].contains(&it.state.as_str()))
-    }
-
     /// Its row in an event, unless there is nothing to keep.
     pub(super) fn kept(&self, member: usize) -> Option<Inspected> {
-        let Self { chip, seals, visa, stay, flags: _ } = self;
+        let Self { chip, seals, visa, is_visa_hidden, stay, flags: _ } = self;
         if chip.is_none() && seals.is_empty() && visa.is_none() && stay.is_none() {
             return None;
         }
         let (chip, seals, visa, stay) = (chip.clone(), seals.clone(), visa.clone(), stay.clone());
         let answer = message::TravellerAnswer { chip, seals, visa, stay, ..Default::default() };
-        Some(Inspected { hits: FIRST_ROW + member, standing: Some(answer.encode_to_vec()), crossings: Vec::new() })
+        let hits = FIRST_ROW + member + if *is_visa_hidden { HIDDEN_VISA } else { 0 };
+        Some(Inspected { hits, standing: Some(answer.encode_to_vec()), crossings: Vec::new() })
     }
 
     /// An event's other rows, and those with evidence, which come last.
@@ -64,7 +64,8 @@ impl Evidence {
     pub(super) fn of_row(row: &Inspected) -> Option<(usize, Self)> {
         let message::TravellerAnswer { chip, seals, visa, stay, .. } =
             message::TravellerAnswer::decode(row.standing.as_deref()?).ok()?;
-        Some((row.hits.checked_sub(FIRST_ROW)?, Self { chip, seals, visa, stay, flags: BTreeSet::new() }))
+        let (member, is_visa_hidden) = ((row.hits & !HIDDEN_VISA).checked_sub(FIRST_ROW)?, row.hits & HIDDEN_VISA != 0);
+        Some((member, Self { chip, seals, visa, is_visa_hidden, stay, flags: BTreeSet::new() }))
     }
 }
 

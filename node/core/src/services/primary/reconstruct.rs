@@ -123,7 +123,7 @@ impl Inspector {
             let Some((member, evidence)) = Evidence::of_row(row).filter(|(member, _)| *member < members) else {
                 return Ok(RebuiltAnswer::nothing(INCOMPLETE));
             };
-            if evidence.has_unnamed_record() && !reader.visibility.is_ungated() {
+            if evidence.is_visa_hidden && !reader.visibility.is_ungated() {
                 return Ok(RebuiltAnswer::nothing(NOT_THERE));
             }
             entries.extend(evidence.shown_ids());

@@ -58,6 +58,8 @@ pub struct StayRows {
 #[derive(Default)]
 pub struct TravellerStay {
     pub visa: Option<message::VisaStanding>,
+    /// Whether `visa` rests on a record that the officer may not read.
+    pub is_visa_hidden: bool,
     pub stay: Option<message::StayStanding>,
     pub flags: BTreeSet<Flag>,
     /// Those that the two messages name.
@@ -199,6 +201,7 @@ impl StayReader {
             let is_needed = is_visitor && occasion.direction == Direction::Inbound;
             let visa = travels.check_visa(&terms, (shown, issuer), (clock, is_needed));
             checked.visa = Some(visa_message((shown, issuer), record.map(|it| it.header.id), &visa));
+            checked.is_visa_hidden = matches!(issuer, Issuer::Hidden(_));
             checked.flags.extend(visa.flags);
             let officer = admitted.caller.user.clone();
             let seen = SeenVisa { officer, number: shown.number.clone(), class: class.map(String::from) };

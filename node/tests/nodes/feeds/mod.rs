@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;
 use crate::cluster::people::Person;
-use crate::cluster::{DEADLINE, new_id};
+use crate::cluster::{Cluster, DEADLINE, new_id};
 use crate::interfaces::{Caller, Hub, each};
 
 fn hub() -> Hub {

@@ -56,10 +56,10 @@ fn a_port_shows_each_source_and_no_sign_of_a_hidden_lookout() {
     crate::feeds::issue_on(&cluster, &analyst.1, "enhanced-licence", "D23145890");
     let shown =
         json!({"lane": "1", "travellers": [{"document": "D23145890:USA", "document_kind": "enhanced-licence"}]});
-    let licence = eventually(|| {
-        let id = ann.call("Primary/Inspect", shown.clone())["travellers"][0]["document"]["id"].take();
-        (id != "").then_some(id)
-    });
+    let standing = || ann.call("Primary/Inspect", shown.clone())["travellers"][0]["document"].take();
+    // Not even the lane is told its ID.
+    assert_eq!(eventually(|| Some(standing()).filter(|it| it["state"] == "valid"))["id"], "");
+    let licence = json!(model::base::ids::RecordId::of_source("documents:enhanced-licence", "1").to_string());
     let of_issuer = with(image(&passport, "Issued"), json!({"content": STANDARD.encode(JPEG_2000)}));
     assert!(analyst.call("Images/Attach", of_issuer)["warnings"].to_string().contains("PNG of 48 by 64"));
     let cut = with(image(&passport, "Cut"), json!({"content": STANDARD.encode(&JPEG_2000[..500])}));

@@ -100,8 +100,8 @@ impl RecentExaminations {
     }
 }
 
-/// Gives each examined traveller's findings to the same traveller now. One who was described anew is known by position,
-/// if the party still has its size. Otherwise it may be anybody who was not examined.
+/// Matches the findings of an examination to the travellers of a decision. A traveller whose details were edited is
+/// matched by position if the party has the same size; otherwise the findings may belong to any unmatched traveller.
 fn assigned(examined: &[Noted], mut now: Vec<Noted>) -> Vec<Noted> {
     let is_whole = examined.len() == now.len();
     let mut newcomers = Vec::from_iter(0..now.len());

@@ -273,7 +273,9 @@ fn an_offline_port_catches_a_forgery_and_keeps_the_referral_through_a_restart() 
     reconnect(&mut cluster);
     let (ann, chief) = (User(&cluster, session.clone()), User::signed_on(&cluster, "chief"));
     let id = ann.call("Primary/Decide", decision(&undecided, &anna(), "referred"))["cases"][0]["id"].take();
-    assert_eq!(ann.get(&id)["details"]["secondary"]["reason"], FORGED);
+    // The decision is deferred if a group is slow to answer.
+    let case = eventually(|| ann.try_call("Cases/Get", json!({"id": id})).ok());
+    assert_eq!(case["details"]["secondary"]["reason"], FORGED);
     let history = chief.call("Primary/Queries", json!({"document": "L898902C3"}))["queries"].take();
     assert_eq!(each(&history, "referred"), json!([true, true]));
 

@@ -67,6 +67,7 @@ pub(super) fn isolate(cluster: &mut Cluster, is_port: bool) {
 pub(super) fn reconnect(cluster: &mut Cluster) {
     cluster.power_cut();
     cluster.power_on();
+    cluster.hear_every_group();
     status_when(cluster, |it| it.connected && it.spooled == 0);
     let audit = cluster.node(1).groups().get(GroupId::Audit(0)).unwrap();
     cluster.run(1, async |_| audit.linearize(crate::cluster::DEADLINE).await.unwrap());

@@ -349,11 +349,15 @@ impl Cluster {
             cluster.power_cut();
             cluster.power_on();
         }
-        // A port is ready before it hears the records groups, and defers decisions until it does.
-        let port = cluster.node(cluster.serving(1));
-        let hears_all = async || port.groups().in_use().all(|group| group.staleness().is_some());
-        cluster.runtime.block_on(until("the port hears every group", hears_all));
+        cluster.hear_every_group();
         cluster
+    }
+
+    /// A port is ready before it hears the records groups, and defers decisions until it does.
+    pub fn hear_every_group(&self) {
+        let port = self.node(self.serving(1));
+        let hears_all = async || port.groups().in_use().all(|group| group.staleness().is_some());
+        self.runtime.block_on(until("the port hears every group", hears_all));
     }
 
     /// Adds a port node, which holds only mirrors, and sends all clients there.

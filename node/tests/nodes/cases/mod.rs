@@ -9,6 +9,7 @@ mod crossings;
 mod entries;
 mod faces;
 mod follow_ups;
+mod lagging;
 mod live;
 mod offline;
 mod partners;

@@ -26,6 +26,7 @@ use model::records::lookout::number;
 use model::records::record::{AccessLevel, Draft};
 use proto::v1 as message;
 use raft::error::GroupError;
+use raft::group::Group;
 use raft::groups::Groups;
 use raft::routing::Share;
 
@@ -220,11 +221,7 @@ impl Dispositions {
             return Err(Invalid::new("travellers", "is empty: give at least one traveller".into()).into());
         }
         self.writer.may_make(admitted, CROSSINGS, AccessLevel::One, &[])?;
-        let mut has_cases = true;
-        // An island has checked the level, allowing for a group whose replica has not arrived.
-        for share in self.shards.routing()?.shares().filter(|_| !admitted.on_island) {
-            has_cases &= share.group().machine().level() >= Level::CASES;
-        }
+        let has_cases = self.records_cases(admitted, RecordId::of_request(id)).await?;
         let mut decision = LaneDecision {
             crossings: Vec::new(),
             cases: Vec::new(),
@@ -240,6 +237,25 @@ impl Dispositions {
             decision.crossings.push((RecordId::of_request_at(id, place), crossing));
         }
         Box::pin(self.inspector.screen_referrals(admitted, request, decision)).await
+    }
+
+    /// Whether the feature level allows cases beside this crossing. Only a current replica can say no: one that has
+    /// not caught up shows a level that is too low, and a referral would lose its inspection.
+    async fn records_cases(&self, admitted: &Admitted, crossing: RecordId) -> Result<bool, ApiError> {
+        let has_level = |group: &Group| group.machine().level() >= Level::CASES;
+        // An island has checked the level.
+        if admitted.on_island {
+            return Ok(true);
+        }
+        if !has_level(self.groups.get(GroupId::Directory)?) {
+            return Ok(false);
+        }
+        let routing = self.shards.routing()?;
+        let holder = routing.holder(crossing.slot()).ok().map(Share::group);
+        let Some(group) = holder.filter(|group| !has_level(group)) else { return Ok(true) };
+        // An upgrade raises the directory first.
+        let (_parked, wait) = (admitted.park(), LANE_WAIT.min(admitted.left()? / 3));
+        Ok(Box::pin(group.linearize(wait)).await.is_err() || has_level(group))
     }
 
     /// Settles a crossing's class, and returns its I-94 with the warnings about both.

@@ -59,6 +59,12 @@ pub struct Histories {
     pub missing: Vec<String>,
 }
 
+impl Histories {
+    pub fn has_gap(&self) -> bool {
+        !self.missing.is_empty() || self.crossings.iter().any(Option::is_none)
+    }
+}
+
 /// A traveller is known by the document shown, or else by name and date of birth.
 pub(super) fn wanted(presented: &Presented) -> Wanted {
     let query = &presented.main.query;

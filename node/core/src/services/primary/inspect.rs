@@ -170,7 +170,12 @@ impl Inspector {
             answered
         };
         let history = Box::pin(self.party_history_with(admitted, reach, (party, true), &party.visas));
-        let (answered, (round, mut histories)) = join(Box::pin(search), history).await;
+        let (answered, (mut round, mut histories)) = join(Box::pin(search), history).await;
+        // The search has waited for slots that were between two groups, so their history can be read now.
+        if answered.is_ok() && histories.has_gap() && !Arc::ptr_eq(&round.reach.routing, &self.shards.routing()?) {
+            let reach = self.shards.reach(admitted, LANE_WAIT)?;
+            (round, histories) = Box::pin(self.party_history_with(admitted, reach, (party, true), &party.visas)).await;
+        }
         drop(parked);
         let mut manifests = Vec::new();
         for (member, entries) in party.travellers.iter().zip(&round.manifests) {

@@ -8,7 +8,7 @@ use crate::crypto::hash::Hash;
 use crate::crypto::key::Check;
 use crate::error::{Error, within};
 use crate::findings::{Findings, Outcome, Reason};
-use crate::lds::{self, SecurityObject, data_group_number};
+use crate::lds::{self, SecurityObject, data_group_name, data_group_number};
 use crate::pki::certificate::Certificate;
 use crate::pki::cms::{SignedData, SignerInfo};
 use crate::signer::{self, Claim, Role};
@@ -116,14 +116,16 @@ fn check_hashes(object: &SecurityObject<'_>, groups: &[&[u8]], findings: &mut Fi
         if !seen.insert(number) {
             // Neither counts as verified, since a caller could not tell which one was.
             verified.remove(&number);
-            findings.invalid("group-repeated", format!("DG{number} was given more than once."));
+            findings.invalid("group-repeated", format!("{} was given more than once.", data_group_name(number)));
             continue;
         }
         match (object.hashes.get(&number.into()), object.hash) {
-            (None, _) => findings.invalid("group-unlisted", format!("DG{number} is not listed in EF.SOD.")),
+            (None, _) => {
+                findings.invalid("group-unlisted", format!("{} is not listed in EF.SOD.", data_group_name(number)))
+            }
             (Some(listed), Some(hash)) if hash.of(group) == *listed => drop(verified.insert(number)),
             (Some(_), Some(_)) => {
-                findings.invalid("hash-mismatch", format!("DG{number} is not what the issuer signed."))
+                findings.invalid("hash-mismatch", format!("{} is not what the issuer signed.", data_group_name(number)))
             }
             (Some(_), None) => {}
         }
@@ -134,19 +136,20 @@ fn check_hashes(object: &SecurityObject<'_>, groups: &[&[u8]], findings: &mut Fi
         Some(_) => {}
     }
     if object.hashes.contains_key(&2) && !seen.contains(&2) {
-        findings.remark("no-dg2", "DG2 was not read, so the photograph was not checked.");
+        findings.remark("no-dg2", format!("{} was not read, so it was not checked.", data_group_name(2)));
     }
     verified.into_iter().collect()
 }
 
 fn read_zone(groups: &[&[u8]], findings: &mut Findings) -> Option<Zone> {
     let Some(dg1) = groups.iter().find(|group| data_group_number(group) == Some(1)) else {
-        findings.undetermined("no-dg1", "DG1 was not read, so nothing ties the chip to this document.");
+        let text = format!("{} was not read, so nothing ties the chip to this document.", data_group_name(1));
+        findings.undetermined("no-dg1", text);
         return None;
     };
     let zone = lds::read_dg1(dg1);
     if zone.is_none() {
-        findings.invalid("group-unreadable", "DG1 holds no machine readable zone.");
+        findings.invalid("group-unreadable", format!("{} holds no machine readable zone.", data_group_name(1)));
     }
     zone
 }

@@ -19,6 +19,26 @@ pub fn data_group_number(bytes: &[u8]) -> Option<u8> {
     (1..).zip(&TAGS).find(|(_, tag)| bytes.first() == Some(tag)).map(|(number, _)| number)
 }
 
+/// A data group by what it holds and by its number, as the subject of a sentence.
+pub(crate) fn data_group_name(number: u8) -> String {
+    let content = match number {
+        1 => "copy of the printed data",
+        2 => "photograph",
+        3 => "fingerprint data",
+        4 => "iris data",
+        5 => "copy of the printed portrait",
+        7 => "image of the holder's signature",
+        8..=10 => "description of security features",
+        11 => "further personal data",
+        12 => "further document data",
+        14 => "security information",
+        15 => "authentication key",
+        16 => "list of persons to notify",
+        _ => "other data",
+    };
+    format!("The chip's {content} (DG{number})")
+}
+
 /// Readers may strip the outer tag, or return the file's padding.
 pub(crate) fn read_sod(bytes: &[u8]) -> Parsed<SignedData<'_>> {
     let mut file = Reader::new(bytes);

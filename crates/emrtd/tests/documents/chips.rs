@@ -29,6 +29,18 @@ fn each_forgery_is_caught() {
 }
 
 #[test]
+fn a_changed_group_is_named_by_what_it_holds() {
+    for (forgery, expected) in [
+        (Forgery::ChangedZone, "The chip's copy of the printed data (DG1) is not what the issuer signed."),
+        (Forgery::ChangedPhoto, "The chip's photograph (DG2) is not what the issuer signed."),
+    ] {
+        let chip = utopia().forged(ZONE, FACE, forgery);
+        let report = verify(&utopia().store(), &chip.sod, &chip.data_groups(), None, NOW).unwrap();
+        assert_eq!(report.reasons[0].text, expected);
+    }
+}
+
+#[test]
 fn no_doubt_softens_a_failure() {
     let authority = utopia();
     let changed = authority.forged(ZONE, FACE, Forgery::ChangedPhoto);

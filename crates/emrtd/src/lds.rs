@@ -71,6 +71,11 @@ impl<'a> SecurityObject<'a> {
     }
 }
 
+/// The lines of the zone in a data group, if it is DG1. Nothing is verified.
+pub fn zone_in(data_group: &[u8]) -> Option<String> {
+    read_dg1(data_group).as_ref().map(Zone::lines)
+}
+
 pub(crate) fn read_dg1(bytes: &[u8]) -> Option<Zone> {
     let zone = Reader::new(bytes).read(DG1).ok()?.children().read(ZONE).ok()?;
     Zone::read(std::str::from_utf8(zone.body).ok()?)

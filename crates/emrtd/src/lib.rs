@@ -49,7 +49,7 @@ mod zone;
 pub use chip::{ChipReport, verify};
 pub use error::Error;
 pub use findings::{Outcome, Reason};
-pub use lds::data_group_number;
+pub use lds::{data_group_number, zone_in};
 pub use seal::{SealKind, SealReport, Stay, verify_seal};
 pub use trust::file::{FileFormat, TrustFile, Unreadable, read_trust_file};
 pub use trust::item::{Item, ItemKind};

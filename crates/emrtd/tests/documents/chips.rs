@@ -16,6 +16,13 @@ fn a_genuine_chip_of_each_size_is_valid() {
 }
 
 #[test]
+fn the_zone_of_dg1_is_read_and_no_other_group_has_one() {
+    let chip = utopia().passport(ZONE, FACE);
+    assert_eq!((zone_in(&chip.dg1).as_deref(), zone_in(&chip.dg2)), (Some(ZONE), None));
+    assert!((0..chip.dg1.len()).all(|end| zone_in(&chip.dg1[..end]).is_none()));
+}
+
+#[test]
 fn each_forgery_is_caught() {
     for (forgery, expected) in [
         (Forgery::ChangedZone, "invalid hash-mismatch"),

@@ -127,9 +127,6 @@ impl Verifier<'_> {
         };
         if check.mrz.is_empty() {
             check.mrz = scan.chip_zone.clone().unwrap_or_default();
-        } else if scan.chip_zone.is_none() && zone == ZoneMatch::NotCompared {
-            // DG1 has an encoding that the search did not read, so its identity was not screened.
-            flags.push(Flag::ScanUnreadable);
         }
         // This also covers a printed zone that only screening could repair, and a chip whose EF.SOD is unreadable.
         let has_details = shown.name.is_some() || shown.document.is_some() || shown.birth_date.is_some();

@@ -133,7 +133,7 @@ impl Scan {
                 continue;
             }
             let traveller = &mut travellers[at];
-            let chip_zone = read.data_groups.iter().find_map(|group| zone_in(group));
+            let chip_zone = read.data_groups.iter().find_map(|group| emrtd::zone_in(group));
             let printed = Some(traveller.mrz.trim().to_string()).filter(|zone| !zone.is_empty());
             let has_details = [&traveller.mrz, &traveller.name, &traveller.birth_date, &traveller.document]
                 .iter()
@@ -209,42 +209,11 @@ pub(super) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
     }
 }
 
-/// The zone in a data group, with its lines apart, if the group is DG1.
-fn zone_in(group: &[u8]) -> Option<String> {
-    let text = value_of(value_of(group.strip_prefix(&[0x61])?)?.strip_prefix(&[0x5f, 0x1f])?)?;
-    let width = match text.len() {
-        90 => 30,
-        72 => 36,
-        88 => 44,
-        _ => return None,
-    };
-    let lines = Vec::from_iter(text.chunks(width).map(String::from_utf8_lossy));
-    text.iter().all(u8::is_ascii_graphic).then(|| lines.join("\n"))
-}
-
-/// The value that follows a BER length of less than 256.
-fn value_of(bytes: &[u8]) -> Option<&[u8]> {
-    match bytes {
-        [0x82, 0, length, rest @ ..] | [0x81, length, rest @ ..] | [length @ 0..=0x7f, rest @ ..] => {
-            rest.get(..usize::from(*length))
-        }
-        _ => None,
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use emrtd::specimen::{Authority, ZONE};
-    use proptest::prelude::*;
+    use emrtd::specimen::ZONE;
 
     use super::*;
-
-    #[test]
-    fn the_zone_of_dg1_is_read_and_no_other_group_has_one() {
-        let chip = Authority::new("UTO", 1).passport(ZONE, b"face");
-        assert_eq!((zone_in(&chip.dg1).as_deref(), zone_in(&chip.dg2)), (Some(ZONE), None));
-        assert!((0..chip.dg1.len()).all(|end| zone_in(&chip.dg1[..end]).is_none()));
-    }
 
     #[test]
     fn what_was_also_shown_is_read_from_its_travellers_terms() {
@@ -262,13 +231,5 @@ mod tests {
         );
         assert_eq!(printed(&barcode).printed_zone(), None);
         assert_eq!(printed(ZONE).printed_zone(), Some(ZONE));
-    }
-
-    proptest! {
-        #[test]
-        fn any_bytes_in_dg1_give_a_zone_of_limited_length_or_none(length: u8, text: Vec<u8>) {
-            let group = [&[0x61, length.saturating_add(3), 0x5f, 0x1f, length][..], &text[..]].concat();
-            prop_assert!(zone_in(&group).is_none_or(|zone| zone.len() <= MRZ_CHARS_MAX));
-        }
     }
 }

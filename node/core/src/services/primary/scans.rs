@@ -62,14 +62,10 @@ impl AlsoShown {
             presented.warnings.push(Warning::new(SCANS, format!("{}: {}", Warning::NOT_CHECKED, self.left_out)));
             presented.checklist.fail(SCANS, self.left_out.as_str());
         }
-        if !self.chip_zone.is_empty()
-            && let Some(chip) = read(Input { mrz: &self.chip_zone, ..Input::default() })
-        {
-            presented.others.extend(chip.probes().cloned());
-            for shown in chip.documents {
-                if presented.documents.iter().all(|it| (&it.number, &it.country) != (&shown.number, &shown.country)) {
-                    presented.documents.push(shown);
-                }
+        if !self.chip_zone.is_empty() {
+            match read(Input { mrz: &self.chip_zone, ..Input::default() }) {
+                Some(chip) => add_chip(presented, chip),
+                None => presented.checklist.fail("chip", "its zone could not be read"),
             }
         }
         if self.visa.is_empty() {
@@ -88,6 +84,22 @@ impl AlsoShown {
         };
         presented.others.extend(read(input).iter().flat_map(|it| it.probes().cloned()));
         Some(visa)
+    }
+}
+
+/// Adds a chip's identity and documents. Beside an ordinary licence it is the travel document, so it comes first: only
+/// the first document's expiry, crossings and stays count.
+fn add_chip(presented: &mut Presented, chip: Presented) {
+    presented.others.extend(chip.probes().cloned());
+    let printed = presented.documents.len();
+    for shown in chip.documents {
+        if presented.documents.iter().all(|it| (&it.number, &it.country) != (&shown.number, &shown.country)) {
+            presented.documents.push(shown);
+        }
+    }
+    if presented.documents.len() > printed && presented.main.issued.licence().is_some_and(|it| !it.is_enhanced) {
+        presented.documents.rotate_left(printed);
+        presented.expired = chip.expired;
     }
 }
 
@@ -135,9 +147,9 @@ impl Scan {
             let traveller = &mut travellers[at];
             let chip_zone = read.data_groups.iter().find_map(|group| emrtd::zone_in(group));
             let printed = Some(traveller.mrz.trim().to_string()).filter(|zone| !zone.is_empty());
-            let has_details = [&traveller.mrz, &traveller.name, &traveller.birth_date, &traveller.document]
-                .iter()
-                .any(|text| !text.trim().is_empty());
+            let given =
+                [&traveller.mrz, &traveller.name, &traveller.birth_date, &traveller.nationality, &traveller.document];
+            let has_details = given.iter().any(|text| !text.trim().is_empty());
             if let (None, Some(zone)) = (&printed, &chip_zone) {
                 traveller.mrz.clone_from(zone);
             }
@@ -211,9 +223,43 @@ pub(super) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
 
 #[cfg(test)]
 mod tests {
-    use emrtd::specimen::ZONE;
+    use emrtd::specimen::{Authority, ZONE};
 
     use super::*;
+
+    const BARCODE: &str =
+        "@\n\x1e\rANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2\r";
+
+    /// In 2036, when the document of [`ZONE`] has expired.
+    fn with_chip(printed: &str, chip_zone: &str) -> Presented {
+        let (at, tables) = (UnixMillis(2_090_000_000_000), Tables::shared());
+        let mut presented = Presented::read(Input { mrz: printed, ..Input::default() }, at, tables).expect("valid");
+        AlsoShown { chip_zone: chip_zone.into(), ..AlsoShown::default() }.add_to(&mut presented, at, tables);
+        presented
+    }
+
+    #[test]
+    fn beside_an_ordinary_licence_the_chip_is_the_document() {
+        let presented = with_chip(BARCODE, ZONE);
+        assert_eq!((presented.documents[0].number.as_str(), presented.expired), ("L898902C3", true));
+        assert!(presented.documents.iter().any(|it| it.number == "WDL7X1234"));
+        let enhanced = with_chip(&BARCODE.replace("DL00310080DL", "EN00310080EN"), ZONE);
+        assert_eq!((enhanced.documents[0].number.as_str(), enhanced.expired), ("WDL7X1234", false));
+    }
+
+    #[test]
+    fn a_chips_zone_that_cannot_be_screened_is_unchecked() {
+        assert!(with_chip(BARCODE, "?").checklist.unchecked().any(|part| part.field == "chip"));
+    }
+
+    #[test]
+    fn a_typed_nationality_alone_is_compared_with_the_chip() {
+        let data_groups = Authority::new("UTO", 1).passport(ZONE, b"face").data_groups();
+        let mut travellers = [message::Traveller { nationality: "USA".into(), ..Default::default() }];
+        let read = message::DocumentScan { traveller: 1, data_groups, ..Default::default() };
+        let scans = Scan::all(&mut travellers, vec![read]).expect("valid");
+        assert!(scans[0].has_details && travellers[0].mrz == ZONE);
+    }
 
     #[test]
     fn what_was_also_shown_is_read_from_its_travellers_terms() {
@@ -226,10 +272,7 @@ mod tests {
     #[test]
     fn a_barcode_is_not_compared_as_a_zone() {
         let printed = |text: &str| Scan { printed: Some(text.into()), ..Scan::default() };
-        let barcode = licence::condensed(
-            "@\n\x1e\rANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2\r",
-        );
-        assert_eq!(printed(&barcode).printed_zone(), None);
+        assert_eq!(printed(&licence::condensed(BARCODE)).printed_zone(), None);
         assert_eq!(printed(ZONE).printed_zone(), Some(ZONE));
     }
 }

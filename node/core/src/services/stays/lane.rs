@@ -205,7 +205,12 @@ impl StayReader {
             checked.flags.extend(visa.flags);
             let officer = admitted.caller.user.clone();
             let seen = SeenVisa { officer, number: shown.number.clone(), class: class.map(String::from) };
-            self.remember_visa(occasion.encounter, &person_of(presented), seen);
+            // The decision names the printed document, even if a chip's comes first here.
+            let mut decided = person_of(presented);
+            if let (Some(used), Some(number)) = (&mut decided.document, &presented.main.query.document) {
+                used.number.clone_from(number);
+            }
+            self.remember_visa(occasion.encounter, &decided, seen);
         }
         let ids = shown_ids(None, checked.stay.as_ref());
         records.retain(|it| ids.contains(&it.header.id));

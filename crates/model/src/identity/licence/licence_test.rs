@@ -40,6 +40,17 @@ fn an_event_keeps_the_condensed_form_and_an_older_one_stays_unreadable() {
 }
 
 #[test]
+fn a_typed_licence_can_be_read_as_by_releases_that_knew_no_states() {
+    let earlier = with_unknown_issuer("driver-licence:K1234567:us-va").expect("a state");
+    let parsed = crate::identity::written::document(&earlier).expect("a document");
+    assert_eq!((parsed.kind, parsed.number), (Some(DocumentKind::DriverLicence), "K1234567"));
+    assert_eq!(parsed.country.map(crate::identity::country::code_of), Some(None));
+    for text in [earlier.as_str(), "driver-licence:K1234567:USA", "passport:K1234567:US-VA", "K1234567"] {
+        assert_eq!(with_unknown_issuer(text), None, "{text}");
+    }
+}
+
+#[test]
 fn a_listed_issuer_contradicts_only_if_it_cannot_mean_the_state() {
     for (licence, may_be, may_not_be) in [
         ("US-CA", &["US-CA", "ca", "California", "USA", "CAN", "Atlantis"][..], &["US-TX", "TX", "CA-ON", "MEX"][..]),

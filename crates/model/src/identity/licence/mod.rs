@@ -47,6 +47,14 @@ pub fn as_then_read(term: &str) -> String {
     if is_barcode(term) && !aamva::is_condensed(term) { term.replace(['A', 'a'], "X") } else { term.to_string() }
 }
 
+/// A typed licence with a state, such that it is read as by earlier releases, to which `US-VA` was an unknown country.
+/// None for any other text.
+pub fn with_unknown_issuer(document: &str) -> Option<String> {
+    let parsed = crate::identity::written::document(document).ok()?;
+    let has_state = LicenceKind::of_written(&parsed)?.state().is_some();
+    has_state.then(|| format!("{}:{}:ZZ-ZZ", DocumentKind::DriverLicence, parsed.number))
+}
+
 /// Reads a barcode on the day of the query; `None` if the text is none.
 pub fn read(text: &str, at: UnixMillis) -> Option<Licence> {
     let card = aamva::read(text)?;

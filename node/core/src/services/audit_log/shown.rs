@@ -12,6 +12,7 @@ use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef, Verdi
 use model::audit::leaf::Leaf;
 use model::base::ids::{Purpose, RecordId};
 use model::base::time::UnixMillis;
+use model::identity::licence;
 use model::records::record::{RecordKind, StoredRecord};
 use model::screening::policy::Policies;
 use model::screening::primary::Ground;
@@ -121,18 +122,19 @@ impl AuditService {
         let destroyed = payload.is_none();
         let payload = payload.unwrap_or_default();
         let given = AuditedAnswer { header: &header, payload: &payload };
-        let built = match (header.verdict(), header.kind()) {
-            _ if destroyed => RebuiltAnswer::nothing("its details were destroyed after their retention period"),
-            (Some(Verdict::Answered), Some(EventKind::Query | EventKind::BatchRow)) => {
-                self.rebuild_screen(admitted, &given).await?
-            }
-            (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, &given).await?,
-            (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
-                self.inspector.rebuild_inspection(admitted, &given).await?
-            }
-            (Some(Verdict::Answered), _) => RebuiltAnswer::nothing("answers of this kind cannot be rebuilt"),
-            _ => RebuiltAnswer::nothing("the request returned no answer"),
+        let mut built = match destroyed {
+            true => RebuiltAnswer::nothing("its details were destroyed after their retention period"),
+            false => self.rebuild_by_kind(admitted, &given).await?,
         };
+        if matches!(built.compared, Comparison::Different(_))
+            && let Some(then) = without_licence_states(&payload)
+        {
+            let given = AuditedAnswer { header: &header, payload: &then };
+            let earlier = Box::pin(self.rebuild_by_kind(admitted, &given)).await?;
+            if matches!(earlier.compared, Comparison::Same) {
+                built = earlier;
+            }
+        }
         let RebuiltAnswer { compared, screen, inspection, record, policies, results } = built;
         let inspection = inspection.as_ref().map(Message::encode_to_vec).unwrap_or_default();
         let (compared, reason) = compared.told();
@@ -150,6 +152,20 @@ impl AuditService {
         // The records that the answer showed, and any record that the event changed.
         let payload = EventPayload { results: [results, redaction.told()].concat(), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SHOWN.kind), payload)).await
+    }
+
+    async fn rebuild_by_kind(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
+        match (given.header.verdict(), given.header.kind()) {
+            (Some(Verdict::Answered), Some(EventKind::Query | EventKind::BatchRow)) => {
+                self.rebuild_screen(admitted, given).await
+            }
+            (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, given).await,
+            (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
+                self.inspector.rebuild_inspection(admitted, given).await
+            }
+            (Some(Verdict::Answered), _) => Ok(RebuiltAnswer::nothing("answers of this kind cannot be rebuilt")),
+            _ => Ok(RebuiltAnswer::nothing("the request returned no answer")),
+        }
     }
 
     async fn rebuild_record(&self, admitted: &Admitted, given: &AuditedAnswer<'_>) -> Result<RebuiltAnswer, ApiError> {
@@ -276,6 +292,17 @@ impl AuditService {
         let results = results.chain(document.map(|id| audit_reference(id, 0))).collect();
         Ok(RebuiltAnswer { screen: Some(screen), policies: Some(policies), results, ..RebuiltAnswer::new(compared) })
     }
+}
+
+/// An event as it was read by releases that knew no licence's state. None if it has no such licence.
+fn without_licence_states(payload: &EventPayload) -> Option<EventPayload> {
+    let mut then = payload.clone();
+    for term in then.terms.iter_mut().filter(|term| term.field == "document") {
+        if let Some(value) = licence::with_unknown_issuer(&term.value) {
+            term.value = value;
+        }
+    }
+    (then.terms != payload.terms).then_some(then)
 }
 
 /// The possible redactions of the hits. At a lane, a record that is hidden from the officer or over their quota shows

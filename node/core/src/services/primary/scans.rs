@@ -232,7 +232,7 @@ mod tests {
 
     /// In 2036, when the document of [`ZONE`] has expired.
     fn with_chip(printed: &str, chip_zone: &str) -> Presented {
-        let (at, tables) = (UnixMillis(2_090_000_000_000), Tables::shared());
+        let (at, tables) = (UnixMillis(2_090_000_000_000), &Tables::unlearned());
         let mut presented = Presented::read(Input { mrz: printed, ..Input::default() }, at, tables).expect("valid");
         AlsoShown { chip_zone: chip_zone.into(), ..AlsoShown::default() }.add_to(&mut presented, at, tables);
         presented

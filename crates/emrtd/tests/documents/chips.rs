@@ -16,6 +16,13 @@ fn a_genuine_chip_of_each_size_is_valid() {
 }
 
 #[test]
+fn the_zone_of_dg1_is_read_and_no_other_group_has_one() {
+    let chip = utopia().passport(ZONE, FACE);
+    assert_eq!((zone_in(&chip.dg1).as_deref(), zone_in(&chip.dg2)), (Some(ZONE), None));
+    assert!((0..chip.dg1.len()).all(|end| zone_in(&chip.dg1[..end]).is_none()));
+}
+
+#[test]
 fn each_forgery_is_caught() {
     for (forgery, expected) in [
         (Forgery::ChangedZone, "invalid hash-mismatch"),
@@ -25,6 +32,18 @@ fn each_forgery_is_caught() {
         (Forgery::Revoked, "invalid signer-revoked"),
     ] {
         assert_eq!(judged(&utopia().store(), &utopia().forged(ZONE, FACE, forgery)), expected, "{forgery}");
+    }
+}
+
+#[test]
+fn a_changed_group_is_named_by_what_it_holds() {
+    for (forgery, expected) in [
+        (Forgery::ChangedZone, "The chip's copy of the printed data (DG1) is not what the issuer signed."),
+        (Forgery::ChangedPhoto, "The chip's photograph (DG2) is not what the issuer signed."),
+    ] {
+        let chip = utopia().forged(ZONE, FACE, forgery);
+        let report = verify(&utopia().store(), &chip.sod, &chip.data_groups(), None, NOW).unwrap();
+        assert_eq!(report.reasons[0].text, expected);
     }
 }
 

@@ -9,6 +9,7 @@ mod crossings;
 mod entries;
 mod faces;
 mod follow_ups;
+mod hidden_visa;
 mod live;
 mod offline;
 mod partners;
@@ -20,6 +21,7 @@ mod redress;
 pub mod retention;
 mod secondary;
 mod stays;
+mod stays_kept;
 mod subscriptions;
 
 use model::access::function::Function::{self, *};

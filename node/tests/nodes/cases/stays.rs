@@ -9,7 +9,7 @@ use super::admission::{admit, decision, national};
 use super::retention::eventually;
 use super::*;
 
-const VISA: &str = "N4471902:USA";
+pub(super) const VISA: &str = "N4471902:USA";
 
 /// The date at the port of the tests. It moves the clocks to the next noon there, so that the date stays.
 fn noon(cluster: &Cluster) -> Day {
@@ -19,22 +19,22 @@ fn noon(cluster: &Cluster) -> Day {
     today
 }
 
-fn before(day: Day, days: u32) -> String {
+pub(super) fn before(day: Day, days: u32) -> String {
     Day(day.0 - days).to_string()
 }
 
-fn has_reason(answer: &Value, code: &str) -> bool {
+pub(super) fn has_reason(answer: &Value, code: &str) -> bool {
     answer["verdict"]["reasons"].as_array().unwrap().contains(&json!(code))
 }
 
 impl User<'_> {
-    fn issue_visa(&self, number: &str, issued: Day, entries: &str) {
+    pub(super) fn issue_visa(&self, number: &str, issued: Day, entries: &str) {
         let visa = json!({"kind": "visa", "number": number, "country": "USA", "names": ["Omar Haddad"],
             "issued": issued.to_string(), "visa_class": "B1/B2", "visa_entries": entries});
         self.call("Documents/Create", json!({"document": visa}));
     }
 
-    fn examined(&self, traveller: &Value, visa: &str) -> Value {
+    pub(super) fn examined(&self, traveller: &Value, visa: &str) -> Value {
         let scans = json!([{"traveller": 1, "visa": visa}]);
         self.call("Primary/Examine", json!({"inspection": {"lane": "1", "travellers": [traveller]}, "scans": scans}))
     }
@@ -44,12 +44,12 @@ impl User<'_> {
     }
 
     /// Enters a paper I-94, and returns its id.
-    fn paper(&self, traveller: &Value, class: &str, arrived: &str, until: &str) -> Value {
+    pub(super) fn paper(&self, traveller: &Value, class: &str, arrived: &str, until: &str) -> Value {
         let details = json!({"i94": {"arrived": arrived, "class_of_admission": class, "admit_until": until}});
         self.call("Cases/Create", json!({"people": [traveller], "details": details}))["id"].take()
     }
 
-    fn left_on(&self, i94: &Value, day: &str) {
+    pub(super) fn left_on(&self, i94: &Value, day: &str) {
         self.change("Cases/Change", i94, json!([{"depart": {"departed": day, "evidence": "Boarding pass"}}]));
     }
 }

@@ -1,5 +1,6 @@
 //! The trust store through the API: what a lane concludes after imports, approvals and removals.
 
+mod restored;
 mod seeded;
 
 use emrtd::specimen::{Authority, NOT_AFTER, NOT_BEFORE, SIGNER_SERIAL, ZONE};
@@ -239,22 +240,6 @@ fn a_restarted_port_checks_chips_offline_by_a_store_that_took_several_entries() 
     let officer = User { cluster: &cluster, name: "ann", session: ann };
     assert_eq!(officer.examine(&authority), ("valid".to_string(), "island".to_string()));
     assert_eq!(officer.examine(&Authority::new("UT", 3)).0, "undetermined");
-}
-
-#[test]
-fn a_restored_cluster_keeps_its_roots_and_its_distrusts() {
-    let (mut cluster, kept, distrusted) = (staffed(), Authority::new("UT", 1), Authority::new("UT", 2));
-    import_and_approve(&cluster, &[kept.csca(), kept.crl(), distrusted.csca(), distrusted.crl()]);
-    let removal = json!({"fingerprint": fingerprint(&distrusted.csca()), "reason": "Key compromised"});
-    User::signed_on(&cluster, "eve").call("Trust/Remove", removal).unwrap();
-    let (backup, groups) = (cluster.copy_of_states(), cluster.node(1).groups().ids().collect());
-    for node in cluster.running() {
-        cluster.cut_off(node);
-    }
-    let restored = cluster.restore(backup, groups, 2);
-    cluster.serve_from(restored);
-    let ann = User::signed_on(&cluster, "ann");
-    assert_eq!([ann.result(&kept), ann.result(&distrusted)], ["valid", "undetermined"]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use futures_util::future::BoxFuture;
 use model::base::ids::to_hex;
 use sha2::{Digest, Sha256};
 
-use super::Topic;
+use super::{Bug, Topic};
 use crate::history::{Answer, Call};
 use crate::workload::{Desk, QUESTION_DEADLINE};
 use crate::world::World;
@@ -38,7 +38,7 @@ pub const TOPIC: Topic = Topic {
     },
     draw: |_, _| {},
     marks: &[VALID_AT_A_PORT, CONVERGED, DISTRUSTED],
-    bugs: &[],
+    bugs: &[Bug { name: "mirror-misses-a-distrust", aims: &["Trusted"] }],
 };
 
 /// Whether a world has this topic.

@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use emrtd::TrustStore;
 use model::base::ids::GroupId;
+use model::base::known_bugs::injected;
 use model::storage::tables::{TRUST_HEAD, TRUST_ITEMS};
-use model::storage::trust::{ITEMS_MAX, TrustHead};
+use model::storage::trust::{ITEMS_MAX, Mark, TrustHead};
 use raft::groups::Groups;
 
 use crate::runtime::env::Work;
@@ -54,10 +55,17 @@ impl TrustCache {
         let (directory, kept) = (self.groups.get(GroupId::Directory)?.clone(), self.kept.clone());
         // It keeps its result itself, so that the work is not lost if the caller leaves.
         let build = move || -> Result<Arc<Contents>, ApiError> {
-            let (head, items) = directory.read(|state| {
+            let (head, mut items) = directory.read(|state| {
                 let head = TRUST_HEAD.get(state.0, &())?.unwrap_or_default();
                 Ok((head, TRUST_ITEMS.scan(state.0).values(ITEMS_MAX)?))
             })?;
+            if injected("mirror-misses-a-distrust") && directory.is_mirror() {
+                for item in &mut items {
+                    if let Mark::Distrusted((stamp, _)) = &item.mark {
+                        item.mark = Mark::Approved((stamp.by.clone(), stamp.clone()));
+                    }
+                }
+            }
             let contents = Arc::new(Contents::new(head, items)?);
             *kept.lock().unwrap_or_else(PoisonError::into_inner) = contents.clone();
             Ok(contents)

@@ -9,6 +9,7 @@ mod crossings;
 mod entries;
 mod faces;
 mod follow_ups;
+mod hidden_visa;
 mod lagging;
 mod live;
 mod offline;
@@ -21,6 +22,7 @@ mod redress;
 pub mod retention;
 mod secondary;
 mod stays;
+mod stays_kept;
 mod subscriptions;
 
 use model::access::function::Function::{self, *};

@@ -26,7 +26,8 @@ once. The gateway's are saved in its secrets directory, if that is on this machi
 level 13.
 
 Once a federated partner is approved, no traveller gets GO until it answers, and only officers with ncic-query can ask it.
-So `approve --all` leaves it out; approve it by ID.
+No lane waits for the services iii, personnel and face. `approve --all` leaves out every federated partner;
+approve it by ID.
 
 JSON: {"proposal","state","summary","changes","needs","agency","template","id","api_key","url","folder","inbound_token",
 "outbound_token","saved"}. "api_key" is null if it was saved for the gateway.
@@ -108,7 +109,7 @@ pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> 
         saved,
         id,
     };
-    globals.output.show(&added, |added| added.to_text(declaration, &secrets))
+    globals.output.show(&added, |added| added.to_text(plan, declaration, &secrets))
 }
 
 /// Where the gateway's secrets go, if it needs any and this machine has its directory.
@@ -126,13 +127,13 @@ fn secrets_dir(args: &Args, site: &Site, has_interface: bool, id: &str) -> Resul
 }
 
 impl Added {
-    fn to_text(&self, declaration: Option<&Declaration>, secrets: &Secrets) -> String {
+    fn to_text(&self, plan: &Plan, declaration: Option<&Declaration>, secrets: &Secrets) -> String {
         let needs = declaration.map_or_else(|| self.for_screening(), |it| self.for_interface(it));
         paragraphs([
             Some(self.progress.headline()),
             Some(format!("{} needs the following. Secrets are shown only now.\n  {}", self.agency, needs.join("\n  "))),
             declaration.map(|_| self.for_gateway(secrets)),
-            (self.template == Template::Federated).then(|| format!("{FEDERATED} {}`.", self.id)),
+            plan.lanes_wait().then(|| format!("{FEDERATED} {}`.", self.id)),
             self.progress.next_step(),
             Some(format!("Then check the connection:\n  portcullis partner test {}", self.agency)),
         ])
@@ -164,6 +165,10 @@ impl Added {
                 .push(format!("It writes {sent} to {folder}/in, under a name that ends in .tmp, and then renames it."));
         }
         match &declaration.query {
+            Some(query) if declaration.compares_faces() => {
+                let address = address.trim_end_matches('/');
+                lines.push(format!("It compares photographs at {address}/compare within {} ms.", query.deadline_ms));
+            }
             Some(query) => lines.push(format!("It answers queries at {address} within {} ms.", query.deadline_ms)),
             None if declaration.outbound.is_empty() => {}
             None if is_folder => lines.push(format!("It reads {received} from {folder}/out, and deletes each file.")),

@@ -302,7 +302,11 @@ impl Tester<'_> {
     async fn query(&self, interface: &v1::Interface, steps: &mut Steps) -> Option<()> {
         let name = &interface.name;
         let service = interface.query.as_ref().map_or("", |it| it.service.as_str());
-        if ["iii", "personnel", "face"].contains(&service) {
+        if service == "face" {
+            steps.skip(name, "query", "this service only compares photographs; try `portcullis face compare`");
+            return Some(());
+        }
+        if ["iii", "personnel"].contains(&service) {
             steps.skip(name, "query", "this service answers only for a real case or employee");
             return Some(());
         }

@@ -6,7 +6,7 @@ use cli_base::error::CliError;
 use client::{STANDARD_AGENCIES, convert, v1};
 use model::access::function::Function;
 use model::access::governance::{AgencyKind, DAY_MS, ListedAgency};
-use model::access::interface::{Declaration, check_name};
+use model::access::interface::{Declaration, FACE, QueryService, check_name};
 use model::base::ids::check_code;
 use model::base::time::UnixMillis;
 use model::records::record::Dataset;
@@ -24,7 +24,7 @@ pub(super) enum Template {
     Screening,
     /// Sends and receives lookouts or other records.
     Feed,
-    /// Is queried during every inspection.
+    /// Is queried during every inspection, unless its service is iii, personnel or face.
     Federated,
 }
 
@@ -51,19 +51,6 @@ impl Template {
         match self {
             Self::Carrier | Self::Screening => AgencyKind::Private,
             Self::Feed | Self::Federated => AgencyKind::Federal,
-        }
-    }
-
-    /// Approvers read it in the charter and in the interface's description.
-    fn purpose(self) -> &'static str {
-        match self {
-            Self::Carrier => "Screening of the carrier's passengers and crew before departure",
-            Self::Screening => "Screening of the partner's subjects against lookouts",
-            Self::Feed => "Exchange of records, with their corrections and deletions",
-            Self::Federated => {
-                "Live queries of the partner. No traveller gets GO until it answers, and only officers with \
-                 ncic-query can ask it"
-            }
         }
     }
 }
@@ -117,7 +104,7 @@ pub(super) struct Plan {
     /// Federated: portcullis if the address is another cluster's portal [default: adapter].
     #[arg(long, value_parser = ["adapter", "portcullis"], help_heading = INTERFACE)]
     protocol: Option<String>,
-    /// Federated: ncic, iii, nlets, clets, cpic, personnel or other [default: other].
+    /// Federated: ncic, iii, nlets, clets, cpic, personnel, other, or face to compare photographs [default: other].
     #[arg(long, value_name = "SERVICE", help_heading = INTERFACE)]
     service: Option<String>,
 }
@@ -135,6 +122,33 @@ impl Plan {
         let id = or(self.id.as_ref(), &default);
         check_name("--id", &id)?;
         Ok(id)
+    }
+
+    fn compares_faces(&self) -> bool {
+        self.service.as_deref() == Some(FACE)
+    }
+
+    /// Whether every verdict needs the partner's answer.
+    pub(super) fn lanes_wait(&self) -> bool {
+        let service = self.service.as_deref().and_then(QueryService::from_code);
+        self.template == Template::Federated
+            && !self.compares_faces()
+            && !matches!(service, Some(QueryService::Iii | QueryService::Personnel))
+    }
+
+    /// Approvers read it in the charter and in the interface's description.
+    fn purpose(&self) -> &'static str {
+        match self.template {
+            Template::Carrier => "Screening of the carrier's passengers and crew before departure",
+            Template::Screening => "Screening of the partner's subjects against lookouts",
+            Template::Feed => "Exchange of records, with their corrections and deletions",
+            Template::Federated if self.lanes_wait() => {
+                "Live queries of the partner. No traveller gets GO until it answers, and only officers with \
+                 ncic-query can ask it"
+            }
+            Template::Federated if self.compares_faces() => "One-to-one comparison of travellers' photographs",
+            Template::Federated => "Live queries of the partner about a case or an employee",
+        }
     }
 
     /// A flag that the template would ignore is an error.
@@ -165,7 +179,7 @@ impl Plan {
             channel::download::uses_tls(url).map_err(|error| CliError::flag("--address", error))?;
         }
         let mut interface = v1::Interface {
-            description: self.template.purpose().into(),
+            description: self.purpose().into(),
             partner: self.agency.clone(),
             address: or(self.address.as_ref(), if transport == "folder" { id.as_str() } else { "" }),
             transport,
@@ -216,7 +230,7 @@ impl Plan {
         (certificate, sha256): (String, String),
         now: UnixMillis,
     ) -> Result<v1::ProposedPartner, CliError> {
-        let (id, purpose) = (self.id()?, self.template.purpose());
+        let (id, purpose) = (self.id()?, self.purpose());
         let expires = self.expires.as_deref().map(|text| UnixMillis::read("--expires", text)).transpose()?;
         let expires = expires.unwrap_or(now.years_later(1));
         if expires <= now {
@@ -320,6 +334,18 @@ mod tests {
         ] {
             let error = bundle(line).expect_err(line).to_string();
             assert!(error.starts_with(expected), "{line}: {error}");
+        }
+    }
+
+    #[test]
+    fn only_a_partner_that_lanes_ask_is_said_to_hold_them_up() {
+        for (service, waits) in [("ncic", true), ("other", true), ("face", false), ("iii", false), ("personnel", false)]
+        {
+            let line = format!("PD --template federated --address https://pd.invalid --service {service}");
+            assert_eq!(Line::parse_from(format!("add {line}").split(' ')).plan.lanes_wait(), waits, "{service}");
+            let bundle = bundle(&line).expect(service);
+            let texts = [bundle.charter.expect("a charter").purpose, bundle.interfaces[0].description.clone()];
+            assert_eq!(texts.map(|text| text.contains("No traveller gets GO")), [waits; 2], "{service}");
         }
     }
 }

@@ -129,12 +129,19 @@ async fn selected(client: &Client, args: &Args) -> Result<Vec<v1::Proposal>, Cli
 
 /// What the approver must do first, if `--all` may not sign the proposal.
 fn own_check(proposal: &v1::Proposal) -> Option<&'static str> {
+    // Unlike the sentences about it, the signed text never changes between releases.
+    let has = |start: &str| proposal.text.lines().any(|line| line.starts_with(start));
     match proposal.kind.as_str() {
         // A stolen session can propose a key, and only its fingerprint shows that.
         "signing-key" => Some("compare the key's fingerprint with its holder"),
         "trust-roots" => Some("compare the certificates' fingerprints with an independent source"),
-        // Unlike the sentences about it, the signed text never changes between releases.
-        "partner" if proposal.text.lines().any(|line| line.starts_with("  query: ")) => Some(
+        "partner" if has("  query: other ") && proposal.text.lines().any(|line| line == "  only fields: face") => {
+            Some("check the address, to which officers can send travellers' photographs")
+        }
+        "partner" if has("  query: iii ") || has("  query: personnel ") => {
+            Some("check the address, to which queries about people are sent")
+        }
+        "partner" if has("  query: ") => Some(
             "a federated partner can block every GO at every port; check that it answers at its address and that the \
              officers hold ncic-query",
         ),
@@ -248,6 +255,17 @@ fn rows(proposals: &[v1::Proposal]) -> Result<Vec<Value>, CliError> {
     proposals.iter().map(|proposal| to_json("Proposal", proposal)).collect()
 }
 
+/// Suggests `--all` only as far as it would sign these proposals.
+fn waiting_title(waiting: &[v1::Proposal]) -> String {
+    let by_id = Vec::from_iter(waiting.iter().filter(|it| own_check(it).is_some()).map(|it| it.id.as_str()));
+    let all = match by_id.len() {
+        0 => " or `portcullis approve --all`".to_string(),
+        count if count == waiting.len() => String::new(),
+        _ => format!(", or `portcullis approve --all` for all but {}", by_id.join(", ")),
+    };
+    format!("Waiting for you; run `portcullis approve ID`{all}:")
+}
+
 fn show_list(globals: &Globals, proposals: Vec<v1::Proposal>) -> Result<(), CliError> {
     let (waiting, others): (Vec<_>, Vec<_>) = proposals.into_iter().partition(|proposal| proposal.may_approve);
     let section = |title: &str, proposals: &[v1::Proposal]| {
@@ -255,7 +273,35 @@ fn show_list(globals: &Globals, proposals: Vec<v1::Proposal>) -> Result<(), CliE
         let table = columns(&["ID", "by", "proposal", "status"], proposals.iter().map(row));
         (!proposals.is_empty()).then(|| format!("{title}\n{}", table.trim_end()))
     };
-    let own = section("Waiting for you; run `portcullis approve ID` or `portcullis approve --all`:", &waiting);
+    let own = section(&waiting_title(&waiting), &waiting);
     let text = paragraphs([Some(or_nothing(own.unwrap_or_default())), section("Other proposals:", &others)]);
     globals.output.show(&json!({ "waiting": rows(&waiting)?, "others": rows(&others)? }), |_| text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn proposal(id: &str, kind: &str, text: &str) -> v1::Proposal {
+        v1::Proposal { id: id.into(), kind: kind.into(), text: text.into(), ..Default::default() }
+    }
+
+    #[test]
+    fn the_list_suggests_all_only_for_what_it_signs() {
+        let both = [proposal("A", "partner", ""), proposal("B", "trust-roots", "")];
+        assert!(waiting_title(&both[..1]).ends_with("or `portcullis approve --all`:"));
+        assert!(waiting_title(&both).ends_with("`portcullis approve --all` for all but B:"));
+        assert_eq!(waiting_title(&both[1..]), "Waiting for you; run `portcullis approve ID`:");
+    }
+
+    #[test]
+    fn every_federated_partner_is_left_out_with_its_own_reason() {
+        for (text, reason) in [
+            ("  query: other adapter 3000", "block every GO"),
+            ("  only fields: face\n  query: other adapter 3000", "photographs"),
+            ("  query: iii adapter 3000", "queries about people"),
+        ] {
+            assert!(own_check(&proposal("A", "partner", text)).is_some_and(|it| it.contains(reason)), "{text}");
+        }
+    }
 }

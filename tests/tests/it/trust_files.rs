@@ -44,6 +44,11 @@ fn files_are_checked_and_a_chip_is_verified_without_a_cluster() {
     let late = verify(&["--sod", &sod, "--dg", &dg1, "--at", "2095-01-01"]).fails(6, &[]).json();
     assert_ne!(late["result"], "valid");
     verify(&["--sod", &sod, "--dg", &dg1, "--mrz", "no zone"]).fails(2, &["--mrz"]);
+    assert_eq!(
+        verify(&["--sod", &sod, "--dg", &dg1, &dg2, "--mrz", &write("zone", ZONE.as_bytes())]).ok().json(),
+        valid
+    );
+    verify(&["--sod", &sod, "--dg", &dg1, "--mrz", &junk]).fails(2, &["--mrz: is not a complete zone"]);
     verify(&["--sod", &junk, "--dg", &dg1]).fails(2, &["--sod"]);
     verify(&["--sod", &write("large", &vec![0; 1 << 20]), "--dg", &dg1]).fails(2, &["larger than the limit"]);
 

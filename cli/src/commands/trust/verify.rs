@@ -13,6 +13,7 @@ use model::base::time::{Clock, UnixMillis};
 use serde::Serialize;
 
 use super::files;
+use crate::commands::screening::zone;
 use crate::context::Globals;
 
 const LIMITATION: &str = "This check does not detect a cloned chip or a copied seal.";
@@ -23,14 +24,14 @@ the printed zone. The result is valid, invalid or undetermined. This check does 
 Every self-signed certificate and every intact master list under --trust is trusted. Add each state's revocation list:
 without a current one the result is undetermined.
 
-Exits with 0 only if the result is valid and nothing differs from --mrz; otherwise with 6, or with 2 for input that cannot
-be read.
+Exits with 0, and prints VALID, only if the result is valid and any --mrz matches. Otherwise it exits with 6, or with 1
+or 2 for input that cannot be read or compared.
 
 JSON: {"result","signature_valid","hashes_valid","reasons":[{"code","text"}],"zone","differing_fields","signer","seals",
 "limitation"}. "zone" is matches, differs or not-compared. A differing zone leaves "result" as it is.
 
 Example:
-  portcullis document verify --sod sod.bin --dg dg1.bin dg2.bin --mrz "$(cat mrz.txt)" --trust trust/"#;
+  portcullis document verify --sod sod.bin --dg dg1.bin dg2.bin --mrz mrz.txt --trust trust/"#;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -50,8 +51,9 @@ pub(crate) struct Args {
     /// A visible digital seal, as the bytes of its barcode; repeatable.
     #[arg(long, value_name = "FILE")]
     seal: Vec<PathBuf>,
-    /// The printed machine readable zone, to compare with the chip and the seals.
-    #[arg(long, value_name = "TEXT")]
+    /// The printed machine readable zone, to compare with the chip and the seals: a file, `-` for standard input, or
+    /// the text including its `<`.
+    #[arg(long, value_name = "FILE|-|TEXT")]
     mrz: Option<String>,
     /// A directory or file of master lists, certificates and revocation lists; repeatable.
     #[arg(long, value_name = "DIR", required = true)]
@@ -89,6 +91,9 @@ struct Report {
     signer: Option<String>,
     seals: Vec<Seal>,
     limitation: &'static str,
+    /// A printed zone was given, and nothing was compared with it.
+    #[serde(skip)]
+    is_uncompared: bool,
 }
 
 impl Report {
@@ -126,6 +131,7 @@ impl Report {
             signer: chip.map(|it| it.signer.clone()).filter(|signer| !signer.is_empty()),
             seals: seals.iter().map(seal).collect(),
             limitation: LIMITATION,
+            is_uncompared: printed.is_some() && zone.is_none(),
         }
     }
 
@@ -137,12 +143,31 @@ impl Report {
         self.result == outcome.as_str()
     }
 
-    fn to_text(&self) -> String {
+    /// The first line, its colour and the exit status are decided together, so that they agree.
+    fn conclusion(&self) -> (String, Colour, Option<CliError>) {
+        let failed = |text: &str| Some(CliError::Verification(text.into()));
+        let result = self.result.to_uppercase();
+        let differs = format!("DIFFERS from the printed zone; the signed data is {}", self.result);
+        if self.is(Outcome::Invalid) {
+            (if self.differs() { differs } else { result }, Colour::Red, failed("the document is invalid"))
+        } else if self.differs() {
+            (differs, Colour::Red, failed("the printed zone differs from the signed data"))
+        } else if self.is(Outcome::Undetermined) {
+            (result, Colour::Yellow, failed("the result is undetermined"))
+        } else if self.is_uncompared {
+            let cause = match self.reasons.iter().any(|it| it.code == "zone-unreadable") {
+                true => "is not a complete zone, which has two lines of 44 or 36 characters, or three of 30",
+                false => "was not compared: it is not a complete zone, or neither DG1 nor a seal's holder was given",
+            };
+            ("NOT COMPARED with the printed zone".into(), Colour::Yellow, Some(CliError::flag("--mrz", cause)))
+        } else {
+            (result, Colour::Green, None)
+        }
+    }
+
+    fn to_text(&self, headline: String) -> String {
         let word = |is_valid: bool| if is_valid { "valid" } else { "not valid" };
-        let mut lines = vec![match self.differs() {
-            true => format!("DIFFERS from the printed zone; the signed data is {}", self.result),
-            false => self.result.to_uppercase(),
-        }];
+        let mut lines = vec![headline];
         lines.extend(self.reasons.iter().map(|it| format!("  {} ({})", it.text, it.code)));
         lines.push(format!("Signature: {}", word(self.signature_valid)));
         lines.extend(self.hashes_valid.map(|is_valid| format!("Hashes: {}", word(is_valid))));
@@ -193,7 +218,8 @@ fn read_each(flag: &str, paths: &[PathBuf], limit: usize) -> Result<Vec<Vec<u8>>
 
 pub(crate) async fn run(globals: &Globals, Command::Verify(args): Command) -> Result<(), CliError> {
     let at = args.at.as_deref().map(|text| UnixMillis::read("--at", text)).transpose()?;
-    let (now, printed) = ((at.unwrap_or_else(|| SystemClock.now()).0 / 1_000) as i64, args.mrz.as_deref());
+    let printed = args.mrz.as_deref().map(zone::text_of).transpose().map_err(|error| CliError::flag("--mrz", error))?;
+    let (now, printed) = ((at.unwrap_or_else(|| SystemClock.now()).0 / 1_000) as i64, printed.as_deref());
     let sod = args.sod.as_deref().map(|path| files::read(path, MAX_SOD_BYTES)).transpose()?;
     let groups = read_each("--dg", &args.dg, MAX_DATA_GROUP_BYTES)?;
     let seals = read_each("--seal", &args.seal, MAX_SEAL_BYTES)?;
@@ -205,18 +231,29 @@ pub(crate) async fn run(globals: &Globals, Command::Verify(args): Command) -> Re
     let seals = seals.map_err(|error| CliError::flag("--seal", error))?;
     let report = Report::new(chip.as_ref(), &seals, printed);
 
-    let is_uncompared = printed.is_some() && report.zone == ZoneMatch::NotCompared.as_str();
-    let (colour, failure) = if report.is(Outcome::Invalid) {
-        (Colour::Red, Some(CliError::Verification("the document is invalid".into())))
-    } else if report.differs() {
-        (Colour::Red, Some(CliError::Verification("the printed zone differs from the signed data".into())))
-    } else if report.is(Outcome::Undetermined) {
-        (Colour::Yellow, Some(CliError::Verification("the result is undetermined".into())))
-    } else if is_uncompared {
-        (Colour::Yellow, Some(CliError::flag("--mrz", "was not compared: it is no zone, or the signed data has none")))
-    } else {
-        (Colour::Green, None)
-    };
-    globals.output.show_headed(&report, colour, Report::to_text)?;
+    let (headline, colour, failure) = report.conclusion();
+    globals.output.show_headed(&report, colour, |report| report.to_text(headline))?;
     failure.map_or(Ok(()), Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use emrtd::specimen::{Authority, ZONE};
+
+    use super::*;
+
+    #[test]
+    fn the_headline_says_valid_only_if_the_command_succeeds() {
+        let authority = Authority::new("UTO", 1);
+        let (store, chip) = (authority.store(), authority.passport(ZONE, b"face"));
+        let (groups, other) = ([chip.dg1, chip.dg2], ZONE.replace("ERIKSSON", "ERIKSSEN"));
+        for (printed, start) in
+            [(None, "VALID"), (Some(ZONE), "VALID"), (Some(other.as_str()), "DIFFERS"), (Some("P<UTO"), "NOT COMPARED")]
+        {
+            let checked = emrtd::verify(&store, &chip.sod, &groups, printed, 1_798_761_600).expect("a chip");
+            let (headline, _, failure) = Report::new(Some(&checked), &[], printed).conclusion();
+            assert!(headline.starts_with(start), "{headline}");
+            assert_eq!(failure.is_none(), start == "VALID", "{headline}");
+        }
+    }
 }

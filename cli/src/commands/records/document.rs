@@ -85,7 +85,7 @@ pub struct Add {
     /// Visa class, such as B1/B2.
     #[arg(long, value_name = "CLASS", default_value = "", hide_default_value = true)]
     pub visa_class: String,
-    /// Entries the visa allows: one, two or multiple.
+    /// Entries the visa allows: one, two or multiple, or as printed, such as 1, 2 or M.
     #[arg(long, value_name = "N", default_value = "", hide_default_value = true)]
     pub visa_entries: String,
     #[command(flatten)]

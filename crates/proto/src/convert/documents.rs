@@ -19,6 +19,19 @@ macro_rules! stated {
     };
 }
 
+/// The code for a number of entries as visas print it. Any other text stays as it is.
+fn entries_code(text: String) -> String {
+    let lower = text.to_ascii_lowercase();
+    let mut words = lower.split([' ', '-', '_', '.']).filter(|word| !["", "entry", "entries"].contains(word));
+    let entries = match (words.next(), words.next()) {
+        (Some("1" | "01" | "one" | "s" | "single"), None) => VisaEntries::One,
+        (Some("2" | "02" | "two" | "d" | "double"), None) => VisaEntries::Two,
+        (Some("m" | "mult" | "multi" | "multiple"), None) => VisaEntries::Multiple,
+        _ => return text,
+    };
+    entries.to_string()
+}
+
 /// Takes a document from a message and validates it, as of a time.
 pub fn travel_document_from(message: v1::TravelDocument, at: UnixMillis) -> Result<TravelDocument, Invalid> {
     let v1::TravelDocument {
@@ -54,7 +67,7 @@ pub fn travel_document_from(message: v1::TravelDocument, at: UnixMillis) -> Resu
         status_since: date_from("status_since", &status_since)?,
         reported_by: optional(reported_by),
         visa_class: optional(visa_class),
-        visa_entries: stated!(VisaEntries, "visa_entries", visa_entries),
+        visa_entries: stated!(VisaEntries, "visa_entries", entries_code(visa_entries)),
     };
     document.validate()?;
     document.validate_at(at)?;
@@ -121,6 +134,26 @@ mod tests {
         };
         let least = travel_document_from(least, NOW).expect("enough");
         assert_eq!(least, TravelDocument::new(TravelDocumentKind::Passport, "1", "SWE"));
+    }
+
+    #[test]
+    fn entries_are_read_as_visas_print_them() {
+        let read = |text: &str| {
+            let document = travel_document_from(v1::TravelDocument { visa_entries: text.into(), ..visa() }, NOW);
+            document.ok().map(|it| travel_document_to(&it).visa_entries)
+        };
+        for (texts, code) in [
+            (["1", " 01", "S", "Single entry"], "one"),
+            (["2", "02", "TWO", "double-entry"], "two"),
+            (["M", "MULT", "mult.", "Multiple entries"], "multiple"),
+        ] {
+            for text in texts {
+                assert_eq!(read(text).as_deref(), Some(code), "{text}");
+            }
+        }
+        for text in ["0", "3", "12", "1 2", "1.2", "entries"] {
+            assert_eq!(read(text), None, "{text}");
+        }
     }
 
     #[test]

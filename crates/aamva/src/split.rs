@@ -9,6 +9,9 @@ use crate::elements::{self, Element, Shape, Use, VERSION_KNOWN};
 use crate::header::Header;
 use crate::{Flaw, holder};
 
+/// Middle names that begin like the end of their element's id. Any other `DADAD` more likely ends LINDA or AMANDA.
+const NAMES_WITH_AD: [&str; 10] =
+    ["ADA", "ADAM", "ADAN", "ADDISON", "ADELE", "ADELINE", "ADOLFO", "ADRIAN", "ADRIANA", "ADRIENNE"];
 /// Values that the search may try.
 const STEPS_MAX: usize = 50_000;
 /// The longest substitute for a separator that is recognised by its place alone.
@@ -208,10 +211,10 @@ impl<'a> Search<'a, '_> {
 
 /// Ranks splits that are all plausible: common elements speak for one, and rare ones against it.
 fn likelihood(fields: &Fields<'_>, version: Option<u8>) -> i32 {
-    let has = |wanted: &str| fields.iter().any(|(id, _)| *id == wanted);
+    let has = |wanted: &str| place(fields, wanted).is_some();
     let weight = |(id, value): &(&str, &str)| match elements::at(id).map(|element| element.usage) {
-        // More likely the ends of HADDAD and MADDEN.
-        _ if (*id == "DDA" && !["F", "M", "N"].contains(value)) || (*id == "DDE" && !has("DDF")) => -1,
+        _ if is_piece_of_a_name(fields, id, value) => -1,
+        _ if is_doubtful(fields, id, value, version) => 1,
         _ if has("DAB") && has("DAC") && ["DAB", "DAC", "DAD"].contains(id) => 2,
         // Version 1 has no ids from `DCA` on, and seldom has the name in parts.
         _ if version == Some(1) && (*id >= "DCA" || ["DAB", "DAC", "DAD"].contains(id)) => -1,
@@ -222,4 +225,41 @@ fn likelihood(fields: &Fields<'_>, version: Option<u8>) -> i32 {
     let holds_an_id = |number: &str| (0..number.len()).any(|at| number.get(at..).and_then(elements::at).is_some());
     let has_odd_number = fields.iter().any(|(id, value)| *id == "DAQ" && holds_an_id(value));
     fields.iter().map(weight).sum::<i32>() - i32::from(has_odd_number)
+}
+
+fn place(fields: &Fields<'_>, wanted: &str) -> Option<usize> {
+    fields.iter().position(|(id, _)| *id == wanted)
+}
+
+/// Whether an element lacks its usual value or company, as those in HADDAD, MADDEN, DAISY, HOLIDAY and CANDACE do.
+fn is_piece_of_a_name(fields: &Fields<'_>, id: &str, value: &str) -> bool {
+    let lacks = |other: &str| place(fields, other).is_none();
+    match id {
+        "DDA" => !["F", "M", "N"].contains(&value),
+        "DDE" => lacks("DDF"),
+        "DAG" | "DAI" => lacks("DAJ"),
+        "DAY" | "DAZ" => !value.starts_with(char::is_alphabetic),
+        // Beside the whole name, a part only repeats it.
+        "DAC" | "DAD" => {
+            let whole = fields.iter().find(|it| ["DAA", "DCT"].contains(&it.0));
+            lacks("DAB") && whole.is_some_and(|it| value.is_empty() || !it.1.contains(value))
+        }
+        _ => false,
+    }
+}
+
+/// Whether a name element is probably there, but was cut at the wrong place.
+fn is_doubtful(fields: &Fields<'_>, id: &str, value: &str, version: Option<u8>) -> bool {
+    match id {
+        "DAA" => value.split_once([',', '$', '@']).is_some_and(|(_, given)| given.is_empty()),
+        "DCT" => value.is_empty(),
+        _ if version == Some(1) => false,
+        "DAC" => value.is_empty(),
+        "DAD" => {
+            let word = value.split([' ', ',']).next().unwrap_or(value);
+            let repeats_its_id = (word.starts_with("AD") || word.starts_with("DAD")) && !NAMES_WITH_AD.contains(&word);
+            repeats_its_id || place(fields, "DAD") < place(fields, "DAC")
+        }
+        _ => false,
+    }
 }

@@ -65,6 +65,22 @@ fn common_names_with_ids_are_the_first_reading() {
 }
 
 #[test]
+fn a_name_is_not_cut_at_an_id_that_is_out_of_place() {
+    for (first, middle, family) in [
+        ("LINDA", "MARIE", "OAKES"),
+        ("SOLEDAD", "JO", "OAKES"),
+        ("AMANDA", "", "HOLIDAY"),
+        ("DAISY", "ANN", "HADDAD"),
+        ("DANIEL", "ADAM", "ESTRADA"),
+        ("DAGMAR", "JO", "TRINIDAD"),
+    ] {
+        for text in layouts(family, first, middle) {
+            assert_eq!(read(&text.replace(char::is_control, "")).names[0], read(&text).names[0], "{text:?}");
+        }
+    }
+}
+
+#[test]
 fn a_search_without_end_or_an_unknown_version_is_a_flaw() {
     let joined = |version, elements: &str| read(&barcode(636_015, version, "DL", elements).replace('\n', ""));
     let plain = "DAQK1234567;DBB03141979;DBA03142031;DCSOAKES;DACJO";

@@ -63,6 +63,17 @@ test("a key works in three forms until it is revoked", async ({ cluster }) => {
   }
 });
 
+test("a wrong path or method gets a JSON error that names the calls", async ({ cluster }) => {
+  const call = caller(cluster.ready.yente);
+  const json = { code: "unknown-call", detail: expect.stringContaining("POST /match/default") };
+  for (const route of [["/match", {}], ["/match/", {}], ["/match/default/", {}], ["/search/"], ["/entities"], ["/v1/", {}]]) {
+    expect(await call(...route)).toMatchObject({ status: 404, json });
+  }
+  for (const route of [["/match/default"], ["/search/default", {}]]) {
+    expect(await call(...route)).toMatchObject({ status: 405, json });
+  }
+});
+
 test("a key's purpose cannot give a system the lane's view", async ({ cluster }) => {
   const { api_key } = await cluster.cli("api-key", "issue", "PARTNER", "screening", "--purpose", "primary");
   const call = caller({ ...cluster.ready.yente, api_key });

@@ -19,13 +19,19 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::http::StatusCode;
-use axum::routing::{get, post};
+use axum::routing::{any, get, post};
 
 use super::problem::Problem;
 use crate::Portal;
 
+const CALLS: &str = "use POST /match/default, GET /search/default?q=NAME or GET /entities/ID, or see /api-docs";
+
 pub fn routes() -> Router<Arc<Portal>> {
-    Router::new()
+    // Otherwise these would get a page of the portal. `/search` is one.
+    let incomplete = ["/match", "/match/", "/match/{dataset}/", "/search/", "/entities", "/entities/", "/v1", "/v1/"];
+    incomplete
+        .into_iter()
+        .fold(Router::<Arc<Portal>>::new(), |router, path| router.route(path, any(wrong_path)))
         .route("/match/{dataset}", post(matching::serve))
         .route("/search/{dataset}", get(search::serve))
         .route("/entities/{id}", get(entity::serve))
@@ -33,6 +39,15 @@ pub fn routes() -> Router<Arc<Portal>> {
         .route("/algorithms", get(catalog::algorithms))
         .route("/entities/{id}/{*adjacent}", get(not_offered))
         .route("/statements", get(not_offered))
+        .method_not_allowed_fallback(wrong_method)
+}
+
+async fn wrong_path() -> Problem {
+    Problem::new(StatusCode::NOT_FOUND, "unknown-call", format!("there is no such call: {CALLS}"))
+}
+
+async fn wrong_method() -> Problem {
+    Problem::new(StatusCode::METHOD_NOT_ALLOWED, "unknown-call", format!("this path takes another method: {CALLS}"))
 }
 
 async fn not_offered(_: system::System) -> Problem {

@@ -12,8 +12,8 @@ use super::{day, files};
 use crate::context::Globals;
 use crate::view::columns;
 
-pub(super) const HELP: &str = r#"Reads master lists, certificates and revocation lists, in DER, PEM or LDIF. A master list's signature shows that it is
-unchanged since it was signed, but not who signed it.
+pub(super) const HELP: &str = r#"Reads master lists, certificates and revocation lists, in DER, PEM, PKCS #7 or LDIF. A master list's signature shows
+that it is unchanged since it was signed, but not who signed it.
 
 Exits with 6 if a master list's signature is wrong or a file holds nothing readable.
 

@@ -21,7 +21,7 @@ use crate::messages::to_json;
 use crate::view::columns;
 
 /// Of the files of one command.
-const BYTES_MAX: usize = 4 * MAX_TRUST_FILE_BYTES;
+const BYTES_MAX: usize = 256 << 20;
 
 const REPEAT: &str =
     "The files were sent in parts. After the approval, import them again for what is under the new roots.";

@@ -3,13 +3,14 @@
 use super::item::{Item, ItemKind};
 use super::master_list::{self, MasterList};
 use super::text;
-use crate::ber::{self, OID, Reader, SEQUENCE};
+use crate::ber::{self, INTEGER, OID, Reader, SEQUENCE, SET};
 use crate::error::{Error, Fault, Parsed, within};
 use crate::pki::cms::SignedData;
-use crate::{MAX_TRUST_FILE_BYTES, MAX_TRUST_ITEMS};
+use crate::{MAX_TRUST_FILE_BYTES, MAX_TRUST_ITEMS, oid};
 
 /// In one file. Each costs signature checks.
 const MAX_MASTER_LISTS: usize = 256;
+const EMPTY: Fault = Fault("it holds no certificate, CRL or master list");
 
 named_enum! {
     #[non_exhaustive]
@@ -40,8 +41,8 @@ pub struct Unreadable {
     pub cause: String,
 }
 
-/// Reads certificates, CRLs and master lists in DER, PEM or the LDIF of the ICAO PKD. An entry that cannot be read is
-/// reported and does not stop the others.
+/// Reads certificates, CRLs and master lists in DER, PEM, PKCS #7 bundles or the LDIF of the ICAO PKD. An entry that
+/// cannot be read is reported and does not stop the others.
 pub fn read_trust_file(bytes: &[u8]) -> Result<TrustFile, Error> {
     within("bytes of a trust file", bytes.len(), MAX_TRUST_FILE_BYTES)?;
     // Text never has a byte above 127 after a first "0", and trust material is longer than 127 bytes.
@@ -54,11 +55,13 @@ pub fn read_trust_file(bytes: &[u8]) -> Result<TrustFile, Error> {
         TrustFile::of(FileFormat::Pem, "PEM block", text::pem(text))?
     } else if text::is_ldif(text) {
         TrustFile::of(FileFormat::Ldif, "LDIF value", text::ldif(text))?
+    } else if text.trim().is_empty() {
+        return Err(Fault("it is empty").of("trust file"));
     } else {
         return Err(Fault("it is not a certificate, a CRL or a master list in DER, PEM or LDIF").of("trust file"));
     };
     if file.entries() == 0 && file.master_lists.is_empty() {
-        return Err(Fault("it holds no certificate, CRL or master list").of("trust file"));
+        return Err(EMPTY.of("trust file"));
     }
     Ok(file)
 }
@@ -74,6 +77,7 @@ fn read_binary(bytes: &[u8]) -> Result<TrustFile, Error> {
         (Some(_), ..) => file.format = FileFormat::MasterList,
         (None, Some(item), _) if item.kind == ItemKind::Crl => file.format = FileFormat::Crl,
         (None, None, Some(entry)) => return Err(Error::Malformed { what: "trust file", cause: entry.cause.clone() }),
+        (None, None, None) => return Err(EMPTY.of("trust file")),
         _ => {}
     }
     Ok(file)
@@ -100,7 +104,10 @@ impl TrustFile {
         let mut file = Self { format, items: Vec::new(), unreadable: Vec::new(), master_lists: Vec::new() };
         for entry in entries {
             match entry {
-                Ok(der) if is_cms(&der) => file.add_master_list(&der)?,
+                Ok(der) if is_cms(&der) => match bundle(&der) {
+                    Ok(Some(parts)) => file.add_bundle(parts)?,
+                    _ => file.add_master_list(&der)?,
+                },
                 Ok(der) => file.add(Item::from_der(&der))?,
                 Err(fault) => file.add(Err(fault.of(what)))?,
             }
@@ -114,6 +121,13 @@ impl TrustFile {
         match entry {
             Ok(item) => self.items.push(item),
             Err(error) => self.unreadable.push(Unreadable { position, cause: error.to_string() }),
+        }
+        Ok(())
+    }
+
+    fn add_bundle(&mut self, parts: Vec<Reader<'_>>) -> Result<(), Error> {
+        for entry in parts.into_iter().flat_map(|part| part.elements()) {
+            self.add(entry.map_err(|fault| fault.of("rest of the bundle")).and_then(|it| Item::from_der(it.raw)))?;
         }
         Ok(())
     }
@@ -135,6 +149,19 @@ impl TrustFile {
         self.master_lists.push(MasterList::check(der, &signed, &self.items, start..self.items.len()));
         Ok(())
     }
+}
+
+/// The certificates and the CRLs of a PKCS #7 bundle: signed data of no special type, without a signer.
+fn bundle(der: &[u8]) -> Parsed<Option<Vec<Reader<'_>>>> {
+    let mut info = ber::only(der, SEQUENCE)?.children();
+    let is_signed_data = info.read(OID)?.body == oid::SIGNED_DATA;
+    let mut fields = info.read(0xa0)?.children().read(SEQUENCE)?.children();
+    fields.read(INTEGER)?;
+    fields.read(SET)?;
+    let is_data = fields.read(SEQUENCE)?.children().read(OID)?.body == oid::DATA;
+    let parts = [fields.optional(0xa0)?, fields.optional(0xa1)?];
+    let is_bundle = is_signed_data && is_data && fields.read(SET)?.body.is_empty();
+    Ok(is_bundle.then(|| parts.into_iter().flatten().map(|part| part.children()).collect()))
 }
 
 fn is_cms(der: &[u8]) -> bool {

@@ -31,13 +31,19 @@ pub(super) fn pem(text: &str) -> impl Iterator<Item = Parsed<Vec<u8>>> {
     })
 }
 
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.split(if text.contains('\n') { '\n' } else { '\r' }).map(|line| line.trim_end_matches('\r'))
+}
+
+/// A delta without changes has only its version.
 pub(super) fn is_ldif(text: &str) -> bool {
-    text.lines().any(|line| line.starts_with("dn:"))
+    text.trim() == "version: 1"
+        || lines(text).any(|line| line.get(..3).is_some_and(|it| it.eq_ignore_ascii_case("dn:")))
 }
 
 /// The values of the attributes that hold trust material (RFC 2849).
 pub(super) fn ldif(text: &str) -> impl Iterator<Item = Parsed<Vec<u8>>> {
-    let mut lines = text.lines().peekable();
+    let mut lines = lines(text).peekable();
     let unfolded = std::iter::from_fn(move || {
         let mut line = lines.next()?.to_owned();
         while let Some(more) = lines.next_if(|next| next.starts_with(' ')) {
@@ -45,12 +51,18 @@ pub(super) fn ldif(text: &str) -> impl Iterator<Item = Parsed<Vec<u8>>> {
         }
         Some(line)
     });
-    unfolded.filter_map(|line| {
+    let mut is_deleted = false;
+    unfolded.filter_map(move |line| {
         let (description, value) = line.split_once(':')?;
         let attribute = description.split(';').next()?;
-        LDIF_ATTRIBUTES
-            .iter()
-            .any(|it| it.eq_ignore_ascii_case(attribute))
-            .then(|| value.strip_prefix(':').ok_or(Fault("its value is not in Base64")).and_then(decode))
+        let is = |name: &str| name.eq_ignore_ascii_case(attribute);
+        if ["dn", "add", "replace", "delete"].into_iter().any(is) {
+            is_deleted = is("delete");
+        }
+        LDIF_ATTRIBUTES.into_iter().any(is).then(|| match value.strip_prefix(':') {
+            _ if is_deleted => Err(Fault("the file deletes it")),
+            Some(value) => decode(value),
+            None => Err(Fault("its value is not in Base64")),
+        })
     })
 }

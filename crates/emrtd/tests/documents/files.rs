@@ -74,6 +74,45 @@ fn ldif_is_unfolded() {
 }
 
 #[test]
+fn ldif_is_read_with_any_line_end_and_case() {
+    let text = ldif(&utopia());
+    for other in [text.replace("\r\n", "\n"), text.replace("\r\n", "\r"), text.replace("dn:", "DN:")] {
+        assert_eq!(read_trust_file(other.as_bytes()), read_trust_file(text.as_bytes()));
+    }
+    assert!(read_trust_file(b"version: 1\n\n").unwrap_err().to_string().contains("holds no certificate"));
+}
+
+#[test]
+fn what_a_delta_deletes_is_not_taken() {
+    let change = |verb: &str, der: &[u8]| {
+        let value = base64::engine::general_purpose::STANDARD.encode(der);
+        format!("{verb}: userCertificate;binary\nuserCertificate;binary:: {value}\n-\n")
+    };
+    let changes = [change("delete", &utopia().csca()), change("add", &utopia().signer())].concat();
+    let file = read_trust_file(format!("dn: c=UT\nchangetype: modify\n{changes}").as_bytes()).unwrap();
+    assert_eq!(kinds(&file), ["signer"]);
+    assert_eq!(file.unreadable[0].cause, "LDIF value: the file deletes it");
+}
+
+#[test]
+fn a_pkcs7_bundle_gives_its_certificates_and_crls() {
+    let open = |tag: u8, parts: &[Vec<u8>]| [vec![tag, 0x80], parts.concat(), vec![0, 0]].concat();
+    let pkcs7 = |last: u8| vec![0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07, last];
+    let bundle = |parts: Vec<u8>| {
+        let fields = [vec![0x02, 1, 1, 0x31, 0], open(0x30, &[pkcs7(1)]), parts, vec![0x31, 0]];
+        open(0x30, &[pkcs7(2), open(0xa0, &[open(0x30, &fields)])])
+    };
+    let authority = utopia();
+    let der = bundle([open(0xa0, &[authority.csca(), authority.signer()]), open(0xa1, &[authority.crl()])].concat());
+    for bytes in [pem("PKCS7", &der).into_bytes(), der] {
+        let file = read_trust_file(&bytes).unwrap();
+        assert_eq!(kinds(&file), ["root", "signer", "crl"]);
+        assert!(file.unreadable.is_empty() && file.master_lists.is_empty());
+    }
+    assert_eq!(read_trust_file(&bundle(Vec::new())).unwrap_err().code(), "malformed");
+}
+
+#[test]
 fn an_unreadable_entry_of_a_master_list_is_counted() {
     let authority = utopia();
     let file = read_trust_file(&authority.master_list(&[vec![0x30, 0], authority.csca()])).unwrap();

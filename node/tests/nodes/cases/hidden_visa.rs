@@ -36,7 +36,8 @@ fn a_replay_tells_nothing_of_a_hidden_visa_and_does_not_call_the_answer_differen
     for shown in &replays {
         assert_eq!(json!([shown["compared"], shown["inspection"]]), json!(["not-compared", ""]), "{shown}");
         assert_eq!(told(shown), [false; 3], "{shown}");
+        assert!(!shown.to_string().contains("visa-revoked"), "{shown}");
     }
     assert_eq!(replays[0]["reason"], replays[1]["reason"]);
-    assert!(!replays[0].to_string().contains("visa-revoked"), "{}", replays[0]);
+    assert!(replay(&ann, &in_part).to_string().contains("visa-revoked"));
 }

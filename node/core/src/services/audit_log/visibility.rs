@@ -20,10 +20,13 @@ use model::screening::primary::Ground;
 
 use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, Gate};
+use crate::records::DATASET;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 use crate::services::crossings::CrossingReader;
 use crate::services::documents::DocumentLookup;
+use crate::services::primary::evidence::has_hidden_visa;
+use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::reading::{RecordReader, audit_reference};
 use crate::services::search::verdict::flag_of;
 
@@ -312,6 +315,11 @@ impl<'a> Redaction<'a> {
         // These flags come from the crossings, visas, I-94s and manifest entries that the answer showed.
         let is_local =
             |term: &Term| flag_of(term).is_some_and(|(_, flag)| !flag.is_from_partner() && !flag.is_from_scan());
+        // The event does not name a visa that was hidden from the officer, so its reader must see all documents.
+        let sees_documents = has_dataset(self.reader, DATASET) && sight_of(self.reader, true).is_none();
+        if !sees_documents && payload.inspected.as_deref().is_some_and(has_hidden_visa) {
+            terms.retain(|term| !is_local(term));
+        }
         if terms.iter().any(is_local) {
             for id in payload.beside.iter().flat_map(|beside| &beside.records) {
                 if !self.sees(*id).await? {

@@ -69,6 +69,11 @@ impl Evidence {
     }
 }
 
+/// Whether an event's rows have a visa whose record was hidden from the officer.
+pub(crate) fn has_hidden_visa(rows: &[Inspected]) -> bool {
+    rows.iter().any(|row| row.hits & HIDDEN_VISA != 0)
+}
+
 /// The flags of a party's evidence, each with its traveller's position.
 pub(super) fn evidence_flags(members: &[LookedUp]) -> impl Iterator<Item = (u16, Flag)> {
     (1_u16..).zip(members).flat_map(|(place, found)| found.evidence.flags.iter().map(move |flag| (place, *flag)))

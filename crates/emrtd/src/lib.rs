@@ -58,7 +58,7 @@ pub use trust::standing::{CrlStatus, Standing, StateRevocation};
 pub use trust::store::TrustStore;
 pub use zone::{Holder, ZoneMatch};
 
-pub const MAX_TRUST_FILE_BYTES: usize = 64 << 20;
+pub const MAX_TRUST_FILE_BYTES: usize = 128 << 20;
 /// Entries of one trust file, readable or not.
 pub const MAX_TRUST_ITEMS: usize = 100_000;
 pub const MAX_CERTIFICATE_BYTES: usize = 16 << 10;

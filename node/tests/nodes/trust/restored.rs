@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_restored_cluster_keeps_its_roots_links_revocations_distrusts_and_open_proposals() {
+fn a_restored_cluster_keeps_its_roots_links_revocations_and_distrusts_and_trusts_no_proposed_root() {
     let mut cluster = staffed();
     let [kept, revoking, distrusted, proposed] = [1, 2, 3, 4].map(|seed| Authority::new("UT", seed));
     let linked = kept.successor();
@@ -38,6 +38,9 @@ fn a_restored_cluster_keeps_its_roots_links_revocations_distrusts_and_open_propo
     let results = [&kept, &linked, &revoking, &distrusted, &proposed].map(|authority| ann.result(authority));
     assert_eq!(results, ["valid", "valid", "invalid", "undetermined", "undetermined"]);
     assert_eq!(outcomes(&dora.import(&[distrusted.csca(), kept.link(&distrusted)])), ["distrusted"; 2]);
+    // A restore drops all proposals, so the root takes two new signatures.
+    assert!(eve.approve(&proposal).unwrap_err().contains("unknown-object"));
+    let proposal = dora.propose(&dora.import(&[proposed.csca()]), false).unwrap();
     assert!(dora.approve(&proposal).unwrap_err().contains("another person"));
     eve.approve(&proposal).unwrap();
     assert_eq!([ann.result(&proposed), ann.result(&distrusted)], ["valid", "undetermined"]);

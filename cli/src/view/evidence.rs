@@ -40,6 +40,10 @@ impl Evidence {
             let cloned = if chip.result == "valid" { "; a clone is not detected" } else { "" };
             text.push_str(&wrapped(3, &format!("Chip {}, {details}{cloned}", result(&chip.result))));
             text.extend(chip.reasons.iter().map(|reason| wrapped(5, &reason.text)));
+            if chip.zone == "not-compared" && !chip.mrz.is_empty() {
+                text.push_str(&wrapped(5, "The chip's zone, for --mrz of the decision:"));
+                text.extend(chip.mrz.lines().map(|line| wrapped(7, line)));
+            }
         }
         for seal in &self.seals {
             let holder = match seal.holder.as_str() {

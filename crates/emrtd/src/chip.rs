@@ -110,7 +110,7 @@ fn check_hashes(object: &SecurityObject<'_>, groups: &[&[u8]], findings: &mut Fi
     let (mut seen, mut verified) = (BTreeSet::new(), BTreeSet::new());
     for (position, group) in (1..).zip(groups) {
         let Some(number) = data_group_number(group) else {
-            findings.invalid("group-unreadable", format!("File {position} of the chip is not a data group."));
+            findings.undetermined("malformed", format!("File {position} of the chip is not a data group."));
             continue;
         };
         if !seen.insert(number) {

@@ -107,6 +107,24 @@ fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
 }
 
 #[test]
+fn an_i94_is_not_issued_under_a_licence_without_a_word() {
+    let hub = hub();
+    let (ann, scan) = (hub.user("ann"), barcode(VIRGINIA, "DL", "T64235789", ("HARRIET", "OAKES")));
+    let admission = |nationality: &str, class: &str| {
+        let traveller = json!({"mrz": scan, "nationality": nationality});
+        let answer = ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}));
+        let decided = json!({"traveller": traveller, "disposition": "admitted", "class_of_admission": class});
+        json!({"encounter": answer["encounter"], "lane": "1", "travellers": [decided]})
+    };
+    ann.fails("Primary/Decide", admission("", "B2"), "travellers[0].mrz: an I-94 needs a passport");
+    let recorded = ann.call("Primary/Dispose", admission("", "B2"));
+    assert!(recorded["warnings"].to_string().contains("the I-94 names a licence"), "{recorded}");
+    for (nationality, class) in [("CAN", "B2"), ("USA", "USC")] {
+        assert_eq!(ann.call("Primary/Decide", admission(nationality, class))["cases"], json!([]));
+    }
+}
+
+#[test]
 fn f55_an_enhanced_licence_is_withheld_whether_its_barcode_or_its_issuer_says_so() {
     let hub = hub();
     let (ann, analyst) = (hub.user("ann"), hub.user("analyst"));

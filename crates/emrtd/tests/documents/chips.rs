@@ -76,7 +76,7 @@ fn data_groups_are_listed_once_and_dg1_is_needed() {
         (&[&dg1], "valid no-dg2", true),
         (&[&dg1, &dg2, &dg2], "invalid group-repeated", false),
         (&[&dg1, &dg2, &[0x6b, 0]], "invalid group-unlisted", false),
-        (&[&dg1, &dg2, &[]], "invalid group-unreadable", false),
+        (&[&dg1, &dg2, &[]], "undetermined malformed", false),
     ];
     for (groups, expected, hashes_valid) in cases {
         let report = verify(&store, &sod, groups, None, NOW).unwrap();

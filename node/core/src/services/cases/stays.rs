@@ -6,6 +6,7 @@ use model::access::reference::{PortZones, TableName};
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
 use model::base::time::UnixMillis;
+use model::identity::licence::LicenceKind;
 use model::records::admission::{ClassFault, settle_class};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{Case, Day, Details, Step};
@@ -77,6 +78,12 @@ impl CaseReader {
         if zones.of(port).is_none() {
             let text = format!("port {port} has no time zone in the table `ports`, so the I-94's dates are in UTC");
             warnings.push(warning("admit_until", text));
+        }
+        let kind = crossing.document.as_ref().and_then(|it| it.kind.as_deref()).and_then(LicenceKind::from_code);
+        if kind.is_some_and(|kind| !kind.is_enhanced) {
+            let text =
+                "the I-94 names a licence, so a check by passport may not find it: correct the crossing's document";
+            warnings.push(warning("document", text));
         }
         Ok((Some(i94), warnings))
     }

@@ -17,6 +17,7 @@ use model::cluster::level::Level;
 use model::command::Outcome;
 use model::command::island::delivery::connected;
 use model::command::write_records::WriteRecords;
+use model::identity::licence;
 use model::records::admission::{ClassFault, settle_class};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::secondary::{LANE, REFERRED, Secondary};
@@ -53,6 +54,10 @@ use crate::services::shards::Shards;
 use crate::services::shards::reach::LANE_WAIT;
 use crate::services::stays::{Entry, Note};
 use crate::services::writing::RecordWriter;
+
+/// An I-94 under a licence would not be found by the passport, and an overstay would go unseen.
+const NEEDS_A_PASSPORT: &str = "an I-94 needs a passport, not a licence: check the traveller again with the passport's \
+                                zone, or give the nationality of a visitor who needs no I-94";
 
 /// What happens to a decision that lacks a class or a reason.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -211,6 +216,9 @@ impl Dispositions {
             let crossing = self.decided(&together, (place, decided), &mut codes).and_then(|mut crossing| {
                 let at = (RecordId::of_request_at(id, place), admitted.at);
                 let (i94, own) = self.entry(&mut codes, (&mut crossing, &decided.admit_until), at, incomplete)?;
+                if incomplete == Incomplete::Refuse && i94.is_some() && shows_a_licence(decided) {
+                    return Err(Invalid::new("mrz", NEEDS_A_PASSPORT.into()).into());
+                }
                 warnings.extend(own.into_iter().map(|it| warning(&format!("{field}.{}", it.field), it.text)));
                 stays.push(i94);
                 Ok(crossing)
@@ -407,7 +415,7 @@ impl Dispositions {
             nationality: query.nationality,
             document: document.map(|shown| DocumentUsed {
                 number: shown.number,
-                kind: shown.kind.map(model::identity::licence::stored_kind),
+                kind: shown.kind.map(licence::stored_kind),
                 country: shown.country,
             }),
             plate: together.plate.map(str::to_string),
@@ -420,6 +428,11 @@ impl Dispositions {
         crossing.validate()?;
         Ok(crossing)
     }
+}
+
+/// Whether a traveller is given by a licence's barcode that is no travel document.
+fn shows_a_licence(decided: &message::Disposition) -> bool {
+    decided.traveller.as_ref().is_some_and(|it| licence::is_barcode(&it.mrz) && !licence::is_enhanced_barcode(&it.mrz))
 }
 
 /// The crossings that change the advice at the traveller's next lane.

@@ -87,6 +87,8 @@ fn may_be_typed(line: &str) -> bool {
 fn is_no_traveller(line: &str, element: &Element) -> bool {
     let value = line.get(3..).unwrap_or_default().trim();
     match element.shape {
+        // DCRUZ MARIA and DCOSTA ANN are travellers too.
+        Shape::Text(_) if element.is_pronounceable() && may_be_typed(line) => false,
         _ if value.is_empty() || !element.id[1..].starts_with('A') => true,
         Shape::Text(_) => ["DAJ", "DAY", "DAZ"].contains(&element.id) && (value.len() <= 3 || COLOURS.contains(&value)),
         shape => shape.fits(value) && !may_be_typed(line),

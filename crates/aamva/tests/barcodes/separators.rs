@@ -97,7 +97,8 @@ fn several_barcodes_are_found_among_zones_and_typed_lines() {
     let without_own = other[..other.find("ZAZA").unwrap()].to_string();
     for (one, other) in [(&one, &other), (&other, &without_own)] {
         for ((one, _), (other, _)) in deliveries(one).into_iter().zip(deliveries(other)) {
-            for typed in ["DANIEL ADAMS; 1970-01-02", "Dawn Day", "Zara Lenz", "ZACHARY LENZ", "DACIA LENZ"] {
+            let common = ["DANIEL ADAMS; 1970-01-02", "Dawn Day", "Zara Lenz", "ZACHARY LENZ", "DACIA LENZ"];
+            for typed in common.into_iter().chain(["Dcruz, Maria; 1970-01-02", "DCOSTA ANN"]) {
                 let all = aamva::condense_all(&format!("{zone}\n{one}{other}\n{typed}\n{one}\n{zone}"));
                 let [one, other] = [&one, &other].map(|text| read(text).condensed());
                 let lines: Vec<&str> = all.split(['\n', '\r']).filter(|line| !line.is_empty()).collect();

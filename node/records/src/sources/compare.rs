@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use futures_util::future::try_join_all;
 use model::base::codec;
 use model::base::error::Invalid;
-use model::base::ids::{ImportId, RecordId, SourceList, Token, check_code};
+use model::base::ids::{GroupId, ImportId, RecordId, SourceList, Token, check_code};
 use model::base::limits::IMPORT_BATCH_MAX;
 use model::command::import::list_of_another;
 use model::records::lookout::Lookout;
@@ -99,7 +99,13 @@ pub(super) fn check_owner(
 impl SourceRuns {
     /// Refuses a source that holds another agency's records.
     pub(super) async fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
-        let (routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
+        let (mut routing, query) = (self.shards.routing()?, MarksFirst { sources: vec![source.clone()] });
+        // Marks are read locally at a low level, and a copy that is still empty would show no owner.
+        let level = self.groups.get(GroupId::Directory)?.machine().level();
+        let is_behind = routing.shares().any(|share| share.group().machine().level() < level);
+        if is_behind {
+            routing = Box::pin(self.shards.current(admitted)).await?;
+        }
         routing.whole()?;
         let asked = Vec::from_iter(routing.shares().map(|share| marks::ask(share, &query)));
         let first = Vec::from_iter(try_join_all(asked).await?.into_iter().flatten().flatten());

@@ -32,7 +32,7 @@ impl Scanner {
     pub(super) async fn due_lookouts(&self) -> Result<Vec<Item>, ApiError> {
         let (routing, query) = (self.groups.routing()?, DueLookouts { by: self.now().after(LAPSING_MS + MARGIN_MS) });
         let due = routing.query_all(&query).await?.concat();
-        // Not by the records groups: one copy that is behind would hide the edits of all.
+        // Use the directory's level: a records replica that is behind shows a lower one, which would hide every edit.
         let holds_edits = self.groups.get(GroupId::Directory)?.machine().level() >= Level::VERDICT;
         let edited = if holds_edits { self.store.pending_edits(None, LIST_LOOKED_AT_MAX).await? } else { Vec::new() };
         let edited = BTreeSet::from_iter(edited);

@@ -171,7 +171,7 @@ impl Inspector {
         };
         let history = Box::pin(self.party_history_with(admitted, reach, (party, true), &party.visas));
         let (answered, (mut round, mut histories)) = join(Box::pin(search), history).await;
-        // Slots moved under the read. The search asks again then too, and a GO must not lack only the history.
+        // Slots moved during the read, so ask their new group. Otherwise a referral or an overstay could be missed.
         if answered.is_ok() && histories.has_gap() && !Arc::ptr_eq(&round.reach.routing, &self.shards.routing()?) {
             let reach = self.shards.reach(admitted, LANE_WAIT)?;
             (round, histories) = Box::pin(self.party_history_with(admitted, reach, (party, true), &party.visas)).await;

@@ -50,8 +50,10 @@ impl Level {
     /// Layouts and messages for national scale: history by token, cheaper audit entries, and changes pushed to mirrors.
     /// Also assignments and meetings on manifest entries.
     pub const NATIONAL: Self = Self(14);
+    /// Guarded log time, and later checks of history that a lane could not read.
+    pub const INTEGRITY: Self = Self(15);
     /// This program's.
-    pub const NEWEST: Self = Self::NATIONAL;
+    pub const NEWEST: Self = Self::INTEGRITY;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

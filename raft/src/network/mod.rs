@@ -3,6 +3,7 @@
 
 mod chunks;
 mod client;
+mod conditions;
 mod dial;
 mod fetch;
 mod follow;
@@ -19,6 +20,8 @@ mod unused;
 mod window;
 
 pub use client::{GroupNetwork, GroupNetworks};
+#[doc(hidden)]
+pub use conditions::Condition;
 use dial::Dial;
 pub(crate) use fetch::fetch;
 pub(crate) use follow::Following;
@@ -163,6 +166,7 @@ struct Inner {
     channels: Mutex<Channels>,
     skew: Mutex<Skew>,
     presence: Mutex<Presence>,
+    conditions: Mutex<BTreeMap<&'static str, Condition>>,
     /// What each peer last said is wrong with it.
     ailments: Mutex<BTreeMap<NodeId, Ailments>>,
     cut_off: AtomicBool,
@@ -219,6 +223,7 @@ impl Router {
             channels,
             skew,
             presence,
+            conditions: Mutex::default(),
             ailments,
             cut_off,
             removed,

@@ -555,7 +555,7 @@ class Printer:
                 fields.append((public, f"{name}: {self.text(tokens[start:], module, own)}"))
         return fields
 
-    def describe(self, item: Item) -> Iterator[str]:
+    def describe(self, item: Item, with_hidden: bool = True) -> Iterator[str]:
         """The item's own line, then one line for each member."""
         module, own = item.module, self.names.get(item, item.name)
         if item.kind in ("mod", "foreign", "macro_rules") or not module:
@@ -594,7 +594,7 @@ class Printer:
             target_text = self.text(target, block.module)
             if not trait:
                 for member in self.workspace.members(inside(block.tokens[-1], "{") or [], block.module):
-                    if member.public:
+                    if member.public and (with_hidden or not member.hidden):
                         yield f"{member.qualifiers}{member.kind} {member.name}{self.signature(member, target_text)}"
                 continue
             # An `impl` that names a private type or trait is private.

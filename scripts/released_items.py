@@ -15,23 +15,23 @@ from public_items import TYPE_KINDS, Item, Module, Printer, Workspace
 
 ROOT = Path(__file__).resolve().parent.parent
 RELEASES = ROOT / "formats/released"
-LATEST = RELEASES / "297350ac"
+LATEST = RELEASES / "fec49ebf"
 EXCEPTIONS = ROOT / "formats/exceptions.txt"
 
 
-def public_paths(workspace: Workspace, with_hidden: bool) -> Iterator[tuple[str, Item]]:
-    """Every public path. A module with several paths is entered only once, by its own path if that is public."""
-    queue = deque((crate.name, crate) for crate in workspace.crates.values())
+def public_paths(workspace: Workspace) -> Iterator[tuple[str, Item]]:
+    """Every public path that is not hidden. A module with several is entered only once, by its own if possible."""
+    queue = deque((crate.name, crate) for crate in workspace.crates.values() if not crate.hidden)
     yield from queue.copy()
     entered: set[Module] = set()
     aliases: deque[tuple[str, Module]] = deque()
     while queue or aliases:
         path, module = (queue or aliases).popleft()
-        if module in entered or module.hidden and not with_hidden:
+        if module in entered or module.hidden:
             continue
         entered.add(module)
         for name, item, hidden in workspace.exports(module):
-            if with_hidden or not hidden:
+            if not hidden:
                 yield f"{path}::{name}", item
                 if isinstance(item, Module):
                     (queue if item.module is module else aliases).append((f"{path}::{name}", item))
@@ -47,14 +47,14 @@ def short_names(paths: dict[Item, str]) -> dict[Item, str]:
 def listing(workspace: Workspace) -> Iterator[str]:
     """Each item's first path and description, then its other paths and its members, indented."""
     paths: dict[Item, list[str]] = {}
-    for path, item in public_paths(workspace, with_hidden=True):
+    for path, item in public_paths(workspace):
         paths.setdefault(item, []).append(path)
     for item, known in paths.items():
         home = item.module.root.name if item.module else item.name
         known[:] = sorted(known, key=lambda path: path.split("::")[0] != home)
     printer = Printer(workspace, short_names({item: known[0] for item, known in paths.items()}))
     for item, (path, *others) in sorted(paths.items(), key=lambda entry: entry[1]):
-        first, *members = printer.describe(item)
+        first, *members = printer.describe(item, with_hidden=False)
         traits = sorted({line[5:] for line in members if re.fullmatch(r"impl \w+", line)})
         rest = sorted(set(members) - {f"impl {name}" for name in traits})
         yield f"{path} {first}"
@@ -81,7 +81,8 @@ def is_type(first: str) -> bool:
     return first.split()[0] in TYPE_KINDS
 
 
-def rust_breaks(workspace: Workspace, released: str) -> Iterator[str]:
+def breaks_of_release(workspace: Workspace, released: str, seen: set[Item]) -> Iterator[str]:
+    """Adds the release's items to `seen`. Those that are in it already may have grown in a later release."""
     entries = read_listing(released)
     exports: dict[Module, list[tuple[str, Item, bool]]] = {}
 
@@ -127,12 +128,19 @@ def rust_breaks(workspace: Workspace, released: str) -> Iterator[str]:
         if first not in (first_now, first_now.replace("const fn", "fn")):
             yield f"{paths[0]} was `{first}` and is `{first_now}`"
         yield from (f"{paths[0]} has lost `{line}`" for line in sorted(members - now))
-        if "exhaustive" in members:
+        if "exhaustive" in members and item not in seen:
             grown = [line for line in rest if line.startswith(("field ", "variant ", "required "))]
             yield from (f"{paths[0]} has gained `{line}`" for line in grown if line not in members)
+    seen.update(known)
 
-    seen = set(known)
-    for path, item in public_paths(workspace, with_hidden=False):
+
+def rust_breaks(workspace: Workspace, *releases: str) -> Iterator[str]:
+    """Takes the lists of the releases, the latest first."""
+    seen: set[Item] = set()
+    for released in releases:
+        yield from breaks_of_release(workspace, released, seen)
+    printer = Printer(workspace, {})
+    for path, item in public_paths(workspace):
         if item.kind in ("struct", "enum") and item not in seen:
             seen.add(item)
             if "exhaustive" in printer.describe(item):
@@ -157,13 +165,14 @@ def main() -> int:
     if len(sys.argv) > 1:
         print(__doc__, file=sys.stderr)
         return 2
-    found = list(rust_breaks(Workspace(ROOT), (LATEST / "rust.txt").read_text()))
+    lists = sorted(RELEASES.glob("*/rust.txt"), key=lambda path: path.parent != LATEST)
+    found = list(rust_breaks(Workspace(ROOT), *(path.read_text() for path in lists)))
     # A black-box test keeps this file equal to the .proto files.
     protocol = (ROOT / "formats/protocol.txt").read_text()
     for released in sorted(RELEASES.glob("*/protocol.txt")):
         found += protocol_breaks(protocol, released.read_text(), may_grow=released.parent != LATEST)
     exceptions = [line for line in EXCEPTIONS.read_text().splitlines() if line and not line.startswith("#")]
-    problems = [problem for problem in found if problem not in exceptions]
+    problems = [problem for problem in dict.fromkeys(found) if problem not in exceptions]
     problems += [
         f"no longer true; remove it from {EXCEPTIONS.name}: {line}" for line in exceptions if line not in found
     ]

@@ -32,8 +32,9 @@ def workspace(source, lower=""):
         return Workspace(root)
 
 
-def breaks(source, lower=""):
-    return "\n".join(rust_breaks(workspace(source, lower), "\n".join(listing(workspace(RELEASED)))))
+def breaks(source, lower="", releases=(RELEASED,)):
+    lists = ["\n".join(listing(workspace(released))) for released in releases]
+    return "\n".join(rust_breaks(workspace(source, lower), *lists))
 
 
 class Tests(unittest.TestCase):
@@ -63,6 +64,21 @@ class Tests(unittest.TestCase):
         lower = RELEASED.replace("Hit", "Match").replace("new(kind: Kind)", "new(of: crate::Kind)")
         source = "pub use lower::{limits, Clock, Kind}; pub type Hit = lower::Match;"
         self.assertEqual(breaks(source + "pub mod bounds { pub use crate::limits::*; }", lower), "")
+
+    def test_an_item_that_was_added_as_hidden_is_not_released(self):
+        hidden = "#[doc(hidden)] pub enum Inner {} impl Hit { #[doc(hidden)] pub fn rank() {} }"
+        self.assertEqual(breaks(RELEASED, releases=[RELEASED + hidden]), "")
+
+    def test_an_item_keeps_the_shape_of_the_latest_release_that_lists_it(self):
+        latest = RELEASED.replace("Vehicle)", "Vehicle, Vessel)").replace("pub trait", "#[doc(hidden)] pub trait")
+        self.assertEqual(breaks(latest, releases=[latest, RELEASED]), "")
+        for old, new, report in [
+            ("Vessel", "Vessel, Aircraft", "api::Kind has gained `variant Aircraft`"),
+            ("pub trait", "trait", "api::Clock is gone"),
+            ("-> u64;", "-> u64; fn zone(&self);", "api::Clock has gained `required fn zone(&self)`"),
+        ]:
+            with self.subTest(new):
+                self.assertEqual(breaks(latest.replace(old, new), releases=[latest, RELEASED]), report)
 
     def test_a_released_message_may_not_grow(self):
         released = "v1.Hit 1 id OPTIONAL STRING\nv1.Api/Get .v1.Empty .v1.Hit\n"

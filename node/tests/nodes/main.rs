@@ -27,6 +27,7 @@ mod people;
 mod persons;
 mod pipes;
 mod power_loss;
+mod promotion;
 mod quorum_waits;
 mod reports;
 mod resets;

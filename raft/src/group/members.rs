@@ -4,15 +4,20 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::base::ids::NodeId;
+use model::cluster::level::Level;
 use openraft::ChangeMembers;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, RaftError};
 use proto::peer;
+use tokio::sync::MutexGuard;
 
 use super::{Group, Role, Status, status};
 use crate::error::{GroupError, STORAGE_FAILED, cause_of};
+use crate::remote::{Call, decode, encode};
 use crate::types::{Config, Member};
 
+/// The name of the call that asks a leader to promote two learners in one change. From feature level 15.
+pub(crate) const PROMOTE_TOGETHER: &str = "promote-together";
 /// A voter that is up to date takes leadership over within this time, or is not there.
 const HAND_OVER: Duration = Duration::from_millis(1_000);
 /// A new member must have caught up within this time.
@@ -64,18 +69,60 @@ impl Group {
         .await
     }
 
-    /// Changes the group's members by one step, as its leader. A step that is done already is done.
-    pub async fn change_here(&self, step: &Step) -> Result<(), GroupError> {
+    /// Makes two learners voters in one change, through whichever node leads. A leader that may be of an earlier release
+    /// is asked for the first alone.
+    #[doc(hidden)]
+    pub async fn promote_together(&self, nodes: [NodeId; 2], deadline: Duration) -> Result<(), GroupError> {
+        if !self.leads() && self.0.machine.level() < Level::INTEGRITY {
+            return self.change(&Step::Promote(nodes[0]), deadline).await;
+        }
+        self.at_leader(deadline, CATCH_UP, true, async |leader, left| match leader {
+            None => self.promote_here(nodes).await,
+            Some(peer) => {
+                let body = encode(self.0.id, &nodes)?.into();
+                let call = Call { name: PROMOTE_TOGETHER, body, is_bulk: true, hedge_after: left, deadline: left };
+                self.hedged(vec![peer], call, &|_| Ok(())).await
+            }
+        })
+        .await
+    }
+
+    /// Answers an encoded [`PROMOTE_TOGETHER`] call.
+    pub(crate) async fn answer_promotion(&self, request: &[u8]) -> Result<Vec<u8>, GroupError> {
+        let nodes: [NodeId; 2] = decode(self.0.id, request)?;
+        self.promote_here(nodes).await.map(|()| Vec::new())
+    }
+
+    async fn promote_here(&self, nodes: [NodeId; 2]) -> Result<(), GroupError> {
+        let (_one, status) = self.begin_change().await?;
+        if nodes.iter().all(|node| status.voters.contains(node)) {
+            return Ok(());
+        }
+        for node in nodes {
+            self.caught_up(node).await?;
+        }
+        let voters = BTreeSet::from(nodes.map(|node| node.0));
+        self.changed(self.change_voters(ChangeMembers::AddVoterIds(voters), true).await)
+    }
+
+    /// Takes the leader's turn to change members, once an earlier change has ended.
+    async fn begin_change(&self) -> Result<(MutexGuard<'_, ()>, Status), GroupError> {
         let mut status = self.status();
         if status.role != Role::Leader {
             return Err(GroupError::NotLeader { group: self.0.id, leader: status.leader });
         }
-        let _one = self.0.changes.try_lock().map_err(|_| self.unavailable("another change of members is under way"))?;
-        let raft = self.raft();
+        let turn = self.0.changes.try_lock().map_err(|_| self.unavailable("another change of members is under way"))?;
         if status.joint {
             self.settle().await?;
             status = self.status();
         }
+        Ok((turn, status))
+    }
+
+    /// Changes the group's members by one step, as its leader. A step that is done already is done.
+    pub async fn change_here(&self, step: &Step) -> Result<(), GroupError> {
+        let (_one, status) = self.begin_change().await?;
+        let raft = self.raft();
         let written = match step {
             Step::AddLearner(node, address) => match status.addresses.get(node) {
                 Some(known) if known != address => {

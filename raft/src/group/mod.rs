@@ -16,6 +16,7 @@ mod running;
 mod status;
 
 pub(crate) use age::WeakGroup;
+pub(crate) use members::PROMOTE_TOGETHER;
 pub use members::Step;
 #[doc(hidden)]
 pub use recovered::RecoveryPeer;

@@ -343,6 +343,7 @@ impl PeerService {
             crate::mirror::STATION_PULL => Box::pin(group.answer_station_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::POINTER_CLAIM => group.answer_pointer_claim(),
+            crate::group::PROMOTE_TOGETHER => Box::pin(group.answer_promotion(&request.body)).await,
             crate::remote::INVENTORY => self.groups.answer_inventory(),
             crate::groups::OFFER if !is_member(&group, from) => Err(group.unavailable(MEMBERS_ONLY)),
             crate::groups::OFFER => self.groups.answer_offer(&group, &request.body),

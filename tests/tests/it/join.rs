@@ -67,6 +67,8 @@ fn one_node_grows_to_three_voters_by_joining_and_writes_outlive_the_first() {
     others[1].serve();
     let list = expect_nodes(&cli, json!([[1, "up", all], [2, "up", all], [3, "up", all]]));
     assert_eq!(list["nodes"][2]["zone"], "b");
+    let log = first.log() + &others[0].log() + &others[1].log();
+    assert!(log.contains("promote nodes 2 and 3") && !log.contains("promote node "), "a group had two voters: {log}");
     let refresh = first.dir().join("refresh");
     wait_for("the refresh learns the nodes between its runs", SOON, || {
         let known: Value = serde_json::from_slice(&fs::read(refresh.join("context.json.members")).ok()?).ok()?;

@@ -127,6 +127,15 @@ impl Survey {
             next => next,
         }
     }
+
+    /// The learner that is promoted in the same change as `node`, so that a group with one voter never has two.
+    fn promoted_with(mut self, applied: &Applied, group: GroupId, node: NodeId) -> Option<NodeId> {
+        self.cluster.groups.get_mut(&group).filter(|members| members.voters.len() == 1)?.take(&Step::Promote(node));
+        match self.next(applied) {
+            Next::Take(next, Step::Promote(other)) if next == group => Some(other),
+            _ => None,
+        }
+    }
 }
 
 /// The part of a node's description that placement needs.
@@ -175,7 +184,8 @@ impl Reconciler {
         let Some(applied) = open()? else {
             return Ok(self.release_port(directory).await? || self.admit_port(directory).await?);
         };
-        let (group, step) = match Survey::towards(&self.groups, &applied, DEADLINE).await?.next(&applied) {
+        let survey = Survey::towards(&self.groups, &applied, DEADLINE).await?;
+        let (group, step) = match survey.next(&applied) {
             Next::Take(group, step) => (group, step),
             Next::Wait(..) => return Ok(false),
             Next::Reached => {
@@ -189,11 +199,24 @@ impl Reconciler {
                 return Ok(false);
             }
         };
+        let pair = match step {
+            Step::Promote(node) => survey.promoted_with(&applied, group, node).map(|other| [node, other]),
+            _ => None,
+        };
         self.record(group, &step).await?;
+        if let Some([_, other]) = pair {
+            self.record(group, &Step::Promote(other)).await?;
+        }
         // The leader or the placement may have changed during the survey.
         directory.linearize(DEADLINE).await?;
         if !directory.leads() || open()? != Some(applied) {
             return Ok(false);
+        }
+        if let Some(nodes @ [one, other]) = pair {
+            let step = format!("promote nodes {one} and {other}");
+            tracing::info!(event = "placement", %group, step, "a step of the placement");
+            self.groups.get(group)?.promote_together(nodes, STEP_DEADLINE).await?;
+            return Ok(true);
         }
         tracing::info!(event = "placement", %group, %step, "a step of the placement");
         let step = match step {

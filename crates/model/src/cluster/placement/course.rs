@@ -105,6 +105,9 @@ impl<'a> Course<'a> {
         let joins =
             joining.filter(|(node, _)| !members.has(**node)).map(|(node, address)| self.join(group, *node, address));
         let promotions = voters.intersection(&members.learners).map(|node| self.promote(group, *node));
+        let is_ready = |next: &Next| matches!(next, Next::Take(..));
+        let are_enough = promotions.clone().filter(is_ready).count() >= members.promoted_at_once(voters);
+        let promotions = promotions.filter(|next| are_enough || !is_ready(next));
         let shrinks = voters.is_subset(&members.voters).then(|| self.shrink(group, members, voters));
         most_urgent(joins.chain(promotions).chain(shrinks))
     }

@@ -129,6 +129,19 @@ fn all_voters_are_replaced_by_nodes_that_join_everywhere_first_and_the_old_ones_
 }
 
 #[test]
+fn one_voter_gains_no_second_until_the_third_is_ready_too() {
+    let mut cluster = cluster(&[(0, 0, false); 3], 1);
+    cluster.groups.values_mut().for_each(|members| members.learners = [2, 3].map(NodeId).into());
+    let placement = choose(&cluster, &Wish::default(), &BTreeSet::new()).expect("enough nodes");
+    set_alive(&mut cluster, NodeId(3), false);
+    assert_eq!(next(&cluster, &placement), Next::Wait(GroupId::Directory, "node 3 does not answer".into()));
+    set_alive(&mut cluster, NodeId(3), true);
+    let (steps, end) = foresee(&cluster, &placement);
+    let pairs = GROUPS.map(|group| [2, 3].map(|node| (group, Step::Promote(NodeId(node)))));
+    assert_eq!((steps, end), (pairs.concat(), Next::Reached));
+}
+
+#[test]
 fn a_group_that_is_younger_than_the_placement_holds_up_no_voter() {
     let mut cluster = cluster(&[(0, 0, false); 4], 3);
     let placement = choose(&cluster, &Wish::default(), &[NodeId(1)].into()).expect("enough nodes");

@@ -3,6 +3,9 @@
 //! A group gains all its new voters before it loses an old one, and loses a live one only while all that stay are alive. So no step
 //! costs it its quorum, nor a zone that the placement has.
 //!
+//! Two voters stop when either fails. So a group with one voter waits until two more are ready, and the two promotions that
+//! follow are made in one change.
+//!
 //! The directory's leader takes the steps, and reaches no group that he is not in. So a node votes in the directory only after it has
 //! joined every group, and leaves none while it does.
 
@@ -94,11 +97,12 @@ fn of_group(
     }
     let comes_last = group == GroupId::Directory && !planted(KnownBug::DirectoryPlacedFirst);
     let lacked = |node: NodeId| lacked_by(cluster, placement, node).filter(|_| comes_last);
-    let new = voters.difference(&members.voters).filter(alive);
-    if let Some(node) = new.min_by_key(|node| lacked(**node)) {
-        return match lacked(*node) {
-            Some(other) => Next::Wait(group, format!("node {node} votes here once it has joined {other}")),
-            None => take(Step::Promote(*node)),
+    let mut new = Vec::from_iter(voters.difference(&members.voters).filter(alive));
+    new.sort_by_key(|node| lacked(**node));
+    if let Some(new) = new.get(..members.promoted_at_once(voters)) {
+        return match new.iter().find_map(|node| Some((node, lacked(**node)?))) {
+            Some((node, other)) => Next::Wait(group, format!("node {node} votes here once it has joined {other}")),
+            None => take(Step::Promote(*new[0])),
         };
     }
     if members.voters != *voters {
@@ -136,6 +140,11 @@ fn lacked_by(cluster: &Cluster, placement: &Placement, node: NodeId) -> Option<G
 }
 
 impl Members {
+    /// How many nodes must be ready before the next promotion towards these voters.
+    pub(super) fn promoted_at_once(&self, voters: &BTreeSet<NodeId>) -> usize {
+        if self.voters.len() == 1 && voters.difference(&self.voters).count() >= 2 { 2 } else { 1 }
+    }
+
     /// As they are after a step.
     pub fn take(&mut self, step: &Step) {
         match step {

@@ -3,7 +3,7 @@
 //! A directory has a random id, and a count that rises at each start and while its log grows. The voters of the
 //! directory group record both. A node whose own history lacks what one of them recorded has forgotten promises.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -143,6 +143,7 @@ pub(crate) struct Incarnations {
     pub clearance: watch::Sender<Clearance>,
     lineage: Mutex<Lineage>,
     recorded: Mutex<BTreeMap<NodeId, Incarnation>>,
+    unheard: Mutex<BTreeSet<NodeId>>,
 }
 
 impl Incarnations {
@@ -153,6 +154,19 @@ impl Incarnations {
 
     pub fn recorded(&self) -> MutexGuard<'_, BTreeMap<NodeId, Incarnation>> {
         self.recorded.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// If this node started as the only voter: the other members of that time who have not confirmed its directory yet.
+    pub fn unheard(&self) -> MutexGuard<'_, BTreeSet<NodeId>> {
+        self.unheard.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Such a member may have the only copy of what this node has lost, so nothing may overwrite it.
+    pub fn require_heard(&self, node: NodeId) -> std::result::Result<(), Status> {
+        match self.unheard().contains(&node) {
+            true => Err(Status::unavailable(format!("node {node} has not confirmed the only voter's data directory"))),
+            false => Ok(()),
+        }
     }
 
     pub fn clearance(&self) -> Clearance {

@@ -55,10 +55,15 @@ fn read_floors(file: &[u8]) -> Option<BTreeMap<u32, StoredLogId>> {
 impl Past {
     pub fn read(engine: &dyn Engine) -> Result<Self> {
         let place = format!("{}/{FLOORS_FILE}", engine.place());
-        let damaged = StorageError::Damaged { place, reason: "its checksum does not match".into() };
-        let floors = engine.read_file(FLOORS_FILE)?.map(|bytes| read_floors(&bytes).ok_or(damaged)).transpose()?;
-        let reset_ms =
-            engine.read_file(RESET_FILE)?.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes);
+        let damaged = |reason: &str| StorageError::Damaged { place: place.clone(), reason: reason.into() };
+        let floors = engine.read_file(FLOORS_FILE)?.map(|bytes| read_floors(&bytes));
+        let floors = floors.map(|floors| floors.ok_or_else(|| damaged("its checksum does not match"))).transpose()?;
+        let reset = engine.read_file(RESET_FILE)?;
+        // A reset writes the floors first.
+        if reset.is_some() && floors.is_none() {
+            return Err(damaged("it is missing, although the node was readmitted"));
+        }
+        let reset_ms = reset.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_be_bytes);
         Ok(Self { floors: floors.unwrap_or_default(), reset_ms, is_damaged: engine.read_file(DAMAGED_FILE)?.is_some() })
     }
 
@@ -140,6 +145,15 @@ mod tests {
         assert_eq!((&file[..5], read_floors(&file)), (&[1, 7, 5, 2, 90][..], Some(floors)));
         file[4] ^= 1;
         assert_eq!(read_floors(&file), None);
+    }
+
+    #[test]
+    fn a_readmitted_directory_does_not_start_without_its_floors() {
+        let engine = crate::storage::memory::MemoryEngine::default();
+        engine.write_file(RESET_FILE, &7_u64.to_be_bytes()).expect("writes");
+        assert!(Past::read(&engine).is_err_and(|error| error.to_string().contains("FLOORS is damaged: it is missing")));
+        engine.write_file(FLOORS_FILE, &write_floors(&BTreeMap::new()).expect("encodes")).expect("writes");
+        assert!(Past::read(&engine).is_ok());
     }
 
     #[test]

@@ -6,25 +6,42 @@ use std::time::Duration;
 
 use model::base::codec;
 use model::base::ids::NodeId;
+use model::cluster::overview::State;
 use model::records::retention::Fence;
 use model::storage::tables::{FENCE, SCRUB_ORDER};
 use tokio::time::sleep;
 
 use crate::error::GroupError;
 use crate::group::Group;
+use crate::network::Condition;
 use crate::storage::{Engine, Store};
 
 const INTERVAL: Duration = Duration::from_secs(10);
 /// Nodes start in this many turns, so that neighbours do not all compact at once.
 const TURNS: u64 = 5;
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
+const CONDITION: &str = "purge-incomplete";
 
 /// Scrubs whenever a purge that deleted something has ended, or a key was destroyed.
 pub(crate) async fn keep(group: Group, node: NodeId, engine: Arc<dyn Engine>, log: Arc<dyn Store>) {
+    let mut has_failed = false;
     loop {
         group.pause(INTERVAL).await;
-        if let Err(error) = scrub(&group, node, &*engine, &*log).await {
-            tracing::warn!(group = %group.id(), %error, "removing purged data from disk failed and will be retried");
+        match scrub(&group, node, &*engine, &*log).await {
+            // Another group that still fails raises it again at its next attempt.
+            Ok(()) if std::mem::take(&mut has_failed) => group.router().set_condition(CONDITION, None),
+            Ok(()) => {}
+            Err(error) => {
+                tracing::warn!(group = %group.id(), %error, "removing purged data from disk failed and will be retried");
+                if matches!(error, GroupError::Storage(_)) {
+                    has_failed = true;
+                    let text = format!("Purged data of {} could not be removed from the disk", group.id());
+                    let next_step = "Check the node's disk and its free space; the node keeps trying".to_string();
+                    group
+                        .router()
+                        .set_condition(CONDITION, Some(Condition { severity: State::Warning, text, next_step }));
+                }
+            }
         }
     }
 }

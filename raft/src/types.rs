@@ -142,6 +142,13 @@ impl From<&Membership> for Members {
 }
 
 impl Members {
+    /// The voter, if there is only one.
+    pub(crate) fn sole_voter(&self) -> Option<model::base::ids::NodeId> {
+        let mut voters = self.voters.iter().flatten();
+        let first = voters.next()?;
+        voters.all(|other| other == first).then_some(model::base::ids::NodeId(*first))
+    }
+
     fn into_membership(self) -> Result<Membership, CodecError> {
         let members: BTreeMap<u64, Member> =
             self.addresses.into_iter().map(|(id, address)| (id, Member { address })).collect();

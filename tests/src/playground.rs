@@ -291,7 +291,20 @@ impl Playground {
     pub fn kill(&self, id: u64) {
         let node = self.node(id);
         assert!(runs(node.pid), "node {id} (pid {}) does not run", node.pid);
-        send(node.pid, Signal::Kill);
+        self.kill_if_running(id);
+    }
+
+    /// Whether a node's process runs.
+    pub fn runs(&self, id: u64) -> bool {
+        runs(self.node(id).pid)
+    }
+
+    /// Kills a node that may have stopped by itself.
+    pub fn kill_if_running(&self, id: u64) {
+        let node = self.node(id);
+        if runs(node.pid) {
+            send(node.pid, Signal::Kill);
+        }
         self.disks.iter().for_each(Disk::let_go);
         wait_for("the killed node is gone", KILL_MAX, || (!runs(node.pid)).then_some(()));
     }

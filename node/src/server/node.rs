@@ -9,7 +9,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
 use model::crypto::certificate::CertificateName;
-use raft::groups::Groups;
+use raft::groups::{Groups, Known};
 use raft::network::Router;
 use raft::remote::Host;
 use tokio_util::sync::CancellationToken;
@@ -27,7 +27,7 @@ use node_core::audit::island;
 use node_core::audit::island::Island;
 use node_core::audit::started::Started;
 use node_core::backup::recovery::Recoverer;
-use node_core::backup::{Backups, Keeper};
+use node_core::backup::{Backups, Keeper, backed_up};
 use node_core::cluster::placement::Reconciler;
 use node_core::cluster::repair::Controller;
 use node_core::cluster::retention::RetentionWorker;
@@ -116,6 +116,7 @@ impl Node {
         let metrics = Metrics::new(config.searches).map_err(unregistered)?;
         metrics.introduce(&config).map_err(unregistered)?;
         let identity = identify(&config, &env, &metrics).await?;
+        identity.write_check(&*env.storage)?;
         let expected = CertificateName::node(identity.cluster, config.node);
         if !config.names.is_empty() && !config.names.contains(&expected.to_string()) {
             return Err(NodeError::OtherCertificate { expected, found: config.names });
@@ -144,7 +145,7 @@ impl Node {
         };
         let storage = env.storage.clone();
         let groups = Groups::start_at(
-            identity.format,
+            Known { level: identity.format, backed_up: backed_up(&env, &config.keyring, &identity) },
             &identity.groups,
             storage,
             router,

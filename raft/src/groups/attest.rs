@@ -15,6 +15,7 @@ use tonic::{Code, Status};
 
 use super::Groups;
 use super::witness::{Attestation, Electorate, Testimony};
+use crate::group::Group;
 use crate::incarnation::{Clearance, Incarnation};
 use crate::network::Router;
 use crate::remote::{decode, encode};
@@ -85,6 +86,7 @@ impl Groups {
         if is_copy {
             tracing::warn!(
                 "the data directory is a copy, so every voter of the directory group must confirm it; \
+                 the only voter needs every other member instead; \
                  if one is lost for good and this copy is the newest, delete the file {ORIGIN_FILE} and restart"
             );
         }
@@ -144,31 +146,62 @@ impl Attester {
         all.into_iter().filter(|it| it.index >= committed).map(|it| it.voters.clone()).collect()
     }
 
+    /// The members that are witnesses without a vote, because this node is the only voter or started as that.
+    fn other_witnesses(&self, electorates: &[Members]) -> BTreeMap<NodeId, String> {
+        let router = self.groups.router();
+        let is_sole_voter = electorates.iter().any(|it| it.sole_voter() == Some(router.me()));
+        if !is_sole_voter && router.incarnations().unheard().is_empty() {
+            return BTreeMap::new();
+        }
+        let Ok(mut members) = self.groups.members() else { return BTreeMap::new() };
+        let mut unheard = router.incarnations().unheard();
+        // A copy of the directory that is being rebuilt lists nobody.
+        if members.contains_key(&router.me()) {
+            unheard.retain(|node| members.contains_key(node));
+        }
+        members.retain(|node, _| is_sole_voter || unheard.contains(node));
+        members
+    }
+
+    /// Whether another node is the only voter, and is silent. It may run on a copy from before this node joined.
+    fn misses_sole_voter(&self, electorates: &[Members]) -> bool {
+        let is_silent = |directory: &Group| directory.silence().is_none_or(|silence| silence > PERIOD);
+        electorates.iter().filter_map(Members::sole_voter).any(|voter| voter != self.groups.router().me())
+            && self.groups.get(GroupId::Directory).is_ok_and(is_silent)
+    }
+
     /// Calls the witnesses that are new, and if it is time, those that have not answered or lack the current incarnation.
     fn ask(&mut self, electorates: &[Members], is_due: bool) {
         let (router, is_pending) = (self.groups.router(), self.clearance() == Clearance::Pending);
         let contacts = if electorates.is_empty() { &self.saved_contacts } else { &self.groups.0.contacts };
         let contacts = contacts.iter().filter(|_| is_pending).map(|address| (address, None));
         let voters = electorates.iter().flat_map(|it| &it.addresses).map(|(id, address)| (address, Some(NodeId(*id))));
+        let (others, misses_voter) = (self.other_witnesses(electorates), self.misses_sole_voter(electorates));
         let mut peers = BTreeMap::new();
-        peers.extend(contacts.chain(voters));
+        peers.extend(contacts.chain(voters).chain(others.iter().map(|(node, address)| (address, Some(*node)))));
         let is_witness = peers.values().any(|node| *node == Some(router.me()));
         peers.retain(|address, node| *node != Some(router.me()) && address.as_str() != router.address());
         let current = router.incarnations().lineage().current().filter(|_| !is_pending);
         for (address, node) in peers {
             let witness = self.witnesses.entry(address.clone()).or_default();
             let wants_all = is_witness && current.is_some() && !witness.has_shared_all;
+            let unheard = node.filter(|node| router.incarnations().unheard().contains(node));
             // While this node waits, the voters may change.
-            let is_behind = is_pending || (current.is_some() && witness.recorded != current);
+            let is_behind =
+                is_pending || misses_voter || unheard.is_some() || (current.is_some() && witness.recorded != current);
             if witness.is_busy || (witness.is_tried && !is_due) || (witness.has_answered && !is_behind && !wants_all) {
                 continue;
             }
             witness.is_busy = true;
             let yours = node.and_then(|node| router.incarnations().recorded().get(&node).copied());
             let attestation = Attestation { current, replaces: witness.recorded, yours, wants_all };
-            let (router, address) = (router.clone(), address.clone());
+            let (groups, address) = (self.groups.clone(), address.clone());
             self.calls.push(Box::pin(async move {
-                let testimony = call(&router, &address, node, attestation).await;
+                let testimony = call(groups.router(), &address, node, attestation).await;
+                if let Some(node) = unheard.filter(|_| testimony.is_ok()) {
+                    // An objection has marked the directory.
+                    drop(groups.compare_with((node, address.clone())).await);
+                }
                 Reply { address, node, wanted_all: wants_all, testimony }
             }));
         }
@@ -183,6 +216,7 @@ impl Attester {
             Err(status) if status.code() == Code::Unimplemented => {
                 (witness.has_answered, witness.is_older) = (true, true);
                 self.agreed.extend(node.map(|node| node.0));
+                self.note_heard(node);
                 return;
             }
             Err(status) => {
@@ -202,13 +236,21 @@ impl Attester {
             Ok(()) => witness.has_shared_all |= wanted_all,
             Err(error) => tracing::warn!(%error, "the incarnations of other nodes were not saved"),
         }
+        self.note_heard(node);
+    }
+
+    fn note_heard(&self, node: Option<NodeId>) {
+        if let Some(node) = node.filter(|_| self.clearance() != Clearance::Outdated) {
+            self.groups.router().incarnations().unheard().remove(&node);
+        }
     }
 
     /// Whether a majority of the voters has agreed, and the others have had their chance to object. A copy needs all.
     fn may_confirm(&mut self, electorates: &[Members]) -> bool {
         let me = self.groups.router().me().0;
         let agrees = |voter: &u64| *voter == me || self.agreed.contains(voter);
-        if self.is_copy && !electorates.iter().flat_map(|it| &it.voters).flatten().all(agrees) {
+        let has_heard_all = self.groups.router().incarnations().unheard().is_empty();
+        if self.is_copy && !(has_heard_all && electorates.iter().flat_map(|it| &it.voters).flatten().all(agrees)) {
             return false;
         }
         let is_majority = |voters: &BTreeSet<u64>| voters.iter().filter(|it| agrees(it)).count() * 2 > voters.len();
@@ -218,7 +260,8 @@ impl Attester {
         };
         self.majority_at = has_majority.then(|| self.majority_at.unwrap_or_else(Instant::now));
         let are_all_tried = self.witnesses.values().all(|witness| witness.is_tried);
-        self.majority_at.is_some_and(|at| are_all_tried || at.elapsed() >= GRACE)
+        // The only voter's majority proves nothing, so it waits until every call has ended.
+        self.majority_at.is_some_and(|at| are_all_tried || (has_heard_all && at.elapsed() >= GRACE))
     }
 
     fn confirm(&self) {

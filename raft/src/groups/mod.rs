@@ -10,6 +10,7 @@ mod remove;
 mod repair;
 mod reseed;
 mod seed;
+mod sole_voter;
 mod throttle;
 mod witness;
 
@@ -17,6 +18,9 @@ pub(crate) use refill::OFFER;
 #[doc(hidden)]
 pub use reseed::{OpenObject, Reseed};
 pub use seed::{SEED_INDEX, Seed};
+pub(crate) use sole_voter::COMMITTED;
+#[doc(hidden)]
+pub use sole_voter::Committed;
 pub(crate) use witness::Attestation;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -102,6 +106,15 @@ const PURGED_AT_ONCE: u64 = 256;
 /// How long peers may take to say what they know of a node that starts.
 const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 
+/// What a node knows of its data directory besides the stores.
+#[doc(hidden)]
+pub struct Known {
+    /// Its feature level. From level 13, stores that do not open are rebuilt.
+    pub level: Level,
+    /// The last entries in the node's backups. It is awaited only if the node is the only voter of a group.
+    pub backed_up: BoxFuture<'static, Committed>,
+}
+
 /// The replicas of a node; clones share them.
 #[derive(Clone)]
 pub struct Groups(Arc<Inner>);
@@ -133,6 +146,8 @@ struct Inner {
     contacts: BTreeSet<String>,
     /// The first members, if the node was started as one of them.
     founders: OnceLock<Members>,
+    /// The groups in which the node started as the only voter.
+    sole_voter: OnceLock<BTreeMap<GroupId, sole_voter::LogEnd>>,
     /// A place for every group that there may be: one is added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
@@ -166,13 +181,14 @@ impl Groups {
         timings: Timings,
         metrics: (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
-        Self::start_at(Level(1), ids, engine, router, members, timings, metrics).await
+        let known = Known { level: Level(1), backed_up: Box::pin(std::future::ready(Committed::new())) };
+        Self::start_at(known, ids, engine, router, members, timings, metrics).await
     }
 
-    /// The same for a data directory whose feature level is known. From level 13, stores that do not open are rebuilt.
+    /// The same for a data directory of which more is known.
     #[doc(hidden)]
     pub async fn start_at(
-        stored: Level,
+        known: Known,
         ids: &[GroupId],
         engine: Arc<dyn Engine>,
         router: Router,
@@ -216,9 +232,10 @@ impl Groups {
             router,
             contacts: members.clone(),
             founders: OnceLock::new(),
+            sole_voter: OnceLock::new(),
             groups: places.map(|id| (id, Place::default())).collect(),
             throttle: Default::default(),
-            repairs: repair::Repairs::new(stored),
+            repairs: repair::Repairs::new(known.level),
             offers: Default::default(),
             journals: Default::default(),
             last_records: AtomicU16::new(0),
@@ -258,6 +275,7 @@ impl Groups {
             }
             return Err(error);
         }
+        groups.check_sole_voter(&mut opened, known.backed_up).await?;
         for (_, machine, log) in opened {
             groups.run(machine, log).await?;
         }

@@ -66,27 +66,39 @@ pub(super) struct Remains {
     has_entries: bool,
 }
 
+fn decode<T: Stored>(id: GroupId, row: &[u8]) -> Result<T> {
+    codec::decode(row).map_err(|error| StorageError::of_codec(format!("the log of {id}"), error))
+}
+
 impl Groups {
-    pub(super) fn remains(&self, id: GroupId) -> Result<Remains> {
-        fn decode<T: Stored>(id: GroupId, row: &[u8]) -> Result<T> {
-            codec::decode(row).map_err(|error| StorageError::of_codec(format!("the log of {id}"), error))
-        }
+    /// The last members in a log from an index on, and the index of its last entry.
+    pub(super) fn scan_log(&self, id: GroupId, from: u64) -> Result<(Option<Members>, Option<u64>)> {
         let (log, mut last, mut members) = (self.0.logs.store(), None, Ok(None));
-        log.scan_back(&keys::entry(id, 0), &keys::entry(id, u64::MAX), &mut |_, row| {
+        log.scan_back(&keys::entry(id, from), &keys::entry(id, u64::MAX), &mut |_, row| {
             members = decode::<StoredEntry>(id, row).map(|entry| {
                 last = last.max(Some(entry.id.index));
                 if let StoredPayload::Members(members) = entry.payload { Some(members) } else { None }
             });
             matches!(members, Ok(None))
         })?;
-        let purged = log.get(&keys::purged(id))?.map(|row| decode::<StoredLogId>(id, &row)).transpose()?;
+        Ok((members?, last))
+    }
+
+    /// The index up to which a log was purged.
+    fn purged(&self, id: GroupId) -> Result<Option<u64>> {
+        let row = self.0.logs.store().get(&keys::purged(id))?;
+        Ok(row.map(|row| decode::<StoredLogId>(id, &row)).transpose()?.map(|purged| purged.index))
+    }
+
+    pub(super) fn remains(&self, id: GroupId) -> Result<Remains> {
+        let (members, last) = self.scan_log(id, 0)?;
         let file = self.0.engine.read_file(&format!("snapshot-{id}"))?.unwrap_or_default();
         let snapshot = file.splitn(2, |byte| *byte == b'\n').nth(1).and_then(|row| codec::decode::<Position>(row).ok());
         // A snapshot is acknowledged before the purge behind it is durable.
         let installed = snapshot.as_ref().map(Position::index).filter(|index| Some(*index) > last);
         Ok(Remains {
-            members: members?.or(snapshot.and_then(|snapshot| snapshot.members)),
-            needed: purged.map(|purged| purged.index).max(installed),
+            members: members.or(snapshot.and_then(|snapshot| snapshot.members)),
+            needed: self.purged(id)?.max(installed),
             has_entries: last.is_some(),
         })
     }
@@ -96,6 +108,23 @@ impl Groups {
         let machine = machine.and_then(|it| it.knowing(self.router().level())).map_err(|error| (Part::State, error))?;
         machine.open_mirror().map_err(|error| (Part::Mirror, error))?;
         Ok(machine)
+    }
+
+    /// A store that opens, but lacks what the node's other files show that it had.
+    fn find_loss(&self, machine: &Machine) -> Result<Option<(Part, StorageError)>> {
+        let (id, applied) = (machine.group(), machine.replica_position().index());
+        let is_sound = |part| Phase::read(&*self.0.engine, id, part).map(|phase| phase == Phase::Sound);
+        let (part, reason) = match self.purged(id)?.max(machine.snapshot_index()?) {
+            _ if !is_sound(Part::State)? => return Ok(None),
+            Some(had) if had > applied => {
+                (Part::State, format!("it ends at entry {applied}, and once had entry {had}"))
+            }
+            _ if machine.has_lost_directory() && is_sound(Part::Mirror)? => {
+                (Part::Mirror, format!("the file mirror-{id} is missing or empty"))
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some((part, StorageError::Damaged { place: format!("the {} of {id}", part.name()), reason })))
     }
 
     /// Opens a group's stores, with an empty one in the place of each that is damaged.
@@ -109,7 +138,10 @@ impl Groups {
         }
         let machine = loop {
             let (part, error) = match self.open_stores(id) {
-                Ok(machine) => break machine,
+                Ok(machine) => match self.find_loss(&machine)? {
+                    Some(loss) => loss,
+                    None => break machine,
+                },
                 Err(failure) => failure,
             };
             let is_damage = error.to_string().contains(REMEDY_DAMAGED);
@@ -132,7 +164,7 @@ impl Groups {
     fn is_replaceable(&self, id: GroupId) -> Result<bool> {
         let (Remains { members, needed, has_entries }, me) = (self.remains(id)?, self.router().me().0);
         if needed.is_none() && !has_entries {
-            return Ok(self.0.engine.read_file(&format!("mirror-{id}"))?.is_some_and(|file| file.len() == 2));
+            return Ok(self.0.engine.read_file(&format!("mirror-{id}"))?.is_some_and(|file| file.len() >= 2));
         }
         let has_peers = members.is_some_and(|members| members.addresses.keys().any(|node| *node != me));
         Ok(has_peers && self.0.logs.store().get(&keys::vote(id))?.is_some())

@@ -50,7 +50,7 @@ pub(super) struct Electorate {
     pub committed: u64,
 }
 
-fn outdated(engine: &dyn Engine, reason: &str) -> StorageError {
+pub(super) fn outdated(engine: &dyn Engine, reason: &str) -> StorageError {
     StorageError::Broken {
         what: "outdated data directory",
         place: engine.place(),

@@ -11,12 +11,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
 use model::storage::watch::{Changes, Guarded};
 use tokio::time::Instant;
 
 use self::replaced::Replaced;
 use super::{Machine, Overlay, State};
 use crate::mirror::{Journal, Mirror};
+use crate::storage::checked::{verified, with_checksum};
 use crate::storage::{CachedStore, Engine, Op, Part, Result, StorageError, Store, keys};
 use crate::types::Position;
 
@@ -57,6 +59,20 @@ struct Current {
 impl Current {
     fn serving(&self) -> Option<Arc<Mirror>> {
         self.mirror.as_ref().filter(|_| self.reads_mirror).cloned()
+    }
+}
+
+/// The content of a file that names a complete mirror. Earlier releases cannot read it with a checksum.
+fn marker_of(mirror: &Mirror) -> Result<Vec<u8>> {
+    let content = [mirror.side, mirror.has_all_documents.into()];
+    Ok(if State(&*mirror.store).level()? >= Level::INTEGRITY { with_checksum(&content) } else { content.to_vec() })
+}
+
+/// The side that such a file names, and whether it has all documents. None if the file is damaged.
+fn read_marker(file: &[u8]) -> Option<(u8, bool)> {
+    match verified(file).unwrap_or(file) {
+        [side @ 0..=1, documents @ 0..=1] => Some((*side, *documents == 1)),
+        _ => None,
     }
 }
 
@@ -245,22 +261,36 @@ impl Machine {
     pub(crate) fn open_mirror(&self) -> Result<()> {
         let has_served = self.0.engine.read_file(&self.served_file())?.is_some_and(|file| !file.is_empty());
         self.0.copies.has_served_mirror.store(has_served, Ordering::SeqCst);
-        let mirror = match self.0.engine.read_file(&self.mirror_file())?.as_deref() {
-            None | Some([]) => return self.open_staged(),
-            Some([DISCARDED]) => {
+        let file = self.0.engine.read_file(&self.mirror_file())?.unwrap_or_default();
+        let mirror = match (&file[..], read_marker(&file)) {
+            ([], _) => return self.open_staged(),
+            ([DISCARDED], _) => {
                 self.0.copies.has_stale_index.store(true, Ordering::SeqCst);
                 return Ok(());
             }
-            Some([side @ 0..=1, documents @ 0..=1]) => Mirror::open(self.side(*side)?, *side, *documents == 1)?,
-            Some(_) => return Err(self.damaged(format!("{} is unreadable", self.mirror_file()))),
+            (_, Some((side, has_all_documents))) => Mirror::open(self.side(side)?, side, has_all_documents)?,
+            (_, None) => return Err(self.damaged(format!("{} is unreadable", self.mirror_file()))),
         };
         if mirror.index() == 0 {
             return Err(self.damaged("its mirror is missing".into()));
         }
         self.must_know(State(&*mirror.store).level()?)?;
+        let marker = marker_of(&mirror)?;
+        if marker.len() > file.len() {
+            // The feature level was raised since it was written.
+            self.0.engine.write_file(&self.mirror_file(), &marker)?;
+        }
         let is_ahead = mirror.index() > self.replica_position().index();
         self.serve(Some(Arc::new(mirror)), is_ahead)?;
         self.open_staged()
+    }
+
+    /// Whether a mirror of the directory has served, and the node now has no copy. It would wait for one in vain.
+    pub(crate) fn has_lost_directory(&self) -> bool {
+        self.0.group == GroupId::Directory
+            && self.0.copies.has_served_mirror.load(Ordering::SeqCst)
+            && self.mirror().is_none()
+            && self.replica_position().index() == 0
     }
 
     fn serve(&self, mirror: Option<Arc<Mirror>>, reads_mirror: bool) -> Result<()> {
@@ -357,7 +387,7 @@ impl Machine {
         mirror.store.write(vec![Journal::head_row(&mirror.journal.position())])?;
         mirror.journal.reopen(State(&*mirror.store))?;
         mirror.store.sync().await?;
-        self.0.engine.write_file(&self.mirror_file(), &[mirror.side, mirror.has_all_documents.into()])?;
+        self.0.engine.write_file(&self.mirror_file(), &marker_of(&mirror)?)?;
         let (locked, old) = (self.0.position.lock().await, self.current());
         let is_due = self.next_as(Some(&mirror)).is_some() && mirror.index() >= locked.index();
         self.serve(Some(mirror), old.reads_mirror || is_due)?;

@@ -453,17 +453,23 @@ impl Machine {
         self.0.engine.write_file(&self.snapshot_file(), &line)
     }
 
+    /// The last entry of the current snapshot.
+    pub(crate) fn snapshot_index(&self) -> Result<Option<u64>> {
+        Ok(self.current_snapshot()?.and_then(|snapshot| snapshot.meta.last_log_id).map(|id| id.index))
+    }
+
     fn current_snapshot(&self) -> Result<Option<Snapshot>> {
         let Some(bytes) = self.0.engine.read_file(&self.snapshot_file())? else { return Ok(None) };
-        let bad = || self.damaged(format!("{} does not read", self.snapshot_file()));
-        let split = bytes.iter().position(|byte| *byte == b'\n').ok_or_else(bad)?;
-        let name = String::from_utf8(bytes[..split].to_vec()).map_err(|_| bad())?;
+        let mut parts = bytes.splitn(2, |byte| *byte == b'\n');
+        let name = String::from_utf8_lossy(parts.next().unwrap_or_default()).into_owned();
         if !self.0.store.checkpoints()?.contains(&name) {
             // The state was replaced since; a new snapshot is taken when one is needed.
             return Ok(None);
         }
-        let position: Position = codec::decode(&bytes[split + 1..])
-            .map_err(|error| self.damaged(format!("{}: {error}", self.snapshot_file())))?;
+        let Ok(position) = codec::decode::<Position>(parts.next().unwrap_or_default()) else {
+            tracing::warn!(file = self.snapshot_file(), "a damaged file is ignored, and the next snapshot replaces it");
+            return Ok(None);
+        };
         let meta = position.meta().map_err(|error| self.damaged(error.to_string()))?;
         Ok(Some(Snapshot { meta, snapshot: SnapshotFiles::Checkpoint(name) }))
     }

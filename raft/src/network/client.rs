@@ -121,6 +121,7 @@ impl GroupNetwork {
         let SnapshotFiles::Checkpoint(name) = &snapshot.snapshot else {
             return Err(failed(&"a received snapshot is not sent on"));
         };
+        self.router.incarnations().require_heard(self.target).map_err(|error| failed(&error))?;
         let _kept = self.machine.sending(name);
         let manifest = self.machine.store().manifest(name).await.map_err(|error| failed(&error))?;
         let meta = model::base::codec::encode(&Position::of_meta(&snapshot.meta)).map_err(|error| failed(&error))?;
@@ -169,6 +170,7 @@ impl GroupNetwork {
         round_trip: Duration,
         deadline: Duration,
     ) -> Result<peer::AppendReply, tonic::Status> {
+        self.router.incarnations().require_heard(self.target)?;
         request.route = self.route();
         request.freshness = self.group.get().and_then(|group| group.freshness(self.target, round_trip));
         let (name, to) =

@@ -335,6 +335,7 @@ impl PeerService {
         }
         let (group, from) = self.admit(remote, request.route.as_ref())?;
         self.require_in_cluster(from)?;
+        self.groups.router().incarnations().require_heard(from)?;
         let answer = match request.name.as_str() {
             crate::group::RECOVERY => Box::pin(group.answer_recovery(request.body.to_vec())).await,
             _ if group.is_superseded() => Err(group.unavailable("this node's copy is from before its recovery")),
@@ -343,6 +344,7 @@ impl PeerService {
             crate::mirror::STATION_PULL => Box::pin(group.answer_station_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::POINTER_CLAIM => group.answer_pointer_claim(),
+            crate::groups::COMMITTED => self.groups.answer_committed(),
             crate::group::PROMOTE_TOGETHER => Box::pin(group.answer_promotion(&request.body)).await,
             crate::remote::INVENTORY => self.groups.answer_inventory(),
             crate::groups::OFFER if !is_member(&group, from) => Err(group.unavailable(MEMBERS_ONLY)),
@@ -527,6 +529,9 @@ impl Peer for PeerService {
             decode(group.id(), &request.body).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
         if !self.was_removed(from) {
             self.groups.check_incarnation(from, attestation.yours);
+        }
+        if self.groups.router().incarnations().clearance() == Clearance::Outdated {
+            return Err(Status::unavailable("this node's data directory is outdated"));
         }
         let testimony = self.groups.testify(from, attestation).await.map_err(stopped)?;
         Ok(Response::new(peer::AttestReply { body: encode(group.id(), &testimony).map_err(stopped)?.into() }))

@@ -4,6 +4,8 @@
 //! (`conformance`) runs on both, so what holds in the simulation holds on disk.
 
 mod cached;
+#[doc(hidden)]
+pub mod checked;
 pub mod conformance;
 #[cfg(feature = "rocksdb")]
 mod digests;
@@ -14,6 +16,8 @@ pub mod memory;
 mod origin;
 #[cfg(feature = "rocksdb")]
 pub mod rocks;
+#[cfg(feature = "rocksdb")]
+mod synced;
 
 use std::sync::Arc;
 

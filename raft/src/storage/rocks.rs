@@ -2,9 +2,11 @@
 //!
 //! Layout below the data directory: `raft-log/` (WAL on, fdatasync by `sync`), `groups/<group>/CURRENT` (names the directory of
 //! the state in force), `groups/<group>/state-N/` (WAL off: the Raft log is its WAL), `groups/<group>/checkpoints/<name>/`,
-//! `groups/<group>/incoming/<digest>/`, `mirrors/<group>.<side>/` (WAL on), and small files of the node.
+//! `groups/<group>/incoming/<digest>/`, `mirrors/<group>.<side>/` (WAL on), and small files of the node. The log and the
+//! mirrors each have a record of how far they were synced (`synced.rs`).
 //! Every rename is followed by an fsync of its directory.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
@@ -14,8 +16,8 @@ use model::base::ids::{GroupId, to_hex};
 use proto::transport::BoxFuture;
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBRawIteratorWithThreadMode, FlushOptions, Options, ReadOptions,
-    SliceTransform, WriteBatch, WriteBufferManager, WriteOptions,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DB, DBRawIteratorWithThreadMode, FlushOptions, LiveFile, Options,
+    ReadOptions, SliceTransform, WriteBatch, WriteBufferManager, WriteOptions,
 };
 use tokio::sync::Mutex;
 
@@ -24,6 +26,7 @@ use super::files::{
     broken, dir_names, file_names, holds, make_dir, read_whole, remove_dir, remove_others, sync_dir, sync_tree,
     take_over, verify, write_whole,
 };
+use super::synced::{Extent, SyncedFile};
 use super::{
     Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Part, Reader, Result, SnapshotFile, StateStore, StorageError,
     Store, Visit, after_prefix, keys, origin,
@@ -72,6 +75,12 @@ const GONE: &str = "checkpoints.gone";
 
 /// Where damaged stores go.
 const ASIDE: &str = "set-aside";
+
+/// How far the log was synced. Its name begins like the log's, so that a reset by any release moves both aside.
+const LOG_SYNCED: &str = "raft-log.synced";
+
+/// The same within the folder of a mirror.
+const MIRROR_SYNCED: &str = "SYNCED";
 
 /// The parent and the name of each of a store's folders.
 fn folders(group: GroupId, part: Part) -> Vec<(&'static str, String)> {
@@ -127,6 +136,7 @@ pub struct RocksEngine {
     buffers: Buffers,
     limits: Limits,
     scrubbing: Arc<Mutex<()>>,
+    accepts_loss: bool,
 }
 
 impl RocksEngine {
@@ -135,7 +145,33 @@ impl RocksEngine {
         make_dir(root)?;
         let cache = Cache::new_lru_cache(limits.cache_bytes);
         let buffers = Buffers::new(limits.write_buffer_bytes);
-        Ok(Self { root: root.to_path_buf(), cache, buffers, limits, scrubbing: Arc::default() })
+        Ok(Self { root: root.to_path_buf(), cache, buffers, limits, scrubbing: Arc::default(), accepts_loss: false })
+    }
+
+    /// For a salvage: the log opens even if it has lost writes that were synced.
+    #[doc(hidden)]
+    pub fn accepting_loss(self) -> Self {
+        Self { accepts_loss: true, ..self }
+    }
+
+    /// Opens a store that has a write-ahead log, unless it has less than its `record` says.
+    fn open_logged(
+        &self,
+        what: &'static str,
+        options: &Options,
+        path: &Path,
+        record: Option<&Path>,
+    ) -> Result<RocksLog> {
+        let failed = |error: rocksdb::Error| broken(what, path, error);
+        let synced = record.map(SyncedFile::open).transpose()?.flatten();
+        if let Some(recorded) = record.filter(|_| synced.is_some()).map(Extent::read).transpose()?.flatten() {
+            // Opening it for writing would delete the files that hold what was lost.
+            recorded.require_in(extent(&DB::open_for_read_only(options, path, false).map_err(failed)?)?, path)?;
+        }
+        let db = DB::open(options, path).map_err(failed)?;
+        // What it has recovered is now in tables.
+        synced.iter().try_for_each(|synced| synced.record(extent(&db)?))?;
+        Ok(RocksLog { synced: synced.map(Arc::new), ..RocksLog::new(Arc::new(db), path, &self.buffers) })
     }
 
     fn options(&self, write_buffer: usize) -> Result<Options> {
@@ -226,6 +262,9 @@ pub fn check_logs(root: &Path) -> Result<()> {
     let (path, mut options, mut result) = (root.join("raft-log"), Options::default(), Ok(()));
     options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
     let db = DB::open_for_read_only(&options, &path, false).map_err(|error| broken("opening the log", &path, error))?;
+    if let Some(recorded) = Extent::read(&root.join(LOG_SYNCED))? {
+        recorded.require_in(extent(&db)?, &path)?;
+    }
     StoppedState { db: Arc::new(db) }.scan(&[0], &[0xff], &mut |key, value| {
         result =
             model::base::codec::check(value).map_err(|error| StorageError::of_codec(format!("key {key:02x?}"), error));
@@ -248,12 +287,13 @@ impl Engine for RocksEngine {
         // A run is the entries of one group.
         let mut options = self.options_with(16 << 20, keys::entry(GroupId::Directory, 0).len() - size_of::<u64>())?;
         // A record cut off at the end of the WAL is taken for one that was never acknowledged, which a crash leaves; damage
-        // before it is an error. A whole file cut short reads the same, so groups ask their peers what this node had.
+        // before it is an error. A file cut short or a damaged length reads the same, which the record then shows.
         options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
         options.set_recycle_log_file_num(0);
-        let db = DB::open(&options, &path).map_err(|error| broken("opening the log", &path, error))?;
+        let record = (!self.accepts_loss).then(|| self.root.join(LOG_SYNCED));
+        let log = self.open_logged("opening the log", &options, &path, record.as_deref())?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog { db: Arc::new(db), path, buffers: self.buffers.clone(), mirror_writes: None }))
+        Ok(Arc::new(log))
     }
 
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
@@ -297,23 +337,20 @@ impl Engine for RocksEngine {
 
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         let home = self.root.join("mirrors");
-        make_dir(&home)?;
         let path = home.join(format!("{group}.{side}"));
+        make_dir(&path)?;
         let mut options = self.options((self.limits.write_buffer_bytes / 3).min(16 << 20))?;
         options.set_prefix_extractor(SliceTransform::create_fixed_prefix(PREFIX_BYTES));
         options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::PointInTime);
         // With one column family this only limits what is preallocated for the WAL.
         options.set_max_total_wal_size(256 << 10);
         options.set_manifest_preallocation_size(64 << 10);
-        let db = DB::open(&options, &path).map_err(|error| broken("opening a mirror", &path, error))?;
+        // Nothing is answered from the journal.
+        let record = (side <= 1).then(|| path.join(MIRROR_SYNCED));
+        let mirror = self.open_logged("opening a mirror", &options, &path, record.as_deref())?;
         sync_dir(&home)?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog {
-            db: Arc::new(db),
-            path,
-            buffers: self.buffers.clone(),
-            mirror_writes: Some(Default::default()),
-        }))
+        Ok(Arc::new(RocksLog { mirror_writes: Some(Default::default()), ..mirror }))
     }
 
     fn remove_group(&self, group: GroupId) -> Result<()> {
@@ -373,6 +410,19 @@ struct RocksLog {
     db: Arc<DB>,
     path: PathBuf,
     buffers: Buffers,
+    synced: Option<Arc<SyncedFile>>,
+}
+
+impl RocksLog {
+    fn new(db: Arc<DB>, path: &Path, buffers: &Buffers) -> Self {
+        Self { mirror_writes: None, db, path: path.to_path_buf(), buffers: buffers.clone(), synced: None }
+    }
+}
+
+fn extent(db: &DB) -> Result<Extent> {
+    let flushed = db.property_int_value("rocksdb.min-log-number-to-keep");
+    let flushed = flushed.map_err(|error| broken("reading a property", db.path(), error))?;
+    Ok(Extent { sequence: db.latest_sequence_number(), flushed: flushed.unwrap_or(0) })
 }
 
 struct RocksState {
@@ -528,9 +578,36 @@ fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> 
 fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
     blocking(move || {
         db.flush().map_err(|error| broken("flushing", db.path(), error))?;
+        let files = live_files(&db)?;
         compact_range(&db, None, None);
-        Ok(())
+        require_rewritten(&db, files)
     })
+}
+
+fn live_files(db: &DB) -> Result<Vec<LiveFile>> {
+    db.live_files().map_err(|error| broken("listing table files", db.path(), error))
+}
+
+/// Fails unless a compaction has replaced these files. RocksDB's C interface discards the error of a manual compaction.
+fn require_rewritten(db: &DB, mut files: Vec<LiveFile>) -> Result<()> {
+    let names = || Ok::<_, StorageError>(BTreeSet::from_iter(live_files(db)?.into_iter().map(|file| file.name)));
+    let live = names()?;
+    files.retain(|file| live.contains(&file.name));
+    for file in files {
+        // A file that spans a range without a key in it is skipped, which looks like a failure. Its own range tells.
+        if names()?.contains(&file.name) {
+            compact_range(db, file.start_key.as_deref(), file.end_key.as_deref());
+        }
+        if names()?.contains(&file.name) {
+            return Err(StorageError::Broken {
+                what: "compacting",
+                place: db.path().display().to_string(),
+                reason: format!("{} was not rewritten, and may still hold deleted data", file.name),
+                remedy: "check the disk and its free space; the file LOG there has the cause",
+            });
+        }
+    }
+    Ok(())
 }
 
 fn compact_range(db: &DB, from: Option<&[u8]>, to: Option<&[u8]>) {
@@ -543,8 +620,8 @@ fn compact_range(db: &DB, from: Option<&[u8]>, to: Option<&[u8]>) {
 
 fn compact_prefixes(db: &DB, prefixes: Vec<Vec<u8>>) -> Result<()> {
     db.flush().map_err(|error| broken("flushing", db.path(), error))?;
-    let files = db.live_files().map_err(|error| broken("listing table files", db.path(), error))?;
-    let files = Vec::from_iter(files.into_iter().filter_map(|file| file.start_key.zip(file.end_key)));
+    let mut live = live_files(db)?;
+    let files = Vec::from_iter(live.iter().filter_map(|file| file.start_key.clone().zip(file.end_key.clone())));
     // Each range rewrites the files that it overlaps, so two stay apart only if that spares a file between them.
     let mut ranges = Vec::<(Vec<u8>, Vec<u8>)>::new();
     for from in prefixes {
@@ -559,7 +636,11 @@ fn compact_prefixes(db: &DB, prefixes: Vec<Vec<u8>>) -> Result<()> {
     for (from, to) in &ranges {
         compact_range(db, Some(from.as_slice()).filter(|from| !from.is_empty()), Some(to.as_slice()));
     }
-    Ok(())
+    live.retain(|file| {
+        let Some((first, last)) = file.start_key.as_ref().zip(file.end_key.as_ref()) else { return true };
+        ranges.iter().any(|(from, to)| first < to && last >= from)
+    });
+    require_rewritten(db, live)
 }
 
 fn live_bytes(db: &DB) -> u64 {
@@ -589,8 +670,12 @@ impl Store for RocksLog {
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        let (db, path) = (self.db.clone(), self.path.clone());
-        blocking(move || db.flush_wal(true).map_err(|error| broken("syncing the log", &path, error)))
+        let (db, path, synced) = (self.db.clone(), self.path.clone(), self.synced.clone());
+        blocking(move || {
+            let written = extent(&db)?;
+            db.flush_wal(true).map_err(|error| broken("syncing the log", &path, error))?;
+            synced.map_or(Ok(()), |synced| synced.record(written))
+        })
     }
 
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
@@ -638,12 +723,7 @@ impl Store for RocksState {
 impl StateStore for RocksState {
     fn retain(&self) -> Option<Arc<dyn Store>> {
         // All its files are open, so they outlive their folder.
-        Some(Arc::new(RocksLog {
-            db: self.db(),
-            path: self.home.clone(),
-            buffers: self.buffers.clone(),
-            mirror_writes: None,
-        }))
+        Some(Arc::new(RocksLog::new(self.db(), &self.home, &self.buffers)))
     }
 
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
@@ -845,9 +925,9 @@ mod tests {
         let home = tempfile::tempdir().expect("directory");
         let engine = RocksEngine::new(home.path(), Limits::of(16)).expect("opens");
         let open = |name: u8| {
-            let (path, buffers) = (home.path().join(name.to_string()), engine.buffers.clone());
+            let path = home.path().join(name.to_string());
             let db = DB::open(&engine.options(16 << 20).expect("options"), &path).expect("opens");
-            RocksLog { db: Arc::new(db), path, buffers, mirror_writes: None }
+            RocksLog::new(Arc::new(db), &path, &engine.buffers)
         };
         let (small, large) = (open(0), [1, 2, 3, 4].map(open));
         for (row, store) in (0..400_u16).zip(large.iter().cycle()) {
@@ -909,6 +989,92 @@ mod tests {
         let is_kept =
             [1_u8, 2, 3, 4, 5].map(|tag| files_of(tag).iter().any(|it| before[usize::from(tag) - 1].contains(it)));
         assert_eq!((is_on_disk(), is_kept), (false, [false, true, false, true, true]));
+    }
+
+    #[tokio::test]
+    async fn a_compaction_that_leaves_its_files_fails() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        for (group, prefix) in [(GroupId::Records(0), None), (GroupId::Records(1), Some(vec![1]))] {
+            let store = engine.state(group).expect("opens");
+            let rows = (0..200_u8).map(|row| Op::Put(vec![1 + row / 100 * 2, row], vec![row; 1_000]));
+            store.write(rows.collect()).expect("writes");
+            store.compact_prefixes(vec![vec![2]]).await.expect("a range without a key is no failure");
+            store.write(vec![Op::Delete(vec![1, 50])]).expect("writes");
+            // A compaction fails at a damaged block as it does on a full disk.
+            let table = file_in(&home.path().join(format!("groups/{group}/state-1")), ".sst");
+            change(&table, |bytes| bytes[30_000] ^= 1);
+            let compacted = prefix.map_or_else(|| store.compact(), |prefix| store.compact_prefixes(vec![prefix])).await;
+            let error = compacted.expect_err("the row is still on disk").to_string();
+            assert!(error.contains("was not rewritten") && table.exists(), "{error}");
+        }
+    }
+
+    /// The last file of a folder whose name has this part.
+    fn file_in(dir: &Path, part: &str) -> PathBuf {
+        dir.join(file_names(dir).expect("lists").into_iter().rfind(|name| name.contains(part)).expect("is there"))
+    }
+
+    fn change(file: &Path, change: impl FnOnce(&mut Vec<u8>)) {
+        let mut bytes = fs::read(file).expect("reads");
+        change(&mut bytes);
+        fs::write(file, bytes).expect("writes");
+    }
+
+    async fn write_synced(store: &dyn Store, key: u8) {
+        store.write(vec![Op::Put(vec![key], vec![key; 100])]).expect("writes");
+        store.sync().await.expect("syncs");
+    }
+
+    #[tokio::test]
+    async fn a_log_or_mirror_that_has_lost_synced_writes_is_refused_and_left_as_it_is() {
+        type Damage = fn(&mut Vec<u8>);
+        let damages: [(&str, Damage); 4] = [
+            // The high byte of the first record's length.
+            (".log", |bytes| bytes[5] ^= 0x40),
+            (".log", |bytes| bytes.truncate(bytes.len() - 1)),
+            (".log", Vec::clear),
+            ("MANIFEST", |bytes| bytes.truncate(bytes.len() - 1)),
+        ];
+        for (folder, (name, damage)) in
+            ["raft-log", "mirrors/directory.1"].iter().flat_map(|it| damages.map(|d| (*it, d)))
+        {
+            let home = tempfile::tempdir().expect("directory");
+            let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+            let open = || if folder == "raft-log" { engine.log() } else { engine.mirror(GroupId::Directory, 1) };
+            // The second start moves the first write into a table.
+            for key in [1, 2] {
+                write_synced(&*open().expect("opens"), key).await;
+            }
+            let file = file_in(&home.path().join(folder), name);
+            let sound = fs::read(&file).expect("reads");
+            change(&file, damage);
+            let error = open().map(drop).expect_err(name).to_string();
+            assert!(error.contains(folder) && error.contains("cluster readmit"), "{error}");
+            fs::write(&file, sound).expect("writes");
+            let store = open().expect("nothing was changed");
+            assert!([1, 2].iter().all(|key| store.get(&[*key]).expect("reads").is_some()));
+        }
+    }
+
+    #[tokio::test]
+    async fn what_a_power_cut_leaves_opens_and_so_does_a_loss_that_is_accepted() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = || RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let tear = || change(&file_in(&home.path().join("raft-log"), ".log"), |bytes| bytes.truncate(bytes.len() - 1));
+        let log = engine().log().expect("opens");
+        write_synced(&*log, 1).await;
+        log.write(vec![Op::Put(vec![2], vec![2])]).expect("writes");
+        drop(log);
+        tear();
+        write_synced(&*engine().log().expect("the torn write was not synced"), 3).await;
+        change(&home.path().join(LOG_SYNCED), |bytes| bytes[0] ^= 1);
+        write_synced(&*engine().log().expect("a torn record proves nothing"), 4).await;
+        tear();
+        assert!(engine().log().is_err());
+        assert!(check_logs(home.path()).is_err_and(|error| error.to_string().contains("were synced")));
+        let log = engine().accepting_loss().log().expect("opens");
+        assert_eq!([1, 2, 3, 4].map(|key| log.get(&[key]).expect("reads").is_some()), [true, false, true, false]);
     }
 
     #[test]

@@ -156,6 +156,10 @@ fn damage_in_the_log_or_its_identity_stops_the_node() {
     patient.is_refused("an identity that does not read", "NODE.json", &dir, |patient| {
         std::fs::write(patient.dir.join("NODE.json"), "{\"for").unwrap();
     });
+    patient.is_refused("an identity with a flipped bit", "NODE.json.check", &dir, |patient| {
+        let identity = std::fs::read_to_string(patient.dir.join("NODE.json")).unwrap();
+        std::fs::write(patient.dir.join("NODE.json"), identity.replace("records-1", "records-0")).unwrap();
+    });
     // Taken for a new node it would vote again where it has voted.
     patient.is_refused("an identity that is gone", "NODE.json", &dir, |patient| {
         std::fs::remove_file(patient.dir.join("NODE.json")).unwrap();

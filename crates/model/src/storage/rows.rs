@@ -51,8 +51,8 @@ impl StorageError {
 }
 
 /// What to do about a damaged store.
-pub const REMEDY_DAMAGED: &str =
-    "nothing was changed in the stores; run `portcullis cluster readmit ID` to copy them from the other nodes";
+pub const REMEDY_DAMAGED: &str = "nothing was changed in the stores; run `portcullis cluster readmit ID` to copy them \
+    from the other nodes, or, if this node is the only voter, follow the runbook 'Restore the only voter'";
 
 /// Result of a storage call.
 pub type Result<T> = std::result::Result<T, StorageError>;

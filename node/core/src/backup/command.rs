@@ -514,7 +514,7 @@ fn verify(archives: &[Archive]) -> Result<()> {
 
 async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Keyring) -> Result<()> {
     let identity = Identity::of_directory(data_dir).map_err(refused)?;
-    let engine: Arc<dyn Engine> = Arc::new(RocksEngine::new(data_dir, Limits::of(MEMORY_MIB))?);
+    let engine: Arc<dyn Engine> = Arc::new(RocksEngine::new(data_dir, Limits::of(MEMORY_MIB))?.accepting_loss());
     identity.expect_key(&*engine, ring.check()).map_err(refused)?;
     // The key file may lack the older keys.
     ring.put_in_force(ring.root_marks().last().map_or(0, |newest| newest.id));

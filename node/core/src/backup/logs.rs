@@ -125,6 +125,8 @@ impl Running {
         let replicas = Vec::from_iter(self.keeper.groups.iter().filter(|it| !it.is_mirror()).map(Group::id));
         let archive = self.archive();
         let (chains, times) = beside(self.keeper.work, move || resume(&archive, replicas)).await?;
+        // The store may have been out of reach at the start.
+        self.keeper.groups.require_entries("its backup", Vec::from_iter(chains.ends()))?;
         let oldest = chains.0.iter().min_by_key(|open| open.begun).map(|open| (open.name.clone(), open.begun));
         self.publish(&chains, &Placed::of(&self.keeper.groups)?, times, oldest);
         Ok(chains)

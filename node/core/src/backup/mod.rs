@@ -7,6 +7,7 @@ mod audit_archive;
 mod chains;
 #[cfg(feature = "rocksdb")]
 pub mod command;
+mod evidence;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
 mod keeper;
@@ -34,6 +35,8 @@ pub use crate::runtime::vault::Vault;
 #[cfg(feature = "rocksdb")]
 pub use crate::runtime::vault::{Directory, open, open_path};
 pub use archive::{Archive, Found};
+#[doc(hidden)]
+pub use evidence::backed_up;
 pub use keeper::{BackupMetrics, Backups, Keeper};
 pub use restore::{NO_SIGNERS, barred_signers, can_be_approved};
 pub use restore::{Picks, carry_out, pick, rehearse};

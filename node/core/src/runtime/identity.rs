@@ -1,11 +1,16 @@
 //! The owner of a data directory. It is checked at every start, so that a node never runs on another's data.
 
+use model::base::codec;
 use model::base::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::cluster::level::Level;
+use raft::storage::checked::{verified, with_checksum};
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use serde::{Deserialize, Serialize};
 
 pub const FILE: &str = "NODE.json";
+/// A copy of the fields that never change, with a checksum. Earlier releases refuse a further field in [`FILE`]. The name
+/// begins like that file's, so that a reset by any release moves both aside.
+const CHECK_FILE: &str = "NODE.json.check";
 
 /// A node's stored identity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,10 +61,30 @@ impl Identity {
             let reason = format!("it needs feature level {}, and this node knows {}", identity.format, Level::NEWEST);
             return Err(StorageError::Newer { place, reason }.into());
         }
+        let (check, fields) = (engine.read_file(CHECK_FILE)?.unwrap_or_default(), identity.fixed_fields()?);
+        if verified(&check).is_some_and(|written| written != fields) {
+            return Err(IdentityError::Damaged { place, reason: format!("it does not match {CHECK_FILE}") });
+        }
         if identity.node != node {
             return Err(IdentityError::OtherNode { place, found: identity.node, expected: node });
         }
         Ok(Some(identity))
+    }
+
+    fn fixed_fields(&self) -> Result<Vec<u8>, StorageError> {
+        let fields = (&self.cluster, &self.epoch, &self.node, &self.key_check, &self.groups);
+        codec::bytes_of(&fields).map_err(|error| StorageError::of_codec(FILE.into(), error))
+    }
+
+    /// Stores what later starts compare the identity with, unless it is there.
+    #[doc(hidden)]
+    pub fn write_check(&self, engine: &dyn Engine) -> Result<(), StorageError> {
+        let check = with_checksum(&self.fixed_fields()?);
+        if engine.read_file(CHECK_FILE)?.as_ref() == Some(&check) {
+            Ok(())
+        } else {
+            engine.write_file(CHECK_FILE, &check)
+        }
     }
 
     /// Reads a directory's identity without checking its owner.

@@ -135,7 +135,7 @@ impl Machine {
             drop(locked);
             mirror.store.sync().await?;
             if survives_restart {
-                self.0.engine.write_file(&self.staged_file(), &[mirror.side, mirror.has_all_documents.into()])?;
+                self.0.engine.write_file(&self.staged_file(), &super::marker_of(mirror)?)?;
             }
             self.stage(Some(mirror));
         }
@@ -150,9 +150,9 @@ impl Machine {
     /// Stages the mirror that was staged before the restart.
     pub(super) fn open_staged(&self) -> Result<()> {
         let file = self.0.engine.read_file(&self.staged_file())?.unwrap_or_default();
-        let [side @ 0..=1, documents @ 0..=1] = file[..] else { return Ok(()) };
+        let Some((side, has_all_documents)) = super::read_marker(&file) else { return Ok(()) };
         if self.mirror().is_none_or(|adopted| adopted.side != side) {
-            let mirror = Mirror::open(self.side(side)?, side, documents == 1)?;
+            let mirror = Mirror::open(self.side(side)?, side, has_all_documents)?;
             // It is empty if it was set aside.
             if mirror.index() > 0 {
                 self.must_know(State(&*mirror.store).level()?)?;

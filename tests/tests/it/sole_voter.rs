@@ -1,0 +1,140 @@
+//! The only voter of a cluster stops if its state, its backup or another member has entries that its log has lost. A
+//! restore then brings them back.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use portcullis_tests::{Cli, Playground, PlaygroundOptions, copy_dir, program_with_flags, wait_for};
+
+use crate::backup::{done, offline, restored, wait_for_backup};
+use crate::file_sweep::replace;
+
+const SOON: Duration = Duration::from_secs(30);
+const LISTED: &str = "Persis Almqvist";
+
+fn alone() -> PlaygroundOptions {
+    PlaygroundOptions { nodes: 1, records_groups: 1, ..Default::default() }
+}
+
+fn add_learner(playground: &Playground) {
+    let address = playground.add_node(2, &[]);
+    playground.cli_of(1).json(&["cluster", "add-node", "2", &address, "--learner"]);
+    playground.wait_ready(2);
+}
+
+fn finds(cli: &Cli) -> bool {
+    cli.json(&["screen", "--name", LISTED, "--freshness", "linearizable"])["hits"][0].is_object()
+}
+
+/// Lists a traveller, and waits until every node has the lookout.
+fn list(playground: &Playground) {
+    playground.cli_of(1).json(&["lookout", "create", "--name", LISTED, "--action", "refer", "--reason", "test"]);
+    assert!(playground.nodes().iter().all(|node| finds(&playground.cli_of(node.id))));
+}
+
+/// Copies node 1's directory. Without `ORIGIN` the copy is like a snapshot of its volume, which leaves no trace.
+fn snapshot(playground: &Playground) -> PathBuf {
+    let copy = playground.path("snapshot");
+    playground.stop_node(1);
+    copy_dir(&playground.node_dir(1), &copy);
+    std::fs::remove_file(copy.join("ORIGIN")).unwrap();
+    playground.restart(1);
+    playground.wait_ready(1);
+    copy
+}
+
+fn roll_back(playground: &Playground, copy: &Path) {
+    playground.kill(1);
+    replace(&playground.node_dir(1), copy);
+    playground.restart(1);
+}
+
+/// Waits until node 1 has stopped for this reason, and returns whether it had confirmed its directory.
+fn stops(playground: &Playground, reason: &str) -> bool {
+    wait_for("node 1 stops", SOON, || (!playground.runs(1)).then_some(()));
+    let log = playground.node_log(1);
+    let (_, last_run) = log.rsplit_once("node stopped\"}").unwrap_or(("", &log));
+    let last = log.lines().rfind(|line| line.contains("the node stopped")).unwrap_or_default();
+    assert!(last.contains(reason) && last.contains("Restore the only voter"), "{log}");
+    last_run.contains("the data directory is confirmed")
+}
+
+#[test]
+fn the_backup_reveals_a_rollback_and_restores_what_was_lost() {
+    let playground = Playground::start_with(PlaygroundOptions { backups: true, ..alone() });
+    let copy = snapshot(&playground);
+    list(&playground);
+    wait_for_backup(&playground);
+    roll_back(&playground, &copy);
+    assert!(!stops(&playground, "its backup has entry"));
+    assert!(finds(&restored(&playground, "--from @data/backup-1").1));
+}
+
+#[test]
+fn the_state_reveals_a_rollback_of_the_log_and_is_salvaged() {
+    let playground = Playground::start_with(alone());
+    let (copy, dir) = (snapshot(&playground), playground.node_dir(1));
+    list(&playground);
+    playground.stop_node(1);
+    replace(&dir.join("raft-log"), &copy.join("raft-log"));
+    playground.restart(1);
+    stops(&playground, "were synced");
+    std::fs::remove_file(dir.join("raft-log.synced")).unwrap();
+    playground.restart(1);
+    stops(&playground, "its state has entry");
+    done(offline(&playground, "backup salvage --data-dir @data/node-1 --to @salvage"));
+    assert!(finds(&restored(&playground, "--from @salvage").1));
+}
+
+#[test]
+fn a_learner_reveals_a_rollback_before_the_voter_serves() {
+    let playground = Playground::start_with(alone());
+    add_learner(&playground);
+    let copy = snapshot(&playground);
+    list(&playground);
+    roll_back(&playground, &copy);
+    assert!(!stops(&playground, "node 2"));
+}
+
+/// Below feature level 12 there are no incarnations, just as there is none for a node's last second.
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_learner_reveals_a_rollback_by_its_entries_alone() {
+    let dir = tempfile::tempdir().unwrap();
+    let node_program = Some(program_with_flags(dir.path(), "--feature-level 11"));
+    let playground = Playground::start_with(PlaygroundOptions { node_program, ..alone() });
+    add_learner(&playground);
+    let copy = snapshot(&playground);
+    list(&playground);
+    roll_back(&playground, &copy);
+    assert!(!stops(&playground, "node 2 has entry"));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_learner_that_was_away_stops_the_voter_and_keeps_the_only_good_copy() {
+    let playground = Playground::start_with(alone());
+    add_learner(&playground);
+    let copy = snapshot(&playground);
+    list(&playground);
+    playground.stop_node(2);
+    roll_back(&playground, &copy);
+    // Nothing in reach knows better, and a learner that is down must not stop the cluster.
+    playground.wait_ready(1);
+    playground.restart(2);
+    stops(&playground, "node 2");
+    playground.stop_node(2);
+    done(offline(&playground, "backup salvage --data-dir @data/node-2 --to @salvage"));
+    assert!(finds(&restored(&playground, "--from @salvage").1));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_learner_stops_a_voter_that_was_rolled_back_to_before_it_joined() {
+    let playground = Playground::start_with(alone());
+    let copy = snapshot(&playground);
+    add_learner(&playground);
+    list(&playground);
+    roll_back(&playground, &copy);
+    stops(&playground, "node 2");
+}

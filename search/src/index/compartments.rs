@@ -63,6 +63,13 @@ impl RowChange {
         Self { id, row: Some(Row::new(lookout, labels, tables)), is_named: is_named(&labels.visibility) }
     }
 
+    /// Marks the row with a number that identifies the record's version; see [`Views::stamps`].
+    #[doc(hidden)]
+    pub fn stamped(mut self, stamp: u64) -> Self {
+        self.row.iter_mut().for_each(|row| row.stamp = stamp);
+        self
+    }
+
     /// Deletes a record.
     pub fn delete(id: RecordId) -> Self {
         Self { id, row: None, is_named: false }
@@ -240,6 +247,13 @@ impl Views {
     /// The name and record count of each index.
     pub fn counts(&self) -> [(&'static str, u64); 2] {
         [("open", self.open.records()), ("level-4", self.named.records())]
+    }
+
+    /// The stamp of each row that a record has in either index.
+    #[doc(hidden)]
+    pub fn stamps(&self, id: RecordId) -> impl Iterator<Item = u64> {
+        let segments = self.open.segments.iter().chain(self.named.segments.iter());
+        segments.filter_map(move |live| Some(live.segment.stamp(live.find(id)?)))
     }
 
     /// The candidates of a query; see [`View::met`]. Hidden level 4 records are left out, so that a caller whom none of

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::base::ids::RecordId;
+use model::base::known_bugs::injected;
 use tantivy::directory::{Directory, DirectoryLock, INDEX_WRITER_LOCK, MmapDirectory};
 use tantivy::error::DataCorruption;
 use tantivy::index::{SegmentId, SegmentReader};
@@ -20,7 +21,7 @@ use crate::index::row::Row;
 use crate::tables::frozen::Tables;
 
 /// Files of another layout are emptied, and the index is rebuilt.
-const LAYOUT_VERSION: u32 = 12;
+const LAYOUT_VERSION: u32 = 13;
 const OTHER_LAYOUT: &str = "another layout";
 const ID: Field = Field::from_field_id(0);
 const ROW: Field = Field::from_field_id(1);
@@ -102,8 +103,8 @@ impl Files {
         &self,
         mut take: impl FnMut(&[(RecordId, Row)]) -> Result<(), IndexError>,
     ) -> Result<Payload, IndexError> {
-        let (meta, mut batch) = (self.index.load_metas()?, Vec::new());
-        let Some(payload) = meta.payload.as_deref().and_then(Payload::read) else {
+        let (meta, mut batch, mut rows) = (self.index.load_metas()?, Vec::new(), 0);
+        let Some(payload) = meta.payload.filter(|text| text.split(' ').next() == Some(&version_tag())) else {
             return if meta.segments.is_empty() { Ok(Payload::default()) } else { Err(corrupt(OTHER_LAYOUT)) };
         };
         for segment in self.index.searchable_segments()? {
@@ -115,12 +116,14 @@ impl Files {
                 let bytes = |field| document.get_first(field)?.as_bytes();
                 let id = bytes(ID).and_then(|id| id.try_into().ok()).map(RecordId);
                 batch.push(id.zip(bytes(ROW).and_then(Row::decode)).ok_or_else(|| corrupt("an unreadable row"))?);
+                rows += 1;
                 if batch.len() == LOAD_BATCH {
                     take(&std::mem::take(&mut batch))?;
                 }
             }
         }
-        take(&batch).map(|()| payload)
+        take(&batch)?;
+        Payload::read(&payload, rows)
     }
 
     /// Stores changes atomically. After an error they may or may not be stored.
@@ -239,15 +242,19 @@ pub struct Payload {
 }
 
 impl Payload {
-    /// The stored form.
-    pub fn text(self) -> String {
-        format!("{} {} {}", version_tag(), self.covered, self.beside)
+    /// The stored form, with the number of rows and a checksum. Tantivy has none for the file that holds it.
+    pub fn text(self, rows: u64) -> String {
+        let fields = format!("{} {} {} {rows}", version_tag(), self.covered, self.beside);
+        format!("{fields} {:08x}", crc32c::crc32c(fields.as_bytes()))
     }
 
-    /// `None` if the commit has another version of the layout or the tables.
-    pub fn read(text: &str) -> Option<Self> {
-        let (covered, beside) = text.strip_prefix(&version_tag())?.strip_prefix(' ')?.split_once(' ')?;
-        Some(Self { covered: covered.parse().ok()?, beside: beside.parse().ok()? })
+    /// Reads the payload of a commit in which this many rows were found.
+    fn read(text: &str, rows: u64) -> Result<Self, IndexError> {
+        let mut numbers = text.split(' ').skip(1).map(|field| field.parse().ok());
+        let payload = numbers.next().flatten().zip(numbers.next().flatten());
+        let payload = payload.map(|(covered, beside)| Self { covered, beside });
+        let is_intact = |payload: &Self| payload.text(rows) == text || injected("index-position-trusted");
+        payload.filter(is_intact).ok_or_else(|| corrupt("its position or its number of rows is damaged"))
     }
 }
 
@@ -260,9 +267,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_payload_reads_as_it_is_written_and_another_version_does_not() {
+    fn a_payload_is_refused_after_any_bit_flips_or_a_row_is_lost() {
         let payload = Payload { covered: 77, beside: 55 };
-        assert_eq!(Payload::read(&payload.text()), Some(payload));
-        assert_eq!(["names/0/0 77 55", "names/0/0 77", ""].map(Payload::read), [None; 3]);
+        let text = payload.text(3);
+        assert_eq!(Payload::read(&text, 3).ok(), Some(payload));
+        assert!(Payload::read(&text, 2).is_err());
+        for bit in 0..text.len() * 8 {
+            let mut bytes = text.clone().into_bytes();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            assert!(Payload::read(&String::from_utf8_lossy(&bytes), 3).is_err(), "bit {bit}");
+        }
     }
 }

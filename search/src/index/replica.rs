@@ -186,7 +186,8 @@ impl Index {
 
     fn commit(&self, pending: &mut Pending, payload: Payload) -> Result<(), IndexError> {
         *lock(&self.committed) = Payload::default();
-        if let Some(Err(error)) = self.files.as_ref().map(|files| files.commit(pending, &payload.text())) {
+        let text = payload.text(self.records());
+        if let Some(Err(error)) = self.files.as_ref().map(|files| files.commit(pending, &text)) {
             // The rows may have reached the disk, and the next commit must not double them.
             pending.rows.values_mut().for_each(|row| row.replaces = true);
             return Err(error);
@@ -341,7 +342,8 @@ impl View {
         for (id, row) in rows {
             let (words, body) = (rest.split_off(..row.word_count()).unwrap_or_default(), Body::read(&row.body));
             sums.extend(body.sums());
-            entries.push(Entry { id, labels: &row.labels, words, body: &row.body, born: Hint::of(body.born()) });
+            let (born, stamp) = (Hint::of(body.born()), row.stamp);
+            entries.push(Entry { id, labels: &row.labels, words, body: &row.body, born, stamp });
         }
         self.vocabulary.add_sums(&sums);
         Ok(Some(Live::new(Segment::new(entries)?)))

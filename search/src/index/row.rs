@@ -22,6 +22,8 @@ pub struct Row {
     /// Distinct and sorted, each followed by a space.
     words: String,
     pub(crate) body: Vec<u8>,
+    /// Identifies the version of the record. It has no part in a search.
+    pub(crate) stamp: u64,
 }
 
 impl Row {
@@ -57,7 +59,7 @@ impl Row {
             texts.push_str(&word.text);
             texts.push(' ');
         }
-        Self { labels: labelled::written(labels), words: texts, body: out.0 }
+        Self { labels: labelled::written(labels), words: texts, body: out.0, stamp: 0 }
     }
 
     pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
@@ -69,18 +71,20 @@ impl Row {
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut out = Writer(Vec::with_capacity(self.labels.len() + self.words.len() + self.body.len() + 4));
+        let mut out = Writer(Vec::with_capacity(self.labels.len() + self.words.len() + self.body.len() + 12));
         out.bytes(self.labels.as_bytes());
         out.bytes(self.words.as_bytes());
         out.0.extend(&self.body);
+        out.0.extend(self.stamp.to_le_bytes());
         out.0
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
+        let (bytes, stamp) = bytes.split_last_chunk()?;
         let mut reader = Reader(bytes);
         let mut text = || String::from_utf8(reader.bytes().to_vec()).ok();
         let (labels, words) = (text()?, text()?);
-        Some(Self { labels, words, body: reader.0.to_vec() })
+        Some(Self { labels, words, body: reader.0.to_vec(), stamp: u64::from_le_bytes(*stamp) })
     }
 }
 

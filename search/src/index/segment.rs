@@ -69,10 +69,12 @@ pub struct Entry<'a> {
     pub body: &'a [u8],
     /// The hint of the body's birth dates.
     pub born: Hint,
+    pub stamp: u64,
 }
 
 pub struct Segment {
     ids: Vec<RecordId>,
+    stamps: Vec<u64>,
     /// One more than there are records.
     heads: Vec<Head>,
     words: Vec<WordId>,
@@ -109,12 +111,13 @@ impl Segment {
         let (born, outline) = (Hint::NO_DATE, Outline::default());
         heads.push(Head { body: bodies.len(), words: words.len() as u32, born, outline });
         let (ids, labelled): (Vec<RecordId>, _) = (entries.iter().map(|entry| entry.id).collect(), labels(&entries)?);
+        let stamps = entries.iter().map(|entry| entry.stamp).collect();
         drop(entries);
         let by_id: Vec<(Hash, DocId)> = ids.iter().copied().map(hash_of_id).zip(0..).collect();
         let (by_id, numbers, fingerprints) = (table(by_id), table(numbers), table(fingerprints));
         let (lists, postings) = invert(&heads, &words);
         let blocks = postings.chunks(Block::LEN).map(|some| Block::of(some.iter().map(|it| it.born))).collect();
-        Ok(Self { ids, heads, words, bodies, lists, postings, blocks, by_id, numbers, fingerprints, labelled })
+        Ok(Self { ids, stamps, heads, words, bodies, lists, postings, blocks, by_id, numbers, fingerprints, labelled })
     }
 
     /// How many records it holds, including deleted ones.
@@ -124,6 +127,10 @@ impl Segment {
 
     pub fn id(&self, record: DocId) -> RecordId {
         self.ids[record as usize]
+    }
+
+    pub fn stamp(&self, record: DocId) -> u64 {
+        self.stamps[record as usize]
     }
 
     /// The records that hold a word, in their order.
@@ -281,6 +288,7 @@ impl Live {
             words: segment.words(record),
             body: segment.bytes(record),
             born: segment.born(record),
+            stamp: segment.stamp(record),
         })
     }
 }

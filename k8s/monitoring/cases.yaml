@@ -138,6 +138,18 @@ cases:
       portcullis_trust_states{revocation="stale"}: 0x4 1x4 0x20
       portcullis_trust_unreadable: 0x14 1x10
     fires: {3: [], 7: [RevocationListStale warning], 12: [], 16: [], 19: [TrustStoreUnreadable warning]}
+  the self-test fails, and an index is rebuilt:
+    series:
+      portcullis_self_test_failed: 0x4 1x2 0x80
+      'portcullis_node_condition{code="self-test-failed",severity="degraded"}': _x5 1x2 stale
+      'portcullis_store_repairs_total{group="records-0",store="index"}': _x5 1x80
+    fires: {3: [], 6: [SelfTestFailed critical, StoreRepaired warning], 20: [StoreRepaired warning], 70: []}
+  the self-test makes no progress:
+    series: {up: 1x4400, 'up{instance="b"}': 1x4400, portcullis_self_test_verified_timestamp_seconds: 7x4400}
+    fires: {60: [], 4330: [SelfTestOverdue warning]}
+  a node reports a condition:
+    series: {'portcullis_node_condition{code="records-unverified",severity="warning"}': _x5 1x20}
+    fires: {7: [], 12: [NodeCondition warning]}
   the audit log splits:
     series: {portcullis_audit_split: 0x4 1x4}
     fires: {4: [], 5: [AuditSplit critical]}

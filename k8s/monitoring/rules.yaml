@@ -144,6 +144,32 @@ groups:
         annotations:
           summary: "{{ $labels.group }} is not delivering messages to other groups."
           runbook: docs/operate/runbooks.md#portcullisoutboxstuck
+      - alert: PortcullisSelfTestFailed
+        expr: portcullis_self_test_failed == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has failed its self-test, and gives no GO."
+          runbook: docs/operate/runbooks.md#portcullisselftestfailed
+      - alert: PortcullisSelfTestOverdue
+        expr: changes(portcullis_self_test_verified_timestamp_seconds[1h]) == 0
+        for: 3d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not tested every record for three days."
+          runbook: docs/operate/runbooks.md#portcullisselftestoverdue
+      - alert: PortcullisStoreRepaired
+        expr: increase(portcullis_store_repairs_total[1h]) > 0 or (portcullis_store_repairs_total unless portcullis_store_repairs_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has rebuilt its damaged {{ $labels.store }} of {{ $labels.group }}."
+          runbook: docs/operate/runbooks.md#portcullisstorerepaired
+      - alert: PortcullisNodeCondition
+        expr: portcullis_node_condition{code!="self-test-failed"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.code }}."
+          runbook: docs/operate/runbooks.md#portcullisnodecondition
       - alert: PortcullisIndexBehind
         expr: portcullis_index_lag_entries > 1000
         for: 10m

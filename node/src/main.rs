@@ -173,6 +173,10 @@ fn main() -> ExitCode {
     let traces =
         runtime.block_on(async { arguments.traces.as_ref().map(|to| Traces::to(to, share, arguments.node_id)) });
     let journal = listen(traces.as_ref().and_then(|traces| traces.as_ref().ok()));
+    // For black-box tests. Only a build that includes the simulation has injected bugs.
+    if let Some(bug) = model::base::known_bugs::inject_if_able(|| std::env::var("PORTCULLIS_INJECT_BUG").ok()) {
+        tracing::error!(bug, "this node runs with an injected bug");
+    }
     if let Some(Err(error)) = &traces {
         tracing::error!(%error, "--traces is refused");
         return ExitCode::from(2);

@@ -13,6 +13,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::cluster::node::run),
         top_level(commands::cluster::authority::run),
         top_level(commands::cluster::status::run),
+        top_level(commands::cluster::self_test::run),
         top_level(commands::cluster::recover::run),
         top_level(commands::cluster::restore::run),
         top_level(commands::tools::version::run),

@@ -51,6 +51,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         &[
             "status",
             "doctor",
+            "self-test",
             "top",
             "events",
             "node",

@@ -35,6 +35,7 @@ pub mod record;
 pub(crate) mod repair;
 pub mod replay;
 pub mod retention;
+pub(crate) mod self_test;
 pub mod shares;
 pub mod slots;
 pub mod source;

@@ -108,6 +108,7 @@ impl Diagnosis {
         }
         found.upkeep(cluster);
         found.trust(&cluster.seen);
+        cluster.seen.iter().for_each(|seen| found.conditions(seen));
         found.findings.sort();
         found.findings.dedup();
         found
@@ -385,6 +386,19 @@ impl Diagnosis {
                 "it is operating offline, as an island".to_string(),
                 "restore its network link, then review `portcullis island late-hits`",
             );
+        }
+    }
+
+    /// What a node reports to `status`, such as a failed self-test.
+    fn conditions(&mut self, seen: &Seen) {
+        let samples = &seen.now.samples;
+        for code in samples.values("node_condition", "code") {
+            let is_warning = samples.sum("node_condition", &[("code", &code), ("severity", "warning")])
+                == samples.sum("node_condition", &[("code", &code)]);
+            let severity = if is_warning { Severity::Warning } else { Severity::Fault };
+            let (node, what) = (Some(seen.node()), format!("it reports {code}"));
+            let remedy = "`portcullis status` gives the details and the next step";
+            self.findings.push(Finding { severity, code: "node-condition", node, what, remedy });
         }
     }
 

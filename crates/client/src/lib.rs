@@ -54,6 +54,7 @@ mod reports;
 mod retention;
 mod round;
 mod screening;
+mod self_test;
 mod session;
 mod session_file;
 mod signing;

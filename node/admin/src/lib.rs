@@ -13,6 +13,7 @@ mod offline;
 mod overview;
 mod placement;
 mod recovery;
+mod self_test;
 mod trust;
 mod wiring;
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures_util::FutureExt;
 use model::command::envelope::Caller;
+use node_core::services::self_test::SelfTest;
 use node_core::services::{Core, Parts};
 use tokio_util::task::TaskTracker;
 
@@ -15,6 +16,7 @@ use crate::offline::IslandService;
 use crate::overview::{OverviewService, serve_backup_ages};
 use crate::placement::PlacementService;
 use crate::recovery::RecoveryService;
+use crate::self_test::SelfTestService;
 use crate::trust::TrustService;
 
 /// The services that the node serves.
@@ -28,6 +30,8 @@ pub struct Services {
     pub overview: Arc<OverviewService>,
     pub islands: Arc<IslandService>,
     pub trust: Arc<TrustService>,
+    pub self_test: Arc<SelfTest>,
+    pub self_test_service: Arc<SelfTestService>,
 }
 
 impl Services {
@@ -71,7 +75,17 @@ impl Services {
             requests: core.requests.clone(),
             operations: core.operations.clone(),
         });
+        let self_test = core.self_test(parts, node);
+        let self_test_service = Arc::new(SelfTestService {
+            groups: parts.groups.clone(),
+            store: parts.store.clone(),
+            self_test: self_test.clone(),
+            requests: core.requests.clone(),
+            reader: core.reader.clone(),
+            operations: core.operations.clone(),
+        });
         let watch = Arc::new(WatchService {
+            self_test: self_test.clone(),
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
             replicas: parts.replicas.clone(),
@@ -100,6 +114,7 @@ impl Services {
             metrics: parts.metrics.clone(),
             requests: core.requests.clone(),
             trust: trust.clone(),
+            self_test: self_test.clone(),
         });
         let islands = Arc::new(IslandService {
             gate: parts.gate.clone(),
@@ -129,6 +144,18 @@ impl Services {
         tasks.spawn((*islands).clone().keep_ending_sessions().boxed());
         let admitter = Admitter { service: joining.clone(), pipeline: parts.pipeline.clone(), caller: node.clone() };
         tasks.spawn(admitter.keep(parts.stopping.clone()).boxed());
-        Self { cluster, placement, joining, backup_service, recovery, watch, overview, islands, trust }
+        Self {
+            cluster,
+            placement,
+            joining,
+            backup_service,
+            recovery,
+            watch,
+            overview,
+            islands,
+            trust,
+            self_test,
+            self_test_service,
+        }
     }
 }

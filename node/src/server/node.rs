@@ -387,6 +387,9 @@ impl Node {
             keepers: keepers.clone(),
         };
         let Services { core, admin, routes } = Services::start(&parts, &tasks, &node_caller);
+        if options.runs_self_test {
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(admin.self_test.clone().keep_testing()).boxed());
+        }
         let (parts, health) = (Arc::new(parts), core.health);
         // A restored node has no replica of other nodes' groups, and must not found them again.
         if let (Start::First { members, .. }, true) = (&config.start, identity.epoch.is_founded()) {

@@ -51,6 +51,9 @@ pub struct Options {
     /// For tests: how long a few changes may stay out of the record index.
     #[doc(hidden)]
     pub record_index_delay: Duration,
+    /// For tests that count a node's work, or that must show another guard catching a fault.
+    #[doc(hidden)]
+    pub runs_self_test: bool,
 }
 
 impl Options {
@@ -76,6 +79,7 @@ impl Default for Options {
             journal_bytes: 256 << 20,
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
             record_index_delay: Duration::from_secs(15),
+            runs_self_test: true,
         }
     }
 }

@@ -88,6 +88,7 @@ impl Services {
             safety_alerts: cases.alerts.safety_alerts_server(),
             screening: core.screening.screening_server(),
             secondary: cases.cases.secondary_server(),
+            self_test: admin.self_test_service.self_test_server(),
             sessions: accounts.sessions.sessions_server(),
             single_sign_on: accounts.sessions.single_sign_on_server(),
             slots: admin.placement.slots_server(),

@@ -32,6 +32,7 @@ mod quorum_waits;
 mod reports;
 mod resets;
 mod roots;
+mod self_test;
 mod services;
 mod shards;
 mod shown;

@@ -468,7 +468,9 @@ impl Machine {
         let moves_slots = changes.keys().any(|key| key.starts_with(keys::HELD));
         let changes_powers = Overlay::are_cached(&changes);
         self.0.moves.fetch_add(moves_slots.into(), Ordering::SeqCst);
+        let changed = super::changed::records_among(changes.iter().filter(|it| it.1.is_some()).map(|it| it.0));
         mirror.write(position, changes)?;
+        self.0.changed.note(changed);
         if moves_slots {
             self.take_note_of_moves(State(&*mirror.store).moved()?);
         }

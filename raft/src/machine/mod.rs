@@ -1,6 +1,7 @@
 //! The state machine of a group replica: `model::command::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
+mod changed;
 mod copies;
 mod damage;
 mod hot;
@@ -102,6 +103,7 @@ struct Inner {
     moved: std::sync::Mutex<(u64, Arc<Moved>)>,
     /// By slot, the versions of records that were applied since the start.
     writes: std::sync::Mutex<BTreeMap<SlotId, u64>>,
+    changed: changed::Changed,
 }
 
 impl Machine {
@@ -138,6 +140,7 @@ impl Machine {
             moves: AtomicU64::new(0),
             moved,
             writes: std::sync::Mutex::default(),
+            changed: changed::Changed::default(),
         })))
     }
 
@@ -318,6 +321,8 @@ impl Machine {
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let posted = Posts::among(&batch);
+        let puts = batch.iter().filter_map(|op| if let Op::Put(key, _) = op { Some(key) } else { None });
+        let changed = changed::records_among(puts);
         let raises_level = batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == keys::LEVEL));
         let enables_mirrors = || batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == MIRRORED.tag));
         let mut watched = match self.watch_head().is_some() || enables_mirrors() {
@@ -334,6 +339,7 @@ impl Machine {
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
         self.0.store.write(batch).map_err(io::Error::other)?;
         self.0.posts.record(posted);
+        self.0.changed.note(changed);
         self.0.journal.record(position.clone(), watched);
         if raises_level && is_read {
             self.reread_level().map_err(io::Error::other)?;

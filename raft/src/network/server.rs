@@ -343,6 +343,7 @@ impl PeerService {
             crate::mirror::CHECKED_PULL => Box::pin(group.answer_checked_pull(&self.groups, &request.body)).await,
             crate::mirror::STATION_PULL => Box::pin(group.answer_station_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
+            crate::remote::CHECK => Box::pin(group.answer_check(&request.body)).await,
             crate::remote::POINTER_CLAIM => group.answer_pointer_claim(),
             crate::groups::COMMITTED => self.groups.answer_committed(),
             crate::group::PROMOTE_TOGETHER => Box::pin(group.answer_promotion(&request.body)).await,

@@ -4,6 +4,7 @@
 mod archive;
 mod backup_ages;
 mod call;
+mod checks;
 mod coverage;
 mod index_rows;
 mod inventory;
@@ -33,6 +34,9 @@ pub(crate) use backup_ages::BACKUP_AGES;
 #[doc(hidden)]
 pub use backup_ages::BackupAges;
 pub(crate) use call::{Call, Peer};
+pub(crate) use checks::CHECK;
+#[doc(hidden)]
+pub use checks::Checker;
 pub(crate) use coverage::{Claim, POINTER_CLAIM};
 pub(crate) use index_rows::INDEX_ROWS;
 #[doc(hidden)]
@@ -142,6 +146,7 @@ pub(crate) struct Shared {
     pub recoveries: crate::group::Recoveries,
     pub hub: crate::mirror::Hub,
     backup_ages: OnceLock<backup_ages::Source>,
+    checker: OnceLock<Weak<dyn Checker>>,
     repair_waits: Mutex<String>,
     claims: Mutex<coverage::Claims>,
     started: Instant,
@@ -160,6 +165,7 @@ impl Shared {
             host,
             heartbeat,
             backup_ages: OnceLock::new(),
+            checker: OnceLock::new(),
             repair_waits: Mutex::default(),
             claims: Mutex::default(),
             recoveries: Default::default(),

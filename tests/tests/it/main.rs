@@ -92,6 +92,7 @@ mod restart;
 mod restored_ports;
 mod retention;
 mod same_answer;
+mod self_test;
 mod severity;
 mod shards;
 mod sign_on;

@@ -13,6 +13,7 @@ pub(crate) mod recover;
 pub(crate) mod repair;
 pub(crate) mod restore;
 pub mod root_key;
+pub(crate) mod self_test;
 pub mod slots;
 pub(crate) mod status;
 pub mod upgrade;

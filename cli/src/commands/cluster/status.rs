@@ -13,12 +13,13 @@ use crate::messages;
 use crate::view::columns;
 
 const HELP: &str = r#"One node probes all the others and judges; no quorum is needed. Each problem comes with the next step.
-`portcullis doctor` also examines each node's disk, clock and certificate.
+`portcullis doctor` also examines certificates, lists and replicas that lag.
 
-Exit codes: 0 healthy or only warnings; 1 degraded; 4 a group does not serve, or no node answers.
+Exit codes: 0 healthy or only warnings; 1 degraded; 4 the cluster does not serve, or no node answers.
 JSON: {"state","node","connected","failures_tolerated","limiting_groups","critical_zones","critical_regions",
        "backup":{"oldest_group"|null,"age_seconds","missing","unknown"},"repair":{"state","dead","moving"|null},
-       "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...]}"#;
+       "problems":[{"severity","code","text","next_step","groups","nodes"}],"groups":[...],"nodes":[...],
+       "self_test":{"nodes":[...]}|null}"#;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -28,13 +29,18 @@ pub(crate) enum Command {
 }
 
 pub(crate) async fn run(globals: &Globals, Command::Status: Command) -> Result<(), CliError> {
-    let overview = match globals.client_for(Function::ClusterStatus)?.overview().await {
+    let client = globals.client_for(Function::ClusterStatus)?;
+    let (overview, self_test) = tokio::join!(client.overview(), client.self_test());
+    let overview = match overview {
         Err(error) if error.is_unknown_call() => {
             return Err(CliError::Failed("the node's version lacks this command; use `portcullis doctor`".into()));
         }
         answer => answer?,
     };
-    globals.output.show(&messages::to_json("OverviewResponse", &overview)?, |_| to_text(&overview))?;
+    // The overview has the problems of the self-test. Only its times may be missing.
+    let (mut json, self_test) = (messages::to_json("OverviewResponse", &overview)?, self_test.ok());
+    json["self_test"] = self_test.as_ref().map(|it| messages::to_json("SelfTestResponse", it)).transpose()?.into();
+    globals.output.show(&json, |_| to_text(&overview, self_test.as_ref()))?;
     outcome(&overview.state)
 }
 
@@ -46,7 +52,7 @@ fn outcome(state: &str) -> Result<(), CliError> {
             kind: ErrorKind::Unavailable,
             code: "unavailable".into(),
             field: None,
-            text: "a group does not serve".into(),
+            text: "the cluster does not serve".into(),
             outcome_unknown: false,
             request_id: None,
         })),
@@ -54,7 +60,7 @@ fn outcome(state: &str) -> Result<(), CliError> {
     }
 }
 
-fn to_text(overview: &v1::OverviewResponse) -> String {
+fn to_text(overview: &v1::OverviewResponse, self_test: Option<&v1::SelfTestResponse>) -> String {
     let limiting = overview.limiting_groups.join(", ");
     let failures = match overview.failures_tolerated {
         ..0 => format!("none; no quorum in {limiting}"),
@@ -77,6 +83,7 @@ fn to_text(overview: &v1::OverviewResponse) -> String {
         ("Groups", format!("{complete} of {} fully replicated", overview.groups.len())),
         ("Automatic repair", repair(&overview.repair.clone().unwrap_or_default())),
         ("Last backup", backup(&overview.backup.clone().unwrap_or_default())),
+        ("Self-test", self_test.map_or("unknown".into(), crate::view::self_test::summary)),
     ];
     // After a restore, the other rows would describe the old cluster.
     let shown = if overview.problems.iter().any(|it| it.code == CLUSTER_RESTORED) { 1 } else { rows.len() };
@@ -131,7 +138,7 @@ mod tests {
     #[test]
     fn a_node_from_before_a_restore_shows_nothing_of_the_old_cluster() {
         let problems = vec![v1::OverviewProblem { code: CLUSTER_RESTORED.into(), ..Default::default() }];
-        let text = to_text(&v1::OverviewResponse { problems, ..Default::default() });
+        let text = to_text(&v1::OverviewResponse { problems, ..Default::default() }, None);
         assert!(text.contains(CLUSTER_RESTORED) && !text.contains("Last backup"), "{text}");
     }
 
@@ -139,20 +146,23 @@ mod tests {
     fn the_text_names_the_limit_the_backups_and_the_next_step() {
         let group = |working: &[u64]| v1::OverviewGroup { working: working.to_vec(), wanted: 3, ..Default::default() };
         let node = |state: &str| v1::OverviewNode { state: state.into(), ..Default::default() };
-        let text = to_text(&v1::OverviewResponse {
-            limiting_groups: vec!["records-0".into()],
-            critical_zones: vec!["east/a".into()],
-            groups: vec![group(&[1, 2, 3]), group(&[1, 2])],
-            nodes: vec![node("up"), node("down")],
-            backup: Some(v1::OverviewBackup {
-                oldest_group: "directory".into(),
-                missing: vec!["audit-0".into()],
+        let text = to_text(
+            &v1::OverviewResponse {
+                limiting_groups: vec!["records-0".into()],
+                critical_zones: vec!["east/a".into()],
+                groups: vec![group(&[1, 2, 3]), group(&[1, 2])],
+                nodes: vec![node("up"), node("down")],
+                backup: Some(v1::OverviewBackup {
+                    oldest_group: "directory".into(),
+                    missing: vec!["audit-0".into()],
+                    ..Default::default()
+                }),
+                repair: Some(v1::OverviewRepair { state: "on".into(), dead: vec![3], moving: "a move".into() }),
+                problems: vec![v1::OverviewProblem { next_step: "Start it".into(), ..Default::default() }],
                 ..Default::default()
-            }),
-            repair: Some(v1::OverviewRepair { state: "on".into(), dead: vec![3], moving: "a move".into() }),
-            problems: vec![v1::OverviewProblem { next_step: "Start it".into(), ..Default::default() }],
-            ..Default::default()
-        });
+            },
+            None,
+        );
         for part in [
             "0 (limited by records-0)",
             "not survived: east/a",

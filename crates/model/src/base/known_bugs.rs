@@ -263,6 +263,15 @@ pub fn inject(name: &'static str) {
     INJECTED.get_or_init(|| name);
 }
 
+/// Injects the bug with the name that `name` gives, and returns that name. A program without injected bugs never asks.
+#[doc(hidden)]
+pub fn inject_if_able(name: fn() -> Option<String>) -> Option<&'static str> {
+    let name: &'static str = cfg!(feature = "known-bugs").then(name).flatten()?.leak();
+    #[cfg(feature = "known-bugs")]
+    inject(name);
+    Some(name)
+}
+
 /// Whether the bug with this name is injected.
 #[doc(hidden)]
 #[cfg(feature = "known-bugs")]

@@ -18,6 +18,7 @@ use node_core::runtime::journal::Journal;
 use node_core::screening::replica::Replica;
 use node_core::services::monitoring::Metrics;
 use node_core::services::requests::{Call, Requests};
+use node_core::services::self_test::SelfTest;
 use node_core::services::shards::health::Health;
 use proto::v1 as message;
 use raft::groups::Groups;
@@ -28,6 +29,7 @@ use crate::cluster::ClusterService;
 /// Serves the reports and events of a node.
 #[derive(Clone)]
 pub struct WatchService {
+    pub(crate) self_test: Arc<SelfTest>,
     pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
     pub(crate) replicas: Replicas,
@@ -54,7 +56,9 @@ rpcs! { watch_server::Watch for WatchService, |service, admitted, call, it| {
 impl WatchService {
     /// The node's metrics as they are now, in the text format of Prometheus.
     pub(crate) fn metrics_text(&self) -> Result<String, prometheus::Error> {
-        self.metrics.set_ready(self.health.ready());
+        let report = self.self_test.report();
+        self.metrics.set_ready(report.is_ready);
+        self.metrics.self_test.show(&report, self.groups.router().clock().now());
         self.replicas.all().iter().for_each(Replica::measure);
         if let Err(error) = self.measure_sources() {
             tracing::debug!(%error, "sources were not measured");

@@ -17,6 +17,7 @@ use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::monitoring::Metrics;
 use node_core::services::requests::{Call, Requests};
+use node_core::services::self_test::SelfTest;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::groups::Groups;
@@ -34,6 +35,7 @@ pub struct OverviewService {
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) requests: Arc<Requests>,
     pub(crate) trust: Arc<TrustService>,
+    pub(crate) self_test: Arc<SelfTest>,
 }
 
 rpcs! { overview_server::Overview for OverviewService, |service, admitted, call, it| {
@@ -50,6 +52,7 @@ impl OverviewService {
             return Err(GroupError::Unavailable { group: GroupId::Directory, reason }.into());
         }
         let mut observed = observe::cluster(&self.groups, Ports::Probed).await?;
+        observe::add_reports(&mut observed, &self.self_test).await;
         match self.trust.stale_states().await {
             Ok(states) => observed.stale_revocations = states,
             Err(_) => observed.is_trust_unreadable = true,

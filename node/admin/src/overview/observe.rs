@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::ailment::Ailments;
 use model::cluster::level::Level;
 use model::cluster::overview::{Backup, NodeState, Observed, ObservedGroup, ObservedNode, RepairState};
 use model::cluster::placement::Site;
@@ -12,12 +13,13 @@ use model::storage::tables::REPAIR;
 use node_core::backup::Backups;
 use node_core::backup::shards::exempt;
 use node_core::runtime::topology::site;
+use node_core::services::self_test::SelfTest;
 use proto::peer::DescribeReply;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
 
-/// How long a node may take to answer each of the two calls.
+/// How long a node may take to answer each call.
 const PROBE: Duration = Duration::from_secs(1);
 
 /// Whether the port nodes that vote in no group are observed.
@@ -96,10 +98,7 @@ async fn member(
     let router = groups.router();
     let reply = router.describe(&address, PROBE).await.ok();
     let Some(reply) = reply.filter(|it| it.node == node.0 && router.is_of_this_cluster(it) && !it.cut_off) else {
-        return (
-            node,
-            ObservedNode { address, site, state: NodeState::Down, replicas: BTreeSet::new(), backups: None },
-        );
+        return (node, ObservedNode::new(address, site, NodeState::Down));
     };
     let state = match (reply.is_damaged, reply.is_unconfirmed) {
         (true, _) => NodeState::Damaged,
@@ -113,8 +112,21 @@ async fn member(
         true => None,
         false => backups(directory, level, (node, address.clone()), node == router.me(), &reply).await,
     };
+    let (ailments, owes_report) = (Ailments(reply.ailments), Level::told(reply.level) >= Level::INTEGRITY);
     let site = Site { region: reply.region, zone: reply.zone, port: site.port };
-    (node, ObservedNode { address, site, state, replicas, backups })
+    (node, ObservedNode { replicas, backups, ailments, owes_report, ..ObservedNode::new(address, site, state) })
+}
+
+/// Asks the nodes that are up what they know of themselves.
+pub(super) async fn add_reports(observed: &mut Observed, self_test: &SelfTest) {
+    let mut calls = Vec::new();
+    for (id, node) in observed.nodes.iter_mut().filter(|(_, node)| node.state == NodeState::Up) {
+        calls.push(async move {
+            let report = tokio::time::timeout(PROBE, self_test.report_of((*id, node.address.clone()), false, PROBE));
+            node.report = report.await.ok().and_then(Result::ok);
+        });
+    }
+    join_all(calls).await;
 }
 
 /// A node that cannot be asked for ages has still said which groups it backs up.

@@ -164,6 +164,7 @@ impl NoRecordDataHere for v1::PlanRecoveryResponse {}
 impl NoRecordDataHere for v1::ApplyRecoveryResponse {}
 impl NoRecordDataHere for v1::ReportResponse {}
 impl NoRecordDataHere for v1::OverviewResponse {}
+impl NoRecordDataHere for v1::SelfTestResponse {}
 impl NoRecordDataHere for v1::NodeEventsResponse {}
 impl NoRecordDataHere for v1::WorkState {}
 

@@ -51,6 +51,8 @@ pub struct ScreeningQuery {
     pub(crate) only_warnings: bool,
     /// Whether hits get their sentence and the details of their words.
     pub(crate) explains: bool,
+    /// Whether its effort counts in the metrics.
+    pub(crate) is_measured: bool,
     rules: Rules,
     /// The caller's own threshold.
     asked: Option<Score>,
@@ -103,6 +105,7 @@ impl ScreeningQuery {
             with_possible: false,
             only_warnings: false,
             explains: true,
+            is_measured: true,
             rules,
             asked,
             alternatives: Default::default(),
@@ -147,6 +150,11 @@ impl ScreeningQuery {
     /// The same query for a caller that shows no hit and only decides by them.
     pub fn unexplained(self) -> Self {
         Self { explains: false, ..self }
+    }
+
+    /// The same query for the self-test.
+    pub(crate) fn unmeasured(self) -> Self {
+        Self { is_measured: false, ..self }
     }
 
     /// The same query for a boarding decision: the hits on primary and the safety warnings, without explanations.

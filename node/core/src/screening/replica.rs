@@ -17,6 +17,7 @@ mod merging;
 mod selection;
 mod sharing;
 mod switching;
+mod trust;
 
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, RwLock};
@@ -41,6 +42,7 @@ pub use hits::{Judge, Kept};
 pub use joint::{GroupHits, ask_together, is_short};
 pub use late::Lasted;
 use tokio::sync::{Notify, watch};
+pub use trust::Doubt;
 
 /// Why a record does or does not match a query.
 pub struct RecordExplained {
@@ -80,6 +82,7 @@ struct Inner {
     pinned: RwLock<Option<(u64, Views)>>,
     last_search: joint::LastSearch,
     sharing: sharing::Sharing,
+    trust: trust::Trust,
 }
 
 impl Replica {
@@ -94,6 +97,7 @@ impl Replica {
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
         let (hurry, stepped, changed, purged, pinned, last_search, sharing) = Default::default();
+        let trust = trust::Trust::new(index.reaches() > 0);
         Self(Arc::new(Inner {
             group,
             index,
@@ -108,6 +112,7 @@ impl Replica {
             pinned,
             last_search,
             sharing,
+            trust,
         }))
     }
 
@@ -136,9 +141,9 @@ impl Replica {
         self.0.metrics.covers(self.0.group.id(), self.covered(), self.behind());
     }
 
-    /// Whether name queries can be answered: the state has caught up with the index and continues it.
+    /// Whether name queries can be answered: the state has caught up with the index, and agrees with it.
     pub fn answers(&self) -> bool {
-        self.continues(&self.views())
+        self.trusts_index() && self.continues(&self.views())
     }
 
     /// The error of a query that ran out of time.

@@ -18,6 +18,7 @@ pub mod reference;
 pub mod requests;
 pub mod screening;
 pub mod search;
+pub mod self_test;
 pub mod shards;
 pub mod stays;
 pub mod trust;

@@ -32,6 +32,7 @@ use crate::services::requests::clock_steps::ClockSteps;
 use crate::services::screening::ScreeningService;
 use crate::services::screening::calibration::Calibrator;
 use crate::services::search::Searcher;
+use crate::services::self_test::{SelfTest, Subject};
 use crate::services::shards::Shards;
 use crate::services::shards::health::Health;
 use crate::services::stays::StayReader;
@@ -121,6 +122,7 @@ impl Core {
         let documents = Arc::new(DocumentLookup {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
             records: parts.records.clone(),
             store: parts.store.clone(),
             shards: shards.clone(),
@@ -392,6 +394,20 @@ impl Core {
             calibrator,
             audit,
         }
+    }
+
+    /// Builds the self-test, which the node then runs.
+    pub fn self_test(&self, parts: &Parts, node: &Caller) -> Arc<SelfTest> {
+        let subject = Subject {
+            groups: parts.groups.clone(),
+            replicas: parts.replicas.clone(),
+            records: parts.records.clone(),
+            tables: parts.tables.clone(),
+            health: self.health.clone(),
+            searcher: self.searcher.clone(),
+            documents: self.documents.clone(),
+        };
+        SelfTest::new(subject, node, parts.work, parts.metrics.self_test.clone())
     }
 
     /// Starts the task that calibrates the default policy.

@@ -1,14 +1,18 @@
 //! Judges a cluster from what one node has observed: how many more failures it can take, which groups lack replicas,
 //! and how old their backups are.
 
+mod conditions;
 #[cfg(test)]
 mod overview_test;
 mod problems;
+mod reports;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use problems::{CLUSTER_RESTORED, Problem, State};
+pub use reports::{NodeCondition, NodeReport, PassCounts, RecordCounts, SelfTestReport};
 
+use super::ailment::Ailments;
 use super::placement::Site;
 use crate::base::ids::{GroupId, NodeId};
 
@@ -68,6 +72,18 @@ pub struct ObservedNode {
     pub replicas: BTreeSet<GroupId>,
     /// None if it keeps no backups.
     pub backups: Option<BTreeMap<GroupId, Backup>>,
+    pub ailments: Ailments,
+    pub report: Option<NodeReport>,
+    /// Whether its version can report.
+    pub owes_report: bool,
+}
+
+impl ObservedNode {
+    /// A member of which nothing else is known.
+    pub fn new(address: String, site: Site, state: NodeState) -> Self {
+        let (replicas, ailments) = Default::default();
+        Self { address, site, state, replicas, backups: None, ailments, report: None, owes_report: false }
+    }
 }
 
 /// A group, as the observing node knows it.

@@ -7,7 +7,7 @@ const AUDIT: GroupId = GroupId::Audit(0);
 
 fn node(region: &str, zone: &str) -> ObservedNode {
     let site = Site { region: region.into(), zone: zone.into(), port: None };
-    ObservedNode { address: String::new(), site, state: NodeState::Up, replicas: BTreeSet::new(), backups: None }
+    ObservedNode::new(String::new(), site, NodeState::Up)
 }
 
 /// The directory is on all nodes, the records on 1, 3 and 5, and the audit log on 2, 4 and 5. Node N's backups are N
@@ -44,7 +44,7 @@ fn after(fault: impl FnOnce(&mut Observed)) -> Overview {
 }
 
 fn codes(overview: &Overview) -> Vec<&str> {
-    overview.problems.iter().map(|problem| problem.code).collect()
+    overview.problems.iter().map(|problem| &*problem.code).collect()
 }
 
 #[test]
@@ -203,4 +203,21 @@ fn a_node_from_before_a_restore_reports_only_that() {
 fn backups_that_nobody_could_restore_are_a_warning() {
     let overview = after(|it| it.lacks_signers = true);
     assert_eq!((overview.state(), codes(&overview)), (State::Warning, vec!["no-signers"]));
+}
+
+#[test]
+fn a_cluster_is_not_healthy_while_a_node_needs_attention() {
+    let with = |nodes: &[u64], change: fn(&mut ObservedNode, NodeReport)| {
+        let ready = NodeReport { is_ready: true, ..NodeReport::default() };
+        let overview = after(|it| nodes.iter().for_each(|node| change(member(it, *node), ready.clone())));
+        (overview.state(), codes(&overview).join(" "))
+    };
+    let not_ready = |node: &mut ObservedNode, _| node.report = Some(NodeReport::default());
+    let full =
+        |node: &mut ObservedNode, _| node.ailments = [crate::cluster::ailment::Ailment::DiskFull].into_iter().collect();
+    assert_eq!(with(&[1, 2], |node, ready| node.report = Some(ready)), (State::Healthy, String::new()));
+    assert_eq!(with(&[1, 2], full), (State::Degraded, "disk-full".into()));
+    assert_eq!(with(&[1, 2], not_ready), (State::Degraded, "node-not-ready".into()));
+    assert_eq!(with(&[1, 2, 3, 4, 5], not_ready), (State::Unavailable, "lanes-stopped node-not-ready".into()));
+    assert_eq!(with(&[1], |node, _| node.owes_report = true), (State::Warning, "node-unreported".into()));
 }

@@ -1,5 +1,6 @@
 //! The problems of a cluster, each with the operator's next step.
 
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -19,9 +20,9 @@ crate::coded! {
         1 "healthy" => Healthy,
         /// Nothing in the core has failed, but something needs attention.
         2 "warning" => Warning,
-        /// It serves, with fewer replicas or backups than it should have.
+        /// It serves, with fewer replicas or backups than it should have, or with a node that is unwell.
         3 "degraded" => Degraded,
-        /// A group does not serve.
+        /// A group does not serve, or no node can clear a traveller.
         4 "unavailable" => Unavailable,
     }
 }
@@ -30,7 +31,7 @@ crate::coded! {
 pub struct Problem {
     pub severity: State,
     /// Stable, for scripts.
-    pub code: &'static str,
+    pub code: Cow<'static, str>,
     pub groups: Vec<GroupId>,
     pub nodes: Vec<NodeId>,
     pub text: String,
@@ -41,17 +42,17 @@ impl Problem {
     /// A problem of these groups, if there are any.
     fn of_groups(severity: State, code: &'static str, groups: Vec<GroupId>, what: &str, step: &str) -> Option<Self> {
         let (text, next_step) = (format!("{what}: {}", named(&groups)), step.to_string());
-        (!groups.is_empty()).then_some(Self { severity, code, groups, nodes: Vec::new(), text, next_step })
+        (!groups.is_empty()).then_some(Self { severity, code: code.into(), groups, nodes: Vec::new(), text, next_step })
     }
 
     /// A problem of these nodes, if there are any.
     fn of_nodes(severity: State, code: &'static str, nodes: Vec<NodeId>, what: &str, step: &str) -> Option<Self> {
         let (text, next_step) = (format!("{what}: {}", named(&nodes)), step.to_string());
-        (!nodes.is_empty()).then_some(Self { severity, code, groups: Vec::new(), nodes, text, next_step })
+        (!nodes.is_empty()).then_some(Self { severity, code: code.into(), groups: Vec::new(), nodes, text, next_step })
     }
 }
 
-fn named(items: &[impl Display]) -> String {
+pub(super) fn named(items: &[impl Display]) -> String {
     let names = Vec::from_iter(items.iter().take(NAMED_MAX).map(ToString::to_string)).join(", ");
     match items.len().saturating_sub(NAMED_MAX) {
         0 => names,
@@ -67,6 +68,8 @@ pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
     let all = replication(observed, overview).into_iter().chain(nodes(observed, overview));
     let all = all.chain(backups(observed, overview));
     let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).chain(trust(observed)).collect();
+    let is_serving = problems.iter().all(|problem| problem.severity < State::Unavailable);
+    problems.extend(super::conditions::find(observed, is_serving));
     problems.sort_by_key(|problem| Reverse(problem.severity));
     problems
 }
@@ -74,7 +77,7 @@ pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
 fn restored(node: NodeId) -> Problem {
     Problem {
         severity: State::Unavailable,
-        code: CLUSTER_RESTORED,
+        code: CLUSTER_RESTORED.into(),
         groups: Vec::new(),
         nodes: vec![node],
         text: format!("The cluster was restored. This node uploads to node {node} and receives no new lookouts"),
@@ -99,7 +102,7 @@ fn recovery(observed: &Observed, lost: &[GroupId]) -> String {
 fn paused_repair(observed: &Observed) -> Option<Problem> {
     (observed.repair == RepairState::Paused).then(|| Problem {
         severity: State::Warning,
-        code: "repair-paused",
+        code: "repair-paused".into(),
         groups: Vec::new(),
         nodes: Vec::new(),
         text: "Automatic repair is paused".to_string(),
@@ -118,7 +121,7 @@ fn trust(observed: &Observed) -> Option<Problem> {
         ("revocation-list-stale", text, "Import the current lists with `portcullis trust import FILE`")
     };
     let (groups, nodes) = (Vec::new(), Vec::new());
-    Some(Problem { severity: State::Warning, code, groups, nodes, text, next_step: next_step.to_string() })
+    Some(Problem { severity: State::Warning, code: code.into(), groups, nodes, text, next_step: next_step.to_string() })
 }
 
 fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
@@ -217,7 +220,7 @@ fn backups(observed: &Observed, overview: &Overview) -> Vec<Option<Problem>> {
         }
         return vec![Some(Problem {
             severity: State::Warning,
-            code: "no-backups",
+            code: "no-backups".into(),
             groups: Vec::new(),
             nodes: Vec::new(),
             text: "No running node keeps backups".to_string(),
@@ -230,7 +233,7 @@ fn backups(observed: &Observed, overview: &Overview) -> Vec<Option<Problem>> {
     vec![
         observed.lacks_signers.then(|| Problem {
             severity: State::Warning,
-            code: "no-signers",
+            code: "no-signers".into(),
             groups: Vec::new(),
             nodes: Vec::new(),
             text: "No two users could approve a restore".to_string(),

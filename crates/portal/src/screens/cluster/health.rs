@@ -49,10 +49,6 @@ pub fn of(report: &Value) -> Health {
         let cut_off = format!("Node {} is cut off from the cluster", islands["node"]);
         health.outages.push(problem(cut_off, "Check its network link"));
     }
-    for node in items(&status["nodes"]) {
-        let ailing = |code: &Value| problem(format!("Node {} {}", node["node"], ailment(text(code))), DOCTOR);
-        health.warnings.extend(items(&node["ailments"]).iter().map(ailing));
-    }
     let faults = [
         ("The health of the groups is unknown", &overview["error"]["text"], DOCTOR),
         ("The node's certificate is invalid", &report["certificate_fault"], "Renew it"),
@@ -68,17 +64,6 @@ pub fn of(report: &Value) -> Health {
         health.warnings.push(problem(fault, "Run `portcullis island status`"));
     }
     health
-}
-
-fn ailment(code: &str) -> &'static str {
-    match code {
-        "disk-full" => "is short of disk space",
-        "disk-slow" => "has a slow disk",
-        "clock" => "has a wrong clock",
-        "memory" => "is short of memory",
-        "descriptors" => "is near its limit of open files",
-        _ => "reports a problem",
-    }
 }
 
 /// Why a node cannot serve offline; empty if it can.

@@ -3,7 +3,7 @@
 mod health;
 
 use cli_base::text::span;
-use client::rpc::{islands, overview, upgrades, watch};
+use client::rpc::{islands, overview, self_test, upgrades, watch};
 use model::access::function::Function;
 use model::base::time::UnixMillis;
 use serde_json::json;
@@ -16,11 +16,12 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 async fn show(cx: Cx) -> Reply {
-    let (report, overview, islands, upgrade) = tokio::join!(
+    let (report, overview, islands, upgrade, self_test) = tokio::join!(
         cx.call(watch::REPORT, json!({})),
         cx.call(overview::GET, json!({})),
         cx.call(islands::STATUS, json!({})),
         cx.call(upgrades::STATUS, json!({})),
+        cx.call(self_test::GET, json!({})),
     );
     let mut report = report?;
     report["overview"] = section(overview)?;
@@ -28,6 +29,12 @@ async fn show(cx: Cx) -> Reply {
     report["islands"] = section(islands)?;
     report["offline_obstacle"] = health::offline_obstacle(text(&report["islands"]["spools"])).into();
     report["upgrade"] = section(upgrade)?;
+    report["self_test"] = section(self_test)?;
+    for node in report["self_test"]["nodes"].as_array_mut().into_iter().flatten() {
+        for check in ["verified", "index", "peers"] {
+            node[format!("{check}_age")] = node[format!("{check}_age_ms")].as_u64().map(|ms| span(ms / 1_000)).into();
+        }
+    }
     report["health"] = json!(health::of(&report));
     for name in ["complete", "oldest", "failed"] {
         let at = report["backups"][format!("{name}_ms")].as_u64().filter(|at| *at > 0);

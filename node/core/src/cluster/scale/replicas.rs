@@ -10,7 +10,7 @@ use model::base::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use raft::routing::Share;
+use raft::routing::{Routing, Share};
 use search::{Compartments, Place, Tables, Vocabularies};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -22,7 +22,7 @@ use crate::records::deadlines::Sweeper;
 use crate::runtime::env::{Indexes, Work};
 use crate::runtime::node_error::NodeError;
 use crate::screening::index_metrics::SearchMetrics;
-use crate::screening::replica::Replica;
+use crate::screening::replica::{Doubt, Replica};
 
 /// The pause between attempts to start a replica, and the stagger between a group's founders.
 const PAUSE: Duration = Duration::from_millis(300);
@@ -42,6 +42,19 @@ impl Replicas {
             .get(&group)
             .cloned()
             .ok_or(GroupError::NoReplica { group })
+    }
+
+    /// Among the replicas that a routing reads, the one with the most serious doubt.
+    pub fn doubted(&self, routing: &Routing) -> Option<(Doubt, Replica)> {
+        let all = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let doubted =
+            all.iter().filter_map(|(id, replica)| Some((replica.doubt()?, routing.share(*id).map(|_| replica)?)));
+        doubted.max_by_key(|(doubt, _)| *doubt).map(|(doubt, replica)| (doubt, replica.clone()))
+    }
+
+    /// Fails if an answer by this routing may lack a hit.
+    pub fn require_trusted(&self, routing: &Routing) -> Result<(), GroupError> {
+        self.doubted(routing).map_or(Ok(()), |(_, replica)| replica.require_trusted())
     }
 
     /// Holds an import back while a local index lags, because every query pays for unindexed lookouts.
@@ -107,6 +120,7 @@ impl Starter {
         let replica =
             Replica::new(group.clone(), Arc::new(index), tables.clone(), records.clone(), metrics.clone(), *indexing);
         tasks.spawn(replica.clone().keep_indexed(self.indexing_gate.clone(), stopping.clone()).boxed());
+        tasks.spawn(replica.clone().keep_trusted(stopping.clone()).boxed());
         tasks.spawn(replica.clone().keep_merged(stopping.clone()).boxed());
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
         tasks.spawn(crate::audit::spread::keep(groups.clone(), group.clone(), stopping.clone()).boxed());

@@ -22,6 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::Replica;
 use super::hits::Judge;
+use super::trust::stamp;
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 
@@ -107,6 +108,7 @@ impl Replica {
                     tokio::select! {
                         () = stopping.cancelled() => return,
                         changed = progress.changed() => if changed.is_err() { return },
+                        () = self.0.trust.rebuild.notified() => {}
                         () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
                     }
                     self.0.linger
@@ -145,8 +147,13 @@ impl Replica {
             self.0.index.write(&[], due.applied).map_err(failed)?;
             return Ok(Done::Nothing);
         }
-        if due.trimmed > covered {
+        let must_rebuild = self.0.trust.must_rebuild.load(Ordering::SeqCst);
+        if due.trimmed > covered || must_rebuild {
             let upto = self.rebuild(None, stopping)?;
+            if must_rebuild && upto.is_some() {
+                self.unpin();
+                self.0.trust.must_rebuild.store(false, Ordering::SeqCst);
+            }
             return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
         }
         let purged = self.0.purged.load(Ordering::Acquire);
@@ -212,7 +219,7 @@ impl Replica {
             Some(record) => {
                 let Judge { records, tables, .. } = &self.0.judge;
                 let lookout = records.open(record)?;
-                RowChange::put(id, &lookout, &Labels::of(&record.header), tables)
+                RowChange::put(id, &lookout, &Labels::of(&record.header), tables).stamped(stamp(&record.header))
             }
         })
     }

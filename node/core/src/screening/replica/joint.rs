@@ -237,7 +237,9 @@ impl Pass<'_> {
             selection.add_stored(&Vec::from_iter(hinted))?;
             selection.add_leads(&mut leads)?;
             let (hits, effort) = selection.finish()?;
-            first.0.metrics.searched(effort);
+            if question.is_measured {
+                first.0.metrics.searched(effort);
+            }
             found.hits.push(hits);
             left_out.extend(question.audits_denied.then_some((question, leads)));
         }

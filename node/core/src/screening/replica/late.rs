@@ -38,6 +38,7 @@ impl Replica {
         copied: u64,
         until: Instant,
     ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
+        self.require_trusted()?;
         let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
         let applied = positions.first().map_or(0, |(_, applied)| *applied);
         let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;

@@ -19,12 +19,14 @@ use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::routing::Routing;
 
+use crate::cluster::scale::Replicas;
 use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, Gate};
 use crate::records::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
 use crate::records::store::RecordStore;
 use crate::records::{DATASET, Records};
 use crate::runtime::error::ApiError;
+use crate::screening::replica::Doubt;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::{Fresh, is_up, out_of_reach};
 
@@ -105,6 +107,7 @@ impl Documents {
 pub struct DocumentLookup {
     pub(crate) gate: Arc<Gate>,
     pub(crate) groups: Groups,
+    pub(crate) replicas: Replicas,
     pub(crate) records: Records,
     pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) shards: Arc<Shards>,
@@ -202,6 +205,17 @@ impl DocumentLookup {
         self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
     }
 
+    /// For the self-test: the standing that a lane gets from this node's copies, and the records that were found.
+    pub(super) fn local_standing(
+        &self,
+        visibility: &Visibility,
+        shown: &ShownDocument,
+        at: UnixMillis,
+    ) -> Result<(message::DocumentStanding, Vec<StoredRecord>), ApiError> {
+        let known = Documents { silent: None, ..self.known_documents(&shown.number, None, &IssuerRecords::new())? };
+        Ok((self.standing_among(shown, at, (visibility, &|_| true), &known)?, known.records))
+    }
+
     /// None for what cannot be the number of a document.
     pub(super) fn document_number_token(&self, number: &str) -> Option<Token> {
         key_of(number).ok().map(|key| self.records.keys().ring().token(&key))
@@ -266,7 +280,10 @@ impl DocumentLookup {
         earlier: Earlier<'_>,
     ) -> Result<Documents, ApiError> {
         let read = earlier.read.iter().find(|it| it.token == token && Arc::ptr_eq(&it.routing, routing));
-        let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
+        // Documents are not read through the search index.
+        let doubted = self.replicas.doubted(routing).filter(|(doubt, _)| *doubt > Doubt::IndexDiffers);
+        let whole = routing.whole().and_then(|()| doubted.map_or(Ok(()), |(_, replica)| replica.require_trusted()));
+        let mut known = Documents { silent: whole.err().map(Into::into), ..Documents::default() };
         let remote = fetched.by_number.get(&token);
         for share in routing.shares() {
             let (group, slots) = (share.group(), share.slots());

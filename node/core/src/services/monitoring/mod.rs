@@ -3,6 +3,7 @@
 mod cluster;
 mod record_index;
 mod scans;
+mod self_test;
 mod trust;
 
 use std::time::Duration;
@@ -27,6 +28,8 @@ use crate::services::manifests::work::ManifestWork;
 pub use cluster::ClusterMetrics;
 #[doc(hidden)]
 pub use record_index::RecordIndexMetrics;
+#[doc(hidden)]
+pub use self_test::SelfTestMetrics;
 #[doc(hidden)]
 pub use trust::TrustMetrics;
 
@@ -74,6 +77,8 @@ pub struct Metrics {
     pub(crate) scans: scans::ScanMetrics,
     #[doc(hidden)]
     pub trust: TrustMetrics,
+    #[doc(hidden)]
+    pub self_test: SelfTestMetrics,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -136,6 +141,7 @@ impl Metrics {
             record_index: RecordIndexMetrics::new(&registry)?,
             scans: scans::ScanMetrics::new(&registry)?,
             trust: TrustMetrics::new(&registry)?,
+            self_test: SelfTestMetrics::new(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(

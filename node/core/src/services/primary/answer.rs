@@ -87,7 +87,7 @@ pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
 }
 
 /// `looked_up` has each traveller, then the vehicle.
-pub(super) fn answer_of(
+pub(crate) fn answer_of(
     encounter: RequestId,
     (party, looked_up): (&Party, Vec<LookedUp>),
     (flags, instructions): (&Flags, &Instructions),

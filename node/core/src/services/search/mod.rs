@@ -35,7 +35,7 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
 use crate::screening::question::{Rules, ScreeningQuery};
-use crate::screening::replica::{GroupHits, Replica, ask_together, is_short};
+use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, tick_after};
 use crate::services::screening::GroupResults;
@@ -88,7 +88,7 @@ impl Searcher {
         let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
         let time = if freshness == Freshness::Local { (left / 2).min(longest) } else { left * 3 / 4 };
         let until = Instant::now() + time;
-        let (routing, answers) = loop {
+        let (routing, mut answers, trusted) = loop {
             let routing = match freshness {
                 Freshness::Local => self.shards.routing()?,
                 Freshness::Linearizable => {
@@ -97,6 +97,7 @@ impl Searcher {
                     Box::pin(barrier).instrument(debug_span!("barrier")).await?
                 }
             };
+            let trusted = self.await_trusted(&routing, until - time / 2).await;
             let answers = self
                 .search_groups((admitted, &routing), asked, (freshness, fresh.take()), until)
                 .instrument(debug_span!("search"))
@@ -108,11 +109,13 @@ impl Searcher {
                 && until.saturating_duration_since(Instant::now()) > time / 2
                 && !Arc::ptr_eq(&routing, &self.shards.routing()?);
             if !has_gained && !is_outrun {
-                break (routing, answers);
+                break (routing, answers, trusted);
             }
             admitted.left()?;
             tokio::task::yield_now().await;
         };
+        // A replica in doubt, before or after the search, still gives its hits. But the answer is not complete.
+        answers.extend(trusted.and_then(|()| self.replicas.require_trusted(&routing)).err().map(|it| Err(it.into())));
         let answered = answers.iter().flatten().filter_map(|(found, _)| found.answered).max();
         if let Some(answered) = answered {
             tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
@@ -146,6 +149,19 @@ impl Searcher {
         }
         let denied = asked.iter().any(|question| question.audits_denied).then(|| Denied::of(left_out));
         Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied })
+    }
+
+    /// Fails if a replica is in doubt. Just after a start, it first waits for the comparison of the indexes.
+    async fn await_trusted(&self, routing: &Routing, until: Instant) -> Result<(), GroupError> {
+        loop {
+            match self.replicas.doubted(routing) {
+                None => return Ok(()),
+                Some((Doubt::IndexUncompared, replica)) if Instant::now() < until => {
+                    Box::pin(replica.await_comparison(until)).await;
+                }
+                Some((_, replica)) => replica.require_trusted()?,
+            }
+        }
     }
 
     /// The `as_of` of an answer with these positions and this staleness.

@@ -1,0 +1,60 @@
+//! What each node reports of itself. Nodes send these types to each other, so a change needs a new request.
+
+use serde::{Deserialize, Serialize};
+
+use super::State;
+
+/// One node's view of itself. It has no record data. Ages are in milliseconds, and do not depend on a wall clock.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeReport {
+    pub is_ready: bool,
+    pub conditions: Vec<NodeCondition>,
+    pub self_test: SelfTestReport,
+}
+
+/// Something at one node that needs attention.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct NodeCondition {
+    pub severity: State,
+    pub code: String,
+    pub text: String,
+    pub next_step: String,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SelfTestReport {
+    /// Whether the node has stopped giving `go`.
+    pub has_failed: bool,
+    /// Whether a run that was requested has not ended yet.
+    pub is_running: bool,
+    /// The last complete pass over all records, and the time since it began.
+    pub last_pass: Option<(PassCounts, u64)>,
+    /// Whether that pass tested every record and missed none.
+    pub is_verified: bool,
+    /// The time since the start of the last pass that tested every record and missed none.
+    pub verified_ms: Option<u64>,
+    /// The time since the start of the last comparison in which all indexes agreed with the state.
+    pub index_compared_ms: Option<u64>,
+    /// The same for the watch set and another node's.
+    pub peers_compared_ms: Option<u64>,
+    pub has_peers: bool,
+    /// The indexes that it had rebuilt since the node started.
+    pub index_rebuilds: u64,
+}
+
+/// What one pass has found.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PassCounts {
+    /// The matching policies in force when it began.
+    pub policy_version: u64,
+    pub lookouts: RecordCounts,
+    pub documents: RecordCounts,
+    pub duration_ms: u64,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordCounts {
+    pub total: u64,
+    /// Those that gave their advice.
+    pub verified: u64,
+}

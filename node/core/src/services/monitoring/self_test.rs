@@ -1,0 +1,56 @@
+//! The metrics of the self-test, and of the node's conditions.
+
+use model::base::time::UnixMillis;
+use model::cluster::overview::NodeReport;
+use prometheus::{Counter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use raft::metrics::Registry;
+
+#[derive(Clone)]
+pub struct SelfTestMetrics {
+    pub(crate) failures: IntCounterVec,
+    pub(crate) busy: Counter,
+    failed: IntGauge,
+    verified_at: IntGauge,
+    verified: IntGaugeVec,
+    conditions: IntGaugeVec,
+}
+
+impl SelfTestMetrics {
+    pub(super) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let failures =
+            "Failures of the self-test: a record was `missed`, `silenced` by a policy, or differs from `peers`.";
+        let verified_at =
+            "When the last pass began in which this node tested every record and missed none; 0 before the first.";
+        let verified = "Lookouts and reported documents that gave their advice in the last pass of the self-test.";
+        let conditions = "1 for each condition that this node reports to `portcullis status`.";
+        let metrics = Self {
+            failures: IntCounterVec::new(Opts::new("portcullis_self_test_failures_total", failures), &["cause"])?,
+            busy: Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?,
+            failed: IntGauge::new("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
+            verified_at: IntGauge::new("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
+            verified: IntGaugeVec::new(Opts::new("portcullis_self_test_verified_records", verified), &["kind"])?,
+            conditions: IntGaugeVec::new(Opts::new("portcullis_node_condition", conditions), &["code", "severity"])?,
+        };
+        registry.register(Box::new(metrics.failures.clone()))?;
+        registry.register(Box::new(metrics.busy.clone()))?;
+        registry.register(Box::new(metrics.failed.clone()))?;
+        registry.register(Box::new(metrics.verified_at.clone()))?;
+        registry.register(Box::new(metrics.verified.clone()))?;
+        registry.register(Box::new(metrics.conditions.clone()))?;
+        Ok(metrics)
+    }
+
+    /// Sets the gauges.
+    pub fn show(&self, NodeReport { conditions, self_test, .. }: &NodeReport, now: UnixMillis) {
+        self.failed.set(self_test.has_failed.into());
+        self.verified_at.set(self_test.verified_ms.map_or(0, |age| (now.before(age).0 / 1_000) as i64));
+        let (counts, _) = self_test.last_pass.unwrap_or_default();
+        for (kind, counts) in [("lookout", counts.lookouts), ("document", counts.documents)] {
+            self.verified.with_label_values(&[kind]).set(counts.verified as i64);
+        }
+        self.conditions.reset();
+        for condition in conditions {
+            self.conditions.with_label_values(&[condition.code.as_str(), condition.severity.code()]).set(1);
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! Compares this node's watch set with those of other nodes, a page at a time.
+//!
+//! Two nodes are seldom at the same log index. So a page differs only if the peer has the same digest before and after this
+//! node's reading, which lies between the two in the log.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::base::codec;
+use model::base::ids::{NodeId, RecordId};
+use model::records::record::{RecordHeader, RecordKind, StoredRecord};
+use model::records::travel_document::{DocumentStatus, TravelDocument};
+use model::storage::tables::RECORDS;
+use model::storage::{Slotted, StorageError};
+use raft::error::GroupError;
+use raft::group::Group;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+use tokio::time::{Instant, sleep};
+
+use super::pace::Pace;
+use super::{Request, SelfTest};
+use crate::records::DATASET;
+use crate::records::lane_queries::is_active_document;
+use crate::screening::replica::Doubt;
+
+/// The records of any kind that a peer reads for one page, and the most that either side reads for the same page later.
+const PAGE_ROWS: usize = 4_096;
+const PAGE_ROWS_MAX: usize = 4 * PAGE_ROWS;
+/// The pause after a full page. Hundreds of ports read from a few core nodes.
+const CORE_PAUSE: Duration = Duration::from_secs(5);
+const PORT_PAUSE: Duration = Duration::from_secs(60);
+/// A requested run pauses for this share of that.
+const URGENT_SHARE: u32 = 100;
+const APPLY_WAIT: Duration = Duration::from_secs(2);
+const DEADLINE: Duration = Duration::from_secs(5);
+/// The most peers that are asked about one page.
+const PEERS_MAX: usize = 4;
+
+type Peer = (NodeId, String);
+
+/// A range of a group's records, in key order.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Page {
+    after: Option<RecordId>,
+    /// None: the reader chooses where it ends.
+    end: Option<End>,
+    /// The log index that the reader must have applied.
+    applied: u64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+enum End {
+    Through(RecordId),
+    Last,
+}
+
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct PageDigest {
+    applied: u64,
+    end: End,
+    content: Content,
+}
+
+/// Of the lookouts and reported documents in a page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+struct Content {
+    hash: [u8; 32],
+    /// The sum of their versions. A copy that has lost a record or a change has less.
+    versions: u64,
+}
+
+/// What follows for this node from a page that equals no peer's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Verdict {
+    /// It has more than the peer, whose own test finds that.
+    Sound,
+    /// It may be the one at fault.
+    Doubtful,
+    Damaged,
+}
+
+fn judge(own: Content, peers: &[Content], is_mirror: bool) -> Verdict {
+    let is_outvoted = peers.iter().any(|one| peers.iter().filter(|other| *other == one).count() > 1);
+    if is_outvoted || (is_mirror && peers.iter().any(|peer| peer.versions > own.versions)) {
+        Verdict::Damaged
+    } else if peers.iter().all(|peer| peer.versions < own.versions) {
+        Verdict::Sound
+    } else {
+        Verdict::Doubtful
+    }
+}
+
+impl SelfTest {
+    /// The other nodes with a replica of a group, starting at a different one with each node and turn.
+    pub(super) fn peers_of(&self, group: &Group, turn: usize) -> Vec<Peer> {
+        let (status, me) = (group.status(), self.groups.router().me());
+        let mut peers = Vec::from_iter(status.addresses.into_iter().filter(|(node, _)| *node != me));
+        let first = turn.wrapping_add(me.0 as usize).checked_rem(peers.len()).unwrap_or(0);
+        peers.rotate_left(first);
+        peers.sort_by_key(|(node, _)| !status.voters.contains(node));
+        peers.truncate(PEERS_MAX);
+        peers
+    }
+
+    /// Compares all groups, and returns whether every page was found sound.
+    pub(super) async fn compare_with_peers(self: &Arc<Self>, pace: Pace, turn: usize) -> bool {
+        let (Ok(routing), begun) = (self.groups.routing(), Instant::now()) else { return false };
+        let mut is_whole = true;
+        for share in routing.shares() {
+            is_whole &= self.compare_group(share.group(), pace, turn).await.is_some();
+        }
+        if is_whole {
+            self.results().peers_compared = Some(begun);
+        }
+        is_whole
+    }
+
+    /// None if a page differs or could not be compared. A doubt lasts until the whole group has been found sound.
+    async fn compare_group(self: &Arc<Self>, group: &Group, pace: Pace, turn: usize) -> Option<()> {
+        let (replica, mut after) = (self.replicas.get(group.id()).ok()?, None);
+        loop {
+            let copy = group.machine().copy_number();
+            let (verdict, end) = self.compare_page(group, after, turn).await?;
+            if verdict != Verdict::Sound {
+                (copy == group.machine().copy_number()).then_some(())?;
+                if replica.set_doubt(Doubt::PeersDiffer, true) {
+                    self.metrics.failures.with_label_values(&["peers"]).inc();
+                    let text = "the self-test failed: the watch set differs from that of other nodes; giving no GO";
+                    tracing::error!(event = "alarm", group = %group.id(), "{text}");
+                }
+                if verdict == Verdict::Damaged {
+                    replace_copy(group);
+                }
+                return None;
+            }
+            let End::Through(last) = end else { break };
+            after = Some(last);
+            let pause = if self.groups.router().presence().site.port.is_some() { PORT_PAUSE } else { CORE_PAUSE };
+            sleep(if pace == Pace::Urgent { pause / URGENT_SHARE } else { pause }).await;
+        }
+        replica.set_doubt(Doubt::PeersDiffer, false);
+        Some(())
+    }
+
+    /// The verdict on the page that starts after a record, and where it ends. None if no peer gave a conclusive answer.
+    async fn compare_page(
+        self: &Arc<Self>,
+        group: &Group,
+        after: Option<RecordId>,
+        turn: usize,
+    ) -> Option<(Verdict, End)> {
+        let (mut page, mut own, mut others) = (Page { after, end: None, applied: 0 }, None, Vec::new());
+        for peer in self.peers_of(group, turn) {
+            let Some((theirs, ours)) = self.compare_twice(group, &peer, page).await else { continue };
+            if theirs.content == ours {
+                return Some((Verdict::Sound, theirs.end));
+            }
+            // The page has changed since the last peer was asked.
+            if own.replace(ours).is_some_and(|before| before != ours) {
+                others.clear();
+            }
+            page.end = Some(theirs.end);
+            others.push(theirs.content);
+        }
+        Some((judge(own?, &others, group.is_mirror()), page.end?))
+    }
+
+    /// A peer's digest and this node's, once they are equal or have differed twice. One difference may be a document that
+    /// was reported and cleared between the peer's readings.
+    async fn compare_twice(
+        self: &Arc<Self>,
+        group: &Group,
+        peer: &Peer,
+        mut page: Page,
+    ) -> Option<(PageDigest, Content)> {
+        let of_peer = async |page| group.check_with::<PageDigest>(peer.clone(), &Request::Digest(page), DEADLINE).await;
+        let mut theirs = of_peer(page).await.ok()?;
+        page.end = Some(theirs.end);
+        // Usually nothing in the page has changed, and this node need not wait for the peer's log index.
+        let mut ours = self.digest(group, page).await.ok()?;
+        for _ in 0..2 {
+            if ours.content == theirs.content {
+                break;
+            }
+            ours = self.digest(group, Page { applied: theirs.applied, ..page }).await.ok()?;
+            let again = of_peer(Page { applied: ours.applied, ..page }).await.ok()?;
+            if again.content != theirs.content && again.content != ours.content {
+                return None;
+            }
+            theirs = again;
+        }
+        Some((theirs, ours.content))
+    }
+
+    /// This node's digest of a page. One is computed at a time.
+    pub(super) async fn digest(self: &Arc<Self>, group: &Group, page: Page) -> Result<PageDigest, GroupError> {
+        group.applied(page.applied.max(1), APPLY_WAIT).await?;
+        let _turn = self.digesting.lock().await;
+        let (this, own, begun) = (self.clone(), group.clone(), Instant::now());
+        let digest = self.work.run(move || this.read_digest(&own, page)).await.transpose()?.flatten();
+        self.metrics.busy.inc_by(begun.elapsed().as_secs_f64());
+        let reason = || "this node cannot compare the page now".into();
+        let is_current = |digest: &PageDigest| digest.applied >= page.applied.max(1) && !group.is_superseded();
+        digest.filter(is_current).ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })
+    }
+
+    /// None if the page is too long, or a document cannot be decrypted.
+    fn read_digest(&self, group: &Group, page: Page) -> Result<Option<PageDigest>, GroupError> {
+        group.read_watch(|state| {
+            let (mut hasher, mut versions, mut rows) = (Sha256::new(), 0u64, 0);
+            let (mut end, mut is_readable) = (page.end.unwrap_or(End::Last), true);
+            let key = |id: RecordId| (id.slot(), id);
+            RECORDS.under(state.0, &(DATASET,)).after(page.after.map(|id| (DATASET, Slotted(id)))).each(
+                |_, record| {
+                    let id = record.header.id;
+                    if matches!(end, End::Through(last) if key(id) > key(last)) {
+                        return false;
+                    }
+                    match self.watched_row(&record) {
+                        Some(row) if row.is_empty() => {}
+                        Some(row) => {
+                            hasher.update(row);
+                            versions = versions.saturating_add(record.header.version);
+                        }
+                        None => is_readable = false,
+                    }
+                    rows += 1;
+                    if page.end.is_none() && rows == PAGE_ROWS {
+                        end = End::Through(id);
+                    }
+                    is_readable &= rows <= PAGE_ROWS_MAX;
+                    is_readable
+                },
+            )?;
+            let (applied, content) = (state.position()?.index(), Content { hash: hasher.finalize().into(), versions });
+            Ok(is_readable.then_some(PageDigest { applied, end, content }))
+        })
+    }
+
+    /// What a digest covers of a record: nothing unless it is in the watch set. None if that cannot be told.
+    fn watched_row(&self, record: &StoredRecord) -> Option<Vec<u8>> {
+        let RecordHeader { id, kind, version, state, content, life, .. } = &record.header;
+        let is_reported = || Some(self.records.open_as::<TravelDocument>(record).ok()?.status != DocumentStatus::Valid);
+        if *kind != RecordKind::Lookout && !(is_active_document(record) && is_reported()?) {
+            return Some(Vec::new());
+        }
+        let is_on_primary = life.primary.as_ref().is_some_and(|place| place.stage.is_on_primary());
+        codec::bytes_of(&(id, version, state, content, is_on_primary)).ok()
+    }
+}
+
+/// Treats the copy as any damaged store: the node stops, and its next start takes a new copy from another node.
+fn replace_copy(group: &Group) {
+    let (place, reason) = (format!("the watch set of {}", group.id()), "other nodes have other records".to_string());
+    drop(group.read_watch::<()>(|_| Err(StorageError::Damaged { place, reason })));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_is_replaced_only_if_the_evidence_is_against_it() {
+        let content = |versions: u64, mark: u8| Content { hash: [mark; 32], versions };
+        let (own, less, equal, more) = (content(5, 0), content(4, 1), content(5, 2), content(6, 3));
+        for (peers, of_replica, of_mirror) in [
+            (vec![less], Verdict::Sound, Verdict::Sound),
+            (vec![equal], Verdict::Doubtful, Verdict::Doubtful),
+            (vec![more], Verdict::Doubtful, Verdict::Damaged),
+            (vec![less, more], Verdict::Doubtful, Verdict::Damaged),
+            (vec![less, less], Verdict::Damaged, Verdict::Damaged),
+        ] {
+            assert_eq!([false, true].map(|is_mirror| judge(own, &peers, is_mirror)), [of_replica, of_mirror]);
+        }
+    }
+}

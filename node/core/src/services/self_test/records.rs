@@ -1,0 +1,190 @@
+//! Chooses the records to present: those that have changed or failed, and in each pass all of them.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::overview::PassCounts;
+use raft::group::Group;
+use tokio::time::{Instant, sleep};
+
+use super::SelfTest;
+use super::finding::Finding;
+use super::pace::Pace;
+use super::probe::{Lane, Names, Tested};
+use crate::records::DATASET;
+use crate::screening::replica::Doubt;
+
+/// How often changes are looked for, and the pause while the node cannot be tested.
+const TICK: Duration = Duration::from_secs(1);
+/// A step ends after this time, or this many records.
+const STEP_TIME: Duration = Duration::from_millis(5);
+const STEP_RECORDS: usize = 64;
+/// The changed records that are taken from each group at a time.
+const CHANGES_AT_A_TIME: usize = 4;
+/// A change starts a new pass once the last one is this old, so that the counts stay current.
+const RECOUNT_AFTER: Duration = Duration::from_secs(60);
+
+/// A pass under way.
+#[derive(Default)]
+struct Pass {
+    /// The group that is being read, and the last record that was tested there.
+    place: Option<(GroupId, Option<RecordId>)>,
+    counts: PassCounts,
+    /// Whether a record was missed or could not be tested.
+    has_gap: bool,
+    is_complete: bool,
+}
+
+impl Pass {
+    fn count(&mut self, tested: Tested) {
+        let (counts, finding) = match tested {
+            Tested::Skipped => return,
+            Tested::Lookout(finding) => (&mut self.counts.lookouts, finding),
+            Tested::Document(finding) => (&mut self.counts.documents, finding),
+        };
+        counts.total += 1;
+        counts.verified += u64::from(finding.is_none());
+        self.has_gap |= finding.is_some_and(Finding::is_retested);
+    }
+}
+
+impl SelfTest {
+    /// Presents every active lookout and reported document.
+    pub(super) async fn pass(self: &Arc<Self>, pace: Pace, turn: usize) {
+        let names = if pace == Pace::Urgent { Names::All } else { Names::InTurn(turn) };
+        let (mut pass, begun) = (Pass::default(), Instant::now());
+        self.results().progressed = Some(begun);
+        while !pass.is_complete {
+            let step = move |test: &Self| (test.continue_pass(&mut pass, names), pass);
+            let (progress, rest) = self.step(pace, step).await.unwrap_or_default();
+            pass = rest;
+            match progress {
+                Some(()) => self.results().progressed = Some(Instant::now()),
+                None => sleep(TICK).await,
+            }
+        }
+        let mut results = self.results();
+        let counts = PassCounts { duration_ms: begun.elapsed().as_millis() as u64, ..pass.counts };
+        (results.progressed, results.last_pass) = (None, Some((counts, begun)));
+        if !pass.has_gap {
+            results.verified = Some(begun);
+        }
+    }
+
+    /// One step of a pass. None if it must wait.
+    fn continue_pass(&self, pass: &mut Pass, names: Names) -> Option<()> {
+        let (lane, begun) = (Lane::open(self)?, Instant::now());
+        if pass.place.is_none() {
+            pass.counts.policy_version = lane.rules.policies.version;
+        }
+        let (group, after) = *pass.place.get_or_insert((GroupId::Records(0), None));
+        // A record that moves to a group which is done is tested as a change.
+        let Some(share) = lane.routing.shares().find(|share| share.id() >= group) else {
+            pass.is_complete = true;
+            return Some(());
+        };
+        let after = after.filter(|_| share.id() == group);
+        let page = share.read_watch(|state| state.records(DATASET, after, STEP_RECORDS)).ok()?;
+        for record in &page.rows {
+            let id = record.header.id;
+            // Only all names can show that an earlier finding is over.
+            let names = if self.results().findings.has(id) { Names::All } else { names };
+            let tested = lane.test(record, names)?;
+            self.note(id, tested, share.id());
+            pass.count(tested);
+            pass.place = Some((share.id(), Some(id)));
+            if begun.elapsed() >= STEP_TIME {
+                return Some(());
+            }
+        }
+        if !page.cut {
+            let next = lane.routing.shares().find(|next| next.id() > share.id());
+            (pass.place, pass.is_complete) = (next.map(|next| (next.id(), None)), next.is_none());
+        }
+        Some(())
+    }
+
+    /// Tests failed and changed records, and asks for a pass when only that can cover a change. It never returns.
+    pub(super) async fn follow_changes(self: &Arc<Self>) {
+        let (mut waiting, mut basis, mut has_changes) = (VecDeque::new(), self.basis(), false);
+        loop {
+            self.groups.pause(TICK).await;
+            let failed = VecDeque::from(self.results().findings.to_retest());
+            if !failed.is_empty() {
+                self.step(Pace::Urgent, move |test| test.test_ids(failed, Duration::MAX)).await;
+            }
+            let begun = Instant::now();
+            while begun.elapsed() < TICK {
+                if waiting.is_empty() {
+                    waiting.extend(self.groups.records().flat_map(|it| it.machine().take_changed(CHANGES_AT_A_TIME)));
+                }
+                let (count, ids) = (waiting.len(), std::mem::take(&mut waiting));
+                if count == 0 {
+                    break;
+                }
+                let tested = self.step(Pace::Background, move |test| test.test_ids(ids, STEP_TIME)).await;
+                (waiting, has_changes) = tested.map(|(rest, any)| (rest, any || has_changes)).unwrap_or_default();
+                if waiting.len() == count {
+                    break;
+                }
+            }
+            let overflows = self.groups.records().filter(|group| group.machine().take_overflow()).count();
+            let is_old = self.results().last_pass.is_some_and(|(_, begun)| begun.elapsed() >= RECOUNT_AFTER);
+            let now = self.basis();
+            if overflows > 0 || now != basis || (has_changes && is_old) {
+                (basis, has_changes) = (now, false);
+                self.pass_wanted.notify_one();
+            }
+        }
+    }
+
+    /// What all results depend on: the policies' version, and how often a copy was replaced.
+    fn basis(&self) -> (Option<u64>, u64) {
+        let replaced = |group: &Group| group.machine().copy_number() + group.machine().progress().borrow().installs;
+        (self.rules().ok().map(|rules| rules.policies.version), self.groups.records().map(replaced).sum())
+    }
+
+    /// Returns the records that are left, and whether any lookout or reported document was among the others.
+    fn test_ids(&self, mut ids: VecDeque<RecordId>, time: Duration) -> (VecDeque<RecordId>, bool) {
+        let (lane, begun, mut any) = (Lane::open(self), Instant::now(), false);
+        while let Some((id, lane)) = ids.front().copied().zip(lane.as_ref()) {
+            let Some((tested, group)) = lane.test_id(id, Names::All) else { break };
+            self.note(id, tested, group);
+            any |= tested != Tested::Skipped;
+            ids.pop_front();
+            if begun.elapsed() >= time {
+                break;
+            }
+        }
+        (ids, any)
+    }
+
+    /// Keeps a record's result. A fault stops `go` at once, and the first miss in a group has its index rebuilt.
+    fn note(&self, id: RecordId, tested: Tested, group: GroupId) {
+        let (finding, mut results) = (tested.finding(), self.results());
+        let is_first = |fault| finding == Some(fault) && !results.findings.has_fault(finding, Some(group));
+        let (is_first_miss, is_first_silence) = (is_first(Finding::Missed), is_first(Finding::Silenced));
+        let before = results.findings.set(id, finding.map(|finding| (finding, group)));
+        if ![before, finding].iter().flatten().any(|finding| finding.is_fault()) {
+            return;
+        }
+        let has_fault = results.findings.has_fault(None, None);
+        // On all, because the record's slot may move.
+        let changes = self.replicas.all().iter().filter(|it| it.set_doubt(Doubt::RecordMissed, has_fault)).count();
+        if changes > 0 && !has_fault {
+            tracing::info!(event = "alarm", "the records that failed the self-test are found again");
+        }
+        if let Some(finding) = finding.filter(|_| is_first_miss || is_first_silence) {
+            self.metrics.failures.with_label_values(&[finding.code()]).inc();
+            tracing::error!(event = "alarm", %group, finding = finding.code(), "the self-test failed; giving no GO");
+        }
+        if is_first_miss
+            && matches!(tested, Tested::Lookout(_))
+            && let Ok(replica) = self.replicas.get(group)
+        {
+            replica.rebuild_index("it does not find a lookout");
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! A node that cannot find a record says so, gives no GO, and recovers. The faults are written straight into its store.
+
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::ailment::{Room, Use};
+use model::records::record::Dataset;
+use model::storage::Slotted;
+use model::storage::tables::{RECORDS, TOKENS};
+use raft::storage::{Op, REMEDY_RESTART};
+use serde_json::{Value, json};
+
+use crate::cluster::people::Person;
+use crate::cluster::{Cluster, DEADLINE, a_year_from_now, until};
+
+const LISTED: &str = "Ottokar Pfefferkorn";
+const STOLEN: &str = "LIND4410";
+
+/// A call to one node, by a user of an agency and for a purpose.
+fn call_as(cluster: &Cluster, node: usize, [agency, purpose]: [&str; 2], call: &str, request: Value) -> Value {
+    let channel = cluster.channel_with(node as u64, None);
+    let who = Person::of(&channel, "officer", agency).for_purpose(purpose);
+    cluster.call_json(channel, &who, call, request).unwrap_or_else(|error| json!({ "error": error }))
+}
+
+fn call(cluster: &Cluster, node: usize, name: &str, request: Value) -> Value {
+    let answer = call_as(cluster, node, ["CBP", "test"], name, request);
+    assert!(answer.get("error").is_none(), "{name}: {answer}");
+    answer
+}
+
+#[track_caller]
+fn eventually(look: impl Fn() -> Value, is_expected: impl Fn(&Value) -> bool) -> Value {
+    let begun = std::time::Instant::now();
+    loop {
+        let seen = look();
+        if is_expected(&seen) {
+            return seen;
+        }
+        assert!(begun.elapsed() < DEADLINE, "{seen}");
+        std::thread::sleep(std::time::Duration::from_millis(100));
+    }
+}
+
+fn lookout(name: &str) -> Value {
+    let names = json!([{"kind": "primary", "full": name}]);
+    json!({"subject": "person", "names": names, "birth_dates": ["1970-01-02"], "action": "refer", "reason": "warrant"})
+}
+
+fn create(cluster: &Cluster, service: &str, request: Value) -> (RecordId, GroupId) {
+    let id: RecordId = call(cluster, 1, &format!("{service}/Create"), request)["id"].as_str().unwrap().parse().unwrap();
+    let group = cluster.node(1).groups().routing().unwrap().holder(id.slot()).unwrap().id();
+    for node in cluster.running() {
+        cluster.run(node, async |_| cluster.group(node, group).linearize(DEADLINE).await.unwrap());
+    }
+    (id, group)
+}
+
+fn report(cluster: &Cluster, number: &str, status: &str) -> (RecordId, GroupId) {
+    let document = json!({"kind": "passport", "number": number, "country": "MEX", "status": status});
+    create(cluster, "Documents", json!({ "document": document }))
+}
+
+fn advice(cluster: &Cluster, node: usize, name: &str, document: &str) -> Value {
+    let travellers = json!([{"name": name, "birth_date": "1970-01-02", "document": document}]);
+    let request = json!({"lane": "4", "travellers": travellers});
+    let answer = call_as(cluster, node, ["CBP", "primary"], "Primary/Inspect", request);
+    answer.get("advice").unwrap_or(&answer).clone()
+}
+
+#[track_caller]
+fn await_go(cluster: &Cluster, node: usize) {
+    eventually(|| advice(cluster, node, "Maren Quist", ""), |advice| advice == "go");
+}
+
+/// Runs the test on all nodes, and returns their results.
+fn run(cluster: &Cluster) -> Vec<Value> {
+    call(cluster, 2, "SelfTest/Start", json!({}));
+    let has_ended = |nodes: &Value| nodes.as_array().unwrap().iter().all(|node| node["is_running"] == false);
+    eventually(|| call(cluster, 2, "SelfTest/Get", json!({}))["nodes"].take(), has_ended).as_array().unwrap().clone()
+}
+
+/// Waits until `status` has a problem of these nodes, and returns it.
+#[track_caller]
+fn problem(cluster: &Cluster, code: &str, nodes: &[u64]) -> Value {
+    let is_it = |it: &&Value| it["code"] == code && it["nodes"] == json!(nodes);
+    let find = |all: &Value| all.as_array().unwrap().iter().find(is_it).cloned();
+    let problems = || call(cluster, 2, "Overview/Get", json!({}))["problems"].take();
+    find(&eventually(problems, |all| find(all).is_some())).unwrap()
+}
+
+fn record_key(id: RecordId) -> Vec<u8> {
+    RECORDS.key(&(Dataset::Tecs, Slotted(id)))
+}
+
+#[test]
+fn every_node_and_port_verifies_every_record_and_leaves_no_trace() {
+    let cluster = Cluster::start().grown(0, 1);
+    let mut numbered = lookout(LISTED);
+    numbered["documents"] = json!([{"kind": "passport", "number": "X1234567"}]);
+    numbered["plates"] = json!([{"number": "AB1234", "jurisdiction": "TX"}]);
+    numbered["notify_on_encounter"] = true.into();
+    numbered["notify_on_query"] = true.into();
+    create(&cluster, "Lookouts", json!({ "lookout": numbered }));
+    create(&cluster, "Lookouts", json!({"lookout": lookout("Иван Долгоруков"), "level": "4"}));
+    // More than a lane shows.
+    for _ in 0..12 {
+        create(&cluster, "Lookouts", json!({ "lookout": lookout("Imre Kovacs") }));
+    }
+    report(&cluster, STOLEN, "stolen");
+    report(&cluster, "OK123456", "valid");
+    let written = || Vec::from_iter(cluster.node(1).groups().records().map(|group| group.machine().writes()));
+    let before = written();
+
+    let nodes = run(&cluster);
+    assert_eq!(nodes.len(), 4);
+    for node in nodes {
+        let pass = &node["last_pass"];
+        let counts = ["lookouts", "lookouts_verified", "documents", "documents_verified"].map(|it| pass[it].clone());
+        assert_eq!((&node["state"], counts), (&json!("verified"), [14, 14, 1, 1].map(Value::from)), "{node}");
+        assert!(["index_age_ms", "peers_age_ms"].iter().all(|age| node[age].as_i64() >= Some(0)), "{node}");
+        assert_eq!(node["index_rebuilds"], 0);
+    }
+    assert_eq!(written(), before, "no crossing or case");
+    assert_eq!(call(&cluster, 1, "Notices/List", json!({}))["notices"], json!([]));
+    let searched = cluster.node(3).metrics_of(|name| name == "portcullis_search_fetched").unwrap();
+    assert!(searched.contains("portcullis_search_fetched_count 0"), "{searched}");
+}
+
+#[test]
+fn a_node_that_misses_a_stolen_document_clears_nobody_until_it_finds_it_again() {
+    let cluster = Cluster::start();
+    create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
+    let (id, group) = report(&cluster, STOLEN, "stolen");
+    let replica = cluster.group(1, group);
+    let token = replica.read(|state| state.record(Dataset::Tecs, id)).unwrap().unwrap().header.tokens[0];
+    let (store, key) = (replica.machine().store(), TOKENS.key(&(token, Dataset::Tecs, id)));
+    store.write(vec![Op::Delete(key.clone())]).unwrap();
+
+    let states = Vec::from_iter(run(&cluster).iter().map(|node| node["state"].clone()));
+    assert_eq!(states, ["failed", "verified", "verified"]);
+    assert_eq!(advice(&cluster, 1, "Maren Quist", STOLEN), "ask-again");
+    assert_eq!(advice(&cluster, 1, "Maren Quist", ""), "ask-again");
+    assert_eq!(advice(&cluster, 1, LISTED, ""), "refer", "it still gives the hits that it finds");
+    assert_eq!(advice(&cluster, 2, "Maren Quist", ""), "go");
+    let failed = problem(&cluster, "self-test-failed", &[1]);
+    assert_eq!(failed["severity"], "degraded");
+    assert!(!failed.to_string().contains(&id.to_string()));
+
+    store.write(vec![Op::Put(key, Vec::new())]).unwrap();
+    await_go(&cluster, 1);
+    assert_eq!(advice(&cluster, 1, "Maren Quist", STOLEN), "refer");
+}
+
+#[test]
+fn an_index_with_another_version_of_a_lookout_is_rebuilt() {
+    let cluster = Cluster::start();
+    let (id, group) = create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
+    let row = cluster.group(1, group).machine().store().get(&record_key(id)).unwrap().unwrap();
+    let renamed = json!({"id": id.to_string(), "expected_version": 1, "lookout": lookout("Basil Thorne")});
+    call(&cluster, 1, "Lookouts/Update", renamed);
+    for node in 1..=3 {
+        eventually(|| advice(&cluster, node, LISTED, ""), |advice| advice == "go");
+        let status = || call(&cluster, node, "Cluster/Status", json!({}))["groups"].take();
+        let is_indexed = |it: &Value| it["group"] == group.to_string() && it["indexed"] == it["applied"];
+        eventually(status, |groups| groups.as_array().unwrap().iter().any(is_indexed));
+    }
+    // The states go back to the first name, and no feed tells the indexes.
+    for node in 1..=3 {
+        cluster.group(node, group).machine().store().write(vec![Op::Put(record_key(id), row.clone())]).unwrap();
+    }
+
+    run(&cluster);
+    for node in 1..=3 {
+        await_go(&cluster, node);
+        assert_eq!(advice(&cluster, node, LISTED, ""), "refer");
+    }
+    assert!(run(&cluster).iter().all(|node| node["state"] == "verified" && node["index_rebuilds"].as_u64() > Some(0)));
+}
+
+#[test]
+fn a_replica_that_has_lost_a_record_is_outvoted_and_replaced() {
+    let mut cluster = Cluster::start();
+    let (id, group) = report(&cluster, STOLEN, "stolen");
+    let has_level = async || cluster.group(1, group).machine().level() == cluster.level;
+    cluster.run(1, async |_| until("the level is raised", has_level).await);
+    cluster.group(1, group).machine().store().write(vec![Op::Delete(record_key(id))]).unwrap();
+
+    call(&cluster, 2, "SelfTest/Start", json!({}));
+    let stopped = cluster.run(2, async |_| tokio::time::timeout(DEADLINE, cluster.node(1).failed()).await);
+    let stopped = stopped.unwrap().to_string();
+    assert!(stopped.contains("other nodes have other records") && stopped.contains(REMEDY_RESTART), "{stopped}");
+    assert_ne!(advice(&cluster, 1, "Maren Quist", STOLEN), "go");
+    cluster.cut_off(1);
+    (2..=3).for_each(|node| await_go(&cluster, node));
+    cluster.disk(1).memory.process_ends();
+    cluster.restart(1);
+    eventually(|| advice(&cluster, 1, "Maren Quist", STOLEN), |advice| advice == "refer");
+}
+
+#[test]
+fn of_two_nodes_that_differ_the_one_with_less_clears_nobody() {
+    let mut cluster = Cluster::start();
+    let (id, group) = report(&cluster, STOLEN, "stolen");
+    cluster.cut_off(3);
+    (1..=2).for_each(|node| await_go(&cluster, node));
+    cluster.group(1, group).machine().store().write(vec![Op::Delete(record_key(id))]).unwrap();
+
+    let states = Vec::from_iter(run(&cluster).iter().map(|node| node["state"].clone()));
+    assert_eq!(states, ["failed", "verified", "unknown"]);
+    assert_eq!([1, 2].map(|node| advice(&cluster, node, "Maren Quist", STOLEN)), ["ask-again", "refer"]);
+}
+
+#[test]
+fn a_policy_that_silences_a_lookout_stops_go_until_it_is_corrected() {
+    let cluster = Cluster::start();
+    create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
+    let set = |version: u64, threshold: f64| {
+        let policies = json!([{"name": "tuning", "threshold": threshold, "birth_date": true}]);
+        call(&cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": version, "policies": policies}}));
+    };
+    set(1, 1.0);
+    // Nobody asks for a run.
+    assert_eq!(problem(&cluster, "lanes-stopped", &[1, 2, 3])["severity"], "unavailable");
+    problem(&cluster, "self-test-failed", &[1, 2, 3]);
+    (1..=3).for_each(|node| assert_eq!(advice(&cluster, node, LISTED, ""), "ask-again"));
+
+    set(2, 0.9);
+    for node in 1..=3 {
+        await_go(&cluster, node);
+        assert_eq!(advice(&cluster, node, LISTED, ""), "refer");
+    }
+}
+
+#[test]
+fn an_override_of_the_subject_is_a_warning_that_only_its_readers_can_look_into() {
+    let cluster = Cluster::cut_by_agency();
+    let (id, _) = create(&cluster, "Lookouts", json!({"lookout": lookout(LISTED), "level": "3"}));
+    let (lookout, expires) = (id.to_string(), a_year_from_now());
+    let request = json!({"lookout": lookout, "name": LISTED, "reason": "another man", "expires": expires});
+    call(&cluster, 1, "Overrides/Record", request);
+
+    let is_counted = |node: &Value| node["last_pass"]["lookouts"] == 1 && node["last_pass"]["lookouts_verified"] == 0;
+    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));
+    assert_eq!(problem(&cluster, "records-unverified", &[1, 2, 3])["severity"], "warning");
+    assert_eq!(advice(&cluster, 1, "Maren Quist", ""), "go");
+    let findings = |agency| call_as(&cluster, 1, [agency, "test"], "SelfTest/Findings", json!({}))["findings"].take();
+    assert_eq!(findings("CBP"), json!([{"id": lookout, "kind": "lookout", "finding": "overridden"}]));
+    assert_eq!(findings("ICE"), json!([]));
+}
+
+#[test]
+fn status_is_degraded_while_a_node_is_short_of_memory() {
+    let cluster = Cluster::start();
+    cluster.disk(3).room.send_replace(Room { memory: Some(Use { used: 950, limit: 1_000 }), ..Room::default() });
+    problem(&cluster, "memory", &[3]);
+    assert_eq!(call(&cluster, 2, "Overview/Get", json!({}))["state"], "degraded");
+}

@@ -1,40 +1,33 @@
 //! Which places of the product's code a run passed: each log event of ours counts as a mark, whether or not it is written.
 
-use tracing::span::{Attributes, Id, Record};
-use tracing::subscriber::Interest;
-use tracing::{Event, Metadata, Subscriber};
+use tracing::{Event, Subscriber};
+use tracing_subscriber::filter::filter_fn;
+use tracing_subscriber::layer::{Context, SubscriberExt};
+use tracing_subscriber::{EnvFilter, Layer};
 
 use crate::trace::Trace;
+
+/// What the name of a code mark begins with, before `FILE:LINE`.
+pub const PREFIX: &str = "code: ";
 
 /// Counts events into a trace's marks.
 pub struct CodeMarks(Trace);
 
 impl CodeMarks {
-    /// Counts for the whole process from now on; false if somebody else listens already.
-    pub fn install(trace: &Trace) -> bool {
-        tracing::subscriber::set_global_default(Self(trace.clone())).is_ok()
+    /// Counts for the whole process from now on, and prints the events that `log` selects. False if somebody else
+    /// listens already.
+    pub fn install(trace: &Trace, log: Option<EnvFilter>) -> bool {
+        let ours = filter_fn(|metadata| metadata.is_event() && metadata.target().starts_with("portcullis_"));
+        let marks = tracing_subscriber::registry().with(Self(trace.clone()).with_filter(ours));
+        let Some(log) = log else { return tracing::subscriber::set_global_default(marks).is_ok() };
+        let printed = tracing_subscriber::fmt::layer().with_writer(std::io::stderr).with_ansi(false).without_time();
+        tracing::subscriber::set_global_default(marks.with(printed.with_filter(log))).is_ok()
     }
 }
 
-impl Subscriber for CodeMarks {
-    fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
-        if self.enabled(metadata) { Interest::always() } else { Interest::never() }
-    }
-
-    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
-        metadata.is_event() && metadata.target().starts_with("portcullis_")
-    }
-
-    fn event(&self, event: &Event<'_>) {
+impl<S: Subscriber> Layer<S> for CodeMarks {
+    fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         // `event raft/src/groups.rs:211`
-        self.0.mark(&format!("code: {}", event.metadata().name().trim_start_matches("event ")));
+        self.0.pass(event.metadata().name().trim_start_matches("event "));
     }
-
-    fn new_span(&self, _: &Attributes<'_>) -> Id {
-        Id::from_u64(1)
-    }
-    fn record(&self, _: &Id, _: &Record<'_>) {}
-    fn record_follows_from(&self, _: &Id, _: &Id) {}
-    fn enter(&self, _: &Id) {}
-    fn exit(&self, _: &Id) {}
 }

@@ -40,6 +40,16 @@ pub enum Kind {
         left: Left,
         down_ms: u64,
     },
+    /// A process is killed when any node has passed code marks with this prefix `skip` times, and passes one again.
+    CrashAtMark {
+        /// The beginning of `FILE:LINE`.
+        mark: String,
+        skip: u64,
+        /// None: the node that passes the mark.
+        victim: Option<u64>,
+        left: Left,
+        down_ms: u64,
+    },
     /// All machines lose power at once.
     CrashAll {
         left: Left,
@@ -185,6 +195,15 @@ pub enum Kind {
         node: u64,
         learner: bool,
     },
+    /// A new node is started with a join token.
+    Join {
+        node: u64,
+    },
+    /// In a world of the Raft layer alone, a node becomes a voter or a learner of the records group.
+    SetVoter {
+        node: u64,
+        votes: bool,
+    },
     /// An operator removes a node.
     RemoveNode {
         node: u64,
@@ -284,6 +303,7 @@ impl Kind {
             Self::Crash { left: Left::Torn, .. } => "crash, a torn record left",
             Self::Crash { left: Left::All, .. } => "kill of the process",
             Self::KillAt { .. } => "kill at a step of the audit",
+            Self::CrashAtMark { .. } => "waiting for a code mark",
             Self::CrashAll { .. } => "crash of all nodes",
             Self::Night { .. } => "night",
             Self::Bounce { .. } => "bounce",
@@ -318,6 +338,8 @@ impl Kind {
             Self::RotateKeys => "keys rotated",
             Self::AddNode { learner: true, .. } => "learner added",
             Self::AddNode { learner: false, .. } => "node added",
+            Self::Join { .. } => "node joins by a token",
+            Self::SetVoter { .. } => "voter promoted or demoted",
             Self::RemoveNode { .. } => "node removed",
             Self::LoseSpool { .. } => "spool lost",
             Self::Program { .. } => "another program",
@@ -360,6 +382,8 @@ impl Kind {
             | Self::Forge { node }
             | Self::Snapshot { node }
             | Self::AddNode { node, .. }
+            | Self::Join { node }
+            | Self::SetVoter { node, .. }
             | Self::LoseSpool { node, .. }
             | Self::Program { node, .. }
             | Self::CutFromShard { node, .. }
@@ -374,6 +398,7 @@ impl Kind {
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::Archive { trouble, .. } => trouble.node().is_some_and(|node| node >= number),
             Self::Readmit(readmission) => readmission.names(number),
+            Self::CrashAtMark { victim, .. } => victim.is_some_and(|node| node >= number),
             Self::On { fault, .. } => fault.names(number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
             Self::Place { replaced, .. } => replaced.iter().any(|(_, new)| *new >= number),
@@ -409,7 +434,7 @@ impl Kind {
     /// The nodes that come into the cluster by it.
     pub fn brings(&self) -> Vec<u64> {
         match self {
-            Self::AddNode { node, .. } => vec![*node],
+            Self::AddNode { node, .. } | Self::Join { node } => vec![*node],
             Self::Rebalance { add, .. } => add.clone(),
             Self::Place { replaced, .. } => replaced.iter().map(|(_, new)| *new).collect(),
             _ => Vec::new(),

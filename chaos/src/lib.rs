@@ -11,6 +11,8 @@ pub mod code_marks;
 pub mod data_directory;
 pub mod disk;
 pub mod drive;
+pub mod explore;
+pub mod family;
 pub mod fault;
 pub mod history;
 pub mod host;

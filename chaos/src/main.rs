@@ -5,7 +5,8 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use chaos::bugs;
-use chaos::code_marks::CodeMarks;
+use chaos::code_marks::{self, CodeMarks};
+use chaos::family::{self, Family};
 use chaos::ledger::Ledger;
 use chaos::minimise;
 use chaos::outcome::Outcome;
@@ -33,6 +34,9 @@ struct Arguments {
 /// Which worlds to take.
 #[derive(clap::Args, Clone, Copy, Default)]
 struct Selection {
+    /// The family of the worlds. A first seed below its range counts from the start of that range
+    #[arg(long, value_enum, default_value_t)]
+    family: Family,
     /// Only sharded worlds, which start at seed 10101
     #[arg(long)]
     sharded: bool,
@@ -47,15 +51,21 @@ struct Selection {
 impl Selection {
     /// The first `count` seeds of such worlds, from `first` on.
     fn seeds(self, first: u64, count: u64) -> impl Iterator<Item = u64> {
+        let range = self.family.seeds();
+        let first = if first < range.start { range.start + first } else { first };
         let lowest = [(self.sharded, chaos::sharding::FIRST_SEED), (self.topic.is_some(), topics::FIRST_SEED)];
         let first = lowest.into_iter().filter_map(|(applies, seed)| applies.then_some(seed)).fold(first, u64::max);
         let admits = move |world: World| {
             (if world.sharded.is_some() { !self.unsharded } else { !self.sharded })
-                && self.topic.is_none_or(|topic| world.topic.as_deref() == Some(topic.name))
+                && self.topic.is_none_or(|topic| world.has_topic(topic.name))
         };
         // Some selections have no world at all, and the newest topic has none among the lower seeds.
         let end = first.max(topics::names::FIRST_SEED).saturating_add(count.saturating_mul(2_000));
-        (first..end).filter(move |seed| admits(World::of(*seed))).take(count as usize)
+        let family = Family::of(first);
+        (first..end)
+            .take_while(move |seed| Family::of(*seed) == family)
+            .filter(move |seed| admits(World::of(*seed)))
+            .take(count as usize)
     }
 }
 
@@ -136,6 +146,19 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         first_seed: u64,
     },
+    /// Runs seeds and mutations of the worlds that reached a new mark
+    Explore {
+        /// How many worlds to run
+        #[arg(long)]
+        runs: u64,
+        #[arg(long, default_value_t = 1)]
+        first_seed: u64,
+        /// Where kept and failed worlds are written. A later search begins with the kept ones
+        #[arg(long, value_name = "DIR", default_value = "target/chaos-corpus")]
+        corpus: std::path::PathBuf,
+        #[command(flatten)]
+        only: Selection,
+    },
     /// Runs seeds for hours
     Soak {
         #[arg(long)]
@@ -186,6 +209,9 @@ fn run(command: Command) -> Result<bool> {
             let until = Instant::now() + Duration::from_secs_f64(hours * 3_600.0);
             many(first_seed, Selection::default(), None, Some(until), false)
         }
+        Command::Explore { runs, first_seed, corpus, only } => {
+            chaos::explore::explore(only.seeds(first_seed, runs), runs, &corpus)
+        }
         Command::Replay { seed, verbose, log, bug } => replay(World::of(seed), verbose, log, bug),
         Command::Scenario { file, verbose, log, bug } => {
             let world =
@@ -218,7 +244,7 @@ fn run(command: Command) -> Result<bool> {
                 World::of(seed)
             };
             let trace = Trace::default();
-            CodeMarks::install(&trace);
+            CodeMarks::install(&trace, None);
             let outcome = Outcome::of(world, trace);
             say(&serde_json::to_string(&outcome)?)?;
             Ok(true)
@@ -242,19 +268,12 @@ fn plant(bug: Option<String>) -> Result<()> {
 
 fn replay(world: World, verbose: bool, log: Option<String>, bug: Option<String>) -> Result<bool> {
     plant(bug)?;
-    if let Some(filter) = log {
-        let filter = tracing_subscriber::EnvFilter::try_new(filter)?;
-        tracing_subscriber::fmt()
-            .with_env_filter(filter)
-            .with_writer(std::io::stderr)
-            .with_ansi(false)
-            .without_time()
-            .init();
-    }
+    let log = log.map(tracing_subscriber::EnvFilter::try_new).transpose()?;
     say(&world.to_string())?;
     let trace = if verbose { Trace::written(Box::new(std::io::stderr())) } else { Trace::default() };
+    CodeMarks::install(&trace, log);
     let outcome = Outcome::of(world, trace);
-    for (mark, count) in &outcome.marks {
+    for (mark, count) in outcome.marks.iter().filter(|(mark, _)| verbose || !mark.starts_with(code_marks::PREFIX)) {
         say(&format!("{count:>8} {mark}"))?;
     }
     for broken in &outcome.broken {
@@ -355,10 +374,13 @@ fn report(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
     }
     let missing_of =
         |marks: &[&'static str]| Vec::from_iter(marks.iter().copied().filter(|it| !totals.marks.contains_key(*it)));
-    let missing = match only.topic {
-        Some(topic) => missing_of(topic.marks),
-        None if only.sharded => missing_of(chaos::marks::SHARDED),
-        None => chaos::marks::missing(&totals),
+    let missing = match (only.topic, only.family) {
+        (Some(topic), _) => missing_of(topic.marks),
+        (None, Family::Swarm) => missing_of(family::swarm::MARKS),
+        (None, Family::Beyond) => missing_of(family::beyond::MARKS),
+        (None, Family::Raft) => missing_of(family::raft_only::MARKS),
+        (None, Family::Standard) if only.sharded => missing_of(chaos::marks::SHARDED),
+        (None, Family::Standard) => chaos::marks::missing(&totals),
     };
     for mark in &missing {
         say(&format!("{:>8} {:>10}  {mark}: NOT REACHED", 0, 0))?;

@@ -52,6 +52,12 @@ fn candidates(world: &World) -> Vec<World> {
         }
         size /= 2;
     }
+    // A fault may name a node that joins.
+    let names_a_stranger = |it: &World| it.faults.iter().any(|fault| fault.kind.names(it.nodes_at_start() + 1));
+    if !world.family.has_all_oracles() {
+        candidates.retain(|smaller| !names_a_stranger(smaller));
+        return candidates;
+    }
     let clients = &world.clients;
     let mut fewer = |change: fn(&mut World) -> bool| {
         let mut smaller = world.clone();

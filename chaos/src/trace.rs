@@ -19,6 +19,8 @@ struct Inner {
     line: String,
     lines: u64,
     marks: BTreeMap<String, u64>,
+    /// The code marks that nobody has taken yet.
+    passed: Vec<&'static str>,
     out: Option<Box<dyn std::io::Write + Send>>,
 }
 
@@ -65,6 +67,17 @@ impl Trace {
             Some(count) => *count += 1,
             None => drop(inner.marks.insert(mark.to_string(), 1)),
         }
+    }
+
+    /// Counts a code mark, given as `FILE:LINE`.
+    pub fn pass(&self, place: &'static str) {
+        self.mark(&format!("{}{place}", crate::code_marks::PREFIX));
+        self.inner().passed.push(place);
+    }
+
+    /// The code marks that were passed since this was last asked.
+    pub fn take_passed(&self) -> Vec<&'static str> {
+        std::mem::take(&mut self.inner().passed)
     }
 
     /// What the run reached, with how often.

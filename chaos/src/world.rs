@@ -7,6 +7,7 @@ use model::base::limits::FOUNDERS_MAX;
 use raft::groups::Timings;
 use serde::{Deserialize, Serialize};
 
+use crate::family::{self, Family};
 use crate::fault::{self, Fault, Kind};
 use crate::rng::Rng;
 use crate::sharding::{self, Sharding};
@@ -16,6 +17,8 @@ use crate::sharding::{self, Sharding};
 pub struct World {
     /// What the run's own draws (delays, questions, torn bytes) come from.
     pub seed: u64,
+    #[serde(default, skip_serializing_if = "Family::is_standard")]
+    pub family: Family,
     /// Another number gives the same world other network delays, disk times and torn writes.
     #[serde(default)]
     pub timing: u64,
@@ -80,6 +83,12 @@ pub struct World {
     /// The name of the topic that was added to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topic: Option<String>,
+    /// The topics that were added before that one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_topics: Vec<String>,
+    /// Whether a client checks what `status` says.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub checks_status: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -116,6 +125,15 @@ pub struct Clients {
     pub pause_ms: u64,
     /// Calls of each client at most.
     pub calls: u64,
+}
+
+impl Clients {
+    /// One officer and one agency.
+    pub(crate) fn lean() -> Self {
+        let [importers, auditors, analysts, supervisors, strangers] = [0; 5];
+        let (officers, agencies, pause_ms, calls) = (1, 1, 1_000, u64::MAX);
+        Self { officers, agencies, importers, auditors, analysts, supervisors, strangers, pause_ms, calls }
+    }
 }
 
 /// Of a hundred worlds so many have a gate.
@@ -160,12 +178,25 @@ impl World {
 
     /// The world of a seed.
     pub fn of(seed: u64) -> Self {
+        let mut world = match Family::of(seed) {
+            Family::Standard => Self::standard(seed),
+            Family::Swarm => family::swarm::draw(seed),
+            Family::Beyond => family::beyond::draw(seed),
+            Family::Raft => family::raft_only::draw(seed),
+        };
+        world.faults.sort_by_key(|fault| fault.at_ms);
+        world
+    }
+
+    /// The nodes, timings and clients of a seed's standard world, without authentication.
+    pub(crate) fn without_faults(seed: u64) -> Self {
         let mut rng = Rng::new(seed, 1);
         let nodes = *rng.pick(&[3, 3, 3, 4, 5, 5, 5, 6, 7]).unwrap_or(&3);
         let regions = rng.between(1, 3);
         let election_min = rng.between(300, 700);
         let mut world = Self {
             seed,
+            family: Family::Standard,
             timing: 0,
             nodes,
             regions,
@@ -192,6 +223,8 @@ impl World {
             manifests: false,
             sharded: None,
             topic: None,
+            further_topics: Vec::new(),
+            checks_status: false,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -218,7 +251,12 @@ impl World {
             let (drift, ahead) = (rng.between(0, 400) as i64 - 200, rng.between(0, 800) as i64 - 400);
             world.clocks.push(if skewed { (drift, ahead) } else { (0, 0) });
         }
-        let mut gate = Rng::new(seed, 6);
+        world
+    }
+
+    fn standard(seed: u64) -> Self {
+        let mut world = Self::without_faults(seed);
+        let (nodes, mut gate) = (world.nodes, Rng::new(seed, 6));
         if gate.percent(GATED_PERCENT) {
             world.gated = true;
             // A ceremony makes a bounded number of accounts.
@@ -271,8 +309,18 @@ impl World {
             && (world.sharded.is_some() || Rng::new(seed, MANIFESTS_STREAM).percent(MANIFESTS_PERCENT));
         world.faults.sort_by_key(|fault| fault.at_ms);
         crate::topics::draw(&mut world);
-        world.faults.sort_by_key(|fault| fault.at_ms);
         world
+    }
+
+    /// Whether it has the topic of this name.
+    pub fn has_topic(&self, name: &str) -> bool {
+        self.topic.iter().chain(&self.further_topics).any(|topic| topic == name)
+    }
+
+    /// The nodes whose addresses clients and faults may use from the start: the founders, and those that join by a token.
+    pub fn nodes_at_start(&self) -> u64 {
+        let joiner = |fault: &Fault| if let Kind::Join { node } = fault.kind { node } else { 0 };
+        self.faults.iter().map(joiner).fold(self.nodes, u64::max)
     }
 
     /// Whether a node stands at a port.
@@ -399,7 +447,10 @@ impl fmt::Display for World {
         if let Some(sharding) = &self.sharded {
             writeln!(f, "  {sharding:?}")?;
         }
-        if let Some(topic) = &self.topic {
+        if !self.family.is_standard() {
+            writeln!(f, "  family: {:?}", self.family)?;
+        }
+        for topic in self.topic.iter().chain(&self.further_topics) {
             writeln!(f, "  topic: {topic}")?;
         }
         if self.backed_up {
@@ -407,6 +458,9 @@ impl fmt::Display for World {
         }
         if self.record_keeping {
             writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;
+        }
+        if self.checks_status {
+            writeln!(f, "  a client checks what status says")?;
         }
         if self.edits {
             writeln!(f, "  approved lookouts are edited")?;

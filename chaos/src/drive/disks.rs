@@ -5,10 +5,11 @@ use raft::storage::memory::MemoryEngine;
 
 use super::{Driver, Meant, Sim};
 use crate::disk::Left;
+use crate::family::Family;
 
 impl Driver {
     /// Stops a node, and starts it later on its last copy, or on an empty disk. False if that would ask more of the
-    /// cluster than it promises.
+    /// cluster than it promises, unless the world is meant to.
     pub(super) fn lose_disk(&mut self, sim: &mut Sim<'_>, id: u64, is_copy: bool, up_at: u64) -> bool {
         let Some(node) = self.nodes.get(&id).filter(|it| matches!(it.meant, Meant::Up | Meant::DownUntil(_))) else {
             return false;
@@ -23,9 +24,11 @@ impl Driver {
             *witness == id || self.nodes.get(witness).is_some_and(|it| it.disk.refutes(NodeId(id), &content))
         };
         let is_known = voters.get(&GroupId::Directory).is_some_and(|voters| voters.iter().all(knows));
-        if !is_minority || !is_known || self.orders.changes_pending() {
+        let is_promised = is_minority && is_known && !self.orders.changes_pending();
+        if !is_promised && self.world.family != Family::Beyond {
             return false;
         }
+        self.evidence.lost(id, is_copy, self.trace.now_ms());
         self.end_process(sim, id, Left::Nothing, true);
         if let Some(node) = self.nodes.get_mut(&id) {
             node.disk.replace_content(&content);

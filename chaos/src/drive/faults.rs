@@ -13,6 +13,7 @@ use crate::brink::Kill;
 use crate::clock::EPOCH_MS;
 use crate::disk::Left;
 use crate::event;
+use crate::family::Family;
 use crate::fault::Kind;
 use crate::people;
 use crate::process::Standstill;
@@ -37,6 +38,13 @@ pub(super) enum Heal {
     Spared(u64),
 }
 
+impl Heal {
+    /// Whether it only ends the wait for a fault that has not come.
+    pub(super) fn is_only_a_time_limit(&self) -> bool {
+        matches!(self, Self::Uncut(_) | Self::Spared(_))
+    }
+}
+
 /// A snapshot that a node receives is cut off if it comes within this time.
 const CUT_WITHIN_MS: u64 = 12_000;
 /// A node is killed at a step if it comes there within this time.
@@ -53,6 +61,7 @@ impl Driver {
                 continue;
             }
             event!(self.trace, "heal {heal:?}");
+            self.changes.push((now, now));
             self.heal(sim, heal);
         }
         while self.faults.front().is_some_and(|fault| fault.at_ms <= now) {
@@ -206,6 +215,8 @@ impl Driver {
             _ => true,
         };
         let name = kind.name();
+        let erratic_ms = if let Kind::Delay { for_ms, .. } = kind { for_ms } else { 0 };
+        self.changes.push((now, now + erratic_ms));
         if hit && self.harm(sim, kind, now) {
             self.trace.mark(&format!("fault: {name}"));
         }
@@ -221,6 +232,7 @@ impl Driver {
                 }
                 self.heal_at(now + KILLED_WITHIN_MS, Heal::Spared(node));
             }
+            Kind::CrashAtMark { .. } => self.mark_crashes.push(kind),
             Kind::CrashAll { left, down_ms } => {
                 for node in self.living() {
                     let spread = self.rng.below(500);
@@ -324,7 +336,8 @@ impl Driver {
                 self.crash(sim, node, Left::All, false, now + 200);
             }
             Kind::CopyDisk { node } => {
-                self.nodes.get_mut(&node).into_iter().for_each(|it| it.copy = Some(it.disk.copy()))
+                self.nodes.get_mut(&node).into_iter().for_each(|it| it.copy = Some(it.disk.copy()));
+                self.evidence.copied(node, now);
             }
             Kind::LoseDisk { node, is_copy, down_ms } => return self.lose_disk(sim, node, is_copy, now + down_ms),
             Kind::ClockJump { node, by_ms, for_ms } => {
@@ -345,6 +358,10 @@ impl Driver {
             }
             Kind::Redeliver { node } => return self.redeliver(node),
             Kind::Forge { node } => return self.forge(node, now),
+            Kind::Transfer { .. } | Kind::Snapshot { .. } if self.world.family == Family::Raft => {
+                return self.order_directly(&kind);
+            }
+            Kind::SetVoter { .. } => return self.order_directly(&kind),
             Kind::Transfer { group, to } => {
                 let to = self.holder_like(to, group);
                 self.disturb(&[], now);
@@ -420,6 +437,10 @@ impl Driver {
                 self.start_new(sim, node, now);
                 self.orders.give(Order::Add { node, learner });
             }
+            Kind::Join { node } => {
+                self.start(sim, node);
+                self.orders.give(Order::Join { node });
+            }
             Kind::RemoveNode { node } => {
                 self.disturb(&[], now);
                 self.orders.give(Order::Remove { node });
@@ -428,15 +449,16 @@ impl Driver {
         true
     }
 
-    fn lives(&self, node: u64) -> bool {
+    pub(super) fn lives(&self, node: u64) -> bool {
         self.nodes.get(&node).is_some_and(|node| node.process.lives())
     }
 
-    fn crash(&mut self, sim: &mut Sim<'_>, node: u64, left: Left, silent: bool, up_at: u64) {
+    pub(super) fn crash(&mut self, sim: &mut Sim<'_>, node: u64, left: Left, silent: bool, up_at: u64) {
         if !self.lives(node) {
             return;
         }
         self.trace.mark("crash");
+        self.evidence.crashed(node, self.trace.now_ms());
         self.end_process(sim, node, left, silent);
         if let Some(node) = self.nodes.get_mut(&node)
             && !matches!(node.meant, Meant::Removed | Meant::Damaged)

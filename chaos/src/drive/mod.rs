@@ -1,10 +1,14 @@
 //! One run of a world: the nodes, the clients and the network, a millisecond at a time, with the faults as they come due.
 
 mod archive;
+mod beyond;
 mod cues;
 mod disks;
+mod evidence;
 mod faults;
 mod group_removal;
+mod mark_crashes;
+mod raft_only;
 mod readmission;
 mod repair;
 mod second_act;
@@ -14,6 +18,7 @@ mod watch;
 
 pub use cues::Cue;
 use faults::Heal;
+pub use mark_crashes::CRASHED_AT_A_MARK;
 pub use second_act::{Act, Stage};
 pub use steady::{STEADY_AFTER_MS, Steady};
 pub use watch::{WATCH_SAMPLE_MS, WatchSample};
@@ -29,8 +34,10 @@ use raft::storage::memory::MemoryEngine;
 use crate::clock::{DAY_MS, EPOCH_MS, SeededEntropy, WallClock};
 use crate::disk::{Disk, Holds, Left};
 use crate::event;
+use crate::family::Family;
 use crate::fault::{Fault, Kind};
 use crate::history::History;
+use crate::host::raft_only::{RaftNode, Writes};
 use crate::host::{self, Slot};
 use crate::machine_clock::MachineClock;
 use crate::oracles::dated::BLIND_MS;
@@ -41,12 +48,15 @@ use crate::trace::Trace;
 use crate::vault::Vault;
 use crate::wire::{Connections, HostSide, wire};
 use crate::workload::operator::{Order, Orders};
+use crate::workload::status::Contradiction;
 use crate::workload::{self, Means, Office};
 use crate::world::World;
 
 /// How a node is meant to be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Meant {
+    /// It joins later.
+    NotStarted,
     Up,
     /// Started again then.
     DownUntil(u64),
@@ -68,6 +78,8 @@ struct NodeHost {
     /// Not a first member: it joins through a member.
     joins: bool,
     stopping: bool,
+    /// It last stopped by its own choice, although its disk is sound.
+    gave_up: bool,
     /// Of the program that it starts with.
     level: Level,
     /// Its disk was full lately.
@@ -112,6 +124,11 @@ pub struct Run {
     pub closed: bool,
     /// When some node last knew of a split that was not over.
     pub splitting_ms: u64,
+    /// From when to when a fault began or ended, a node started or stopped, or a link was erratic.
+    pub changes: Vec<(u64, u64)>,
+    pub contradictions: Vec<Contradiction>,
+    /// When a cluster that grew from one node first had a group with two voters.
+    pub two_voters: Option<(u64, String)>,
     pub subjects: Arc<Vec<generator::Subject>>,
     pub travellers: Arc<Vec<generator::Traveller>>,
 }
@@ -191,9 +208,10 @@ pub fn run(world: World, trace: Trace) -> Run {
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
     let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
     let (closed, splitting_ms) = (driver.closed_ms.is_some(), driver.splitting_ms);
+    let contradictions = driver.office.contradictions().clone();
     driver.play_second_act(&mut sim, &machine_clock);
     driver.end();
-    let Driver { trace, history, sight, steady, bridged, watch, office, vaults, .. } = driver;
+    let Driver { trace, history, sight, steady, bridged, watch, office, vaults, changes, two_voters, .. } = driver;
     drop(sim);
     let (subjects, travellers) = (office.subjects, office.travellers);
     Run {
@@ -212,6 +230,9 @@ pub fn run(world: World, trace: Trace) -> Run {
         vaults,
         closed,
         splitting_ms,
+        changes,
+        contradictions,
+        two_voters,
         subjects,
         travellers,
     }
@@ -234,6 +255,13 @@ struct Driver {
     faults: std::collections::VecDeque<Fault>,
     /// Faults that wait for a step of a procedure.
     cued: Vec<(Cue, Kind)>,
+    /// Crashes that wait for a code mark.
+    mark_crashes: Vec<Kind>,
+    changes: Vec<(u64, u64)>,
+    evidence: evidence::Evidence,
+    two_voters: Option<(u64, String)>,
+    has_grown: bool,
+    writes: Writes,
     readmitting: Option<readmission::Readmitting>,
     /// The group that operators are to remove, until they have.
     removing: Option<GroupId>,
@@ -273,7 +301,10 @@ fn name(node: u64) -> String {
 impl Driver {
     fn new(world: Arc<World>, trace: Trace) -> Self {
         let history = History::new(trace.clone());
-        let sight = Sight::new(trace.clone());
+        let sight = match world.family {
+            Family::Beyond => Sight::without_monitors(trace.clone()),
+            _ => Sight::new(trace.clone()),
+        };
         if world.sharded.is_some() {
             sight.expect_mirrors();
         }
@@ -299,6 +330,12 @@ impl Driver {
             setups: BTreeMap::new(),
             clients: Vec::new(),
             cued: Vec::new(),
+            mark_crashes: Vec::new(),
+            changes: Vec::new(),
+            evidence: Default::default(),
+            two_voters: None,
+            has_grown: false,
+            writes: Writes::default(),
             readmitting: None,
             removing: None,
             heals: BTreeMap::new(),
@@ -343,6 +380,20 @@ impl Driver {
         for node in 1..=self.world.nodes {
             self.add_host(sim, node, false);
         }
+        for node in self.world.nodes + 1..=self.world.nodes_at_start() {
+            self.add_host(sim, node, true);
+            self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = Meant::NotStarted);
+        }
+        if self.world.family != Family::Raft {
+            self.start_clients(sim);
+        }
+        self.set_latencies(sim);
+        for node in 1..=self.world.nodes {
+            self.start(sim, node);
+        }
+    }
+
+    fn start_clients(&mut self, sim: &mut Sim<'_>) {
         let staff = workload::staff(&self.world);
         let operators = [("operators".to_string(), Vec::new())];
         for (number, (name, people)) in staff.into_iter().chain(operators).enumerate() {
@@ -363,11 +414,6 @@ impl Driver {
                 process.start(seed, 1, workload::work(office, people, means));
             }
             self.clients.push(process);
-        }
-        let nodes: Vec<u64> = self.nodes.keys().copied().collect();
-        self.set_latencies(sim);
-        for node in nodes {
-            self.start(sim, node);
         }
     }
 
@@ -391,6 +437,7 @@ impl Driver {
             incarnation: 0,
             joins,
             stopping: false,
+            gave_up: false,
             level: if self.world.upgraded && id <= self.world.nodes { Level::FIRST } else { Level::NEWEST },
             was_full: false,
             cut_by_crash: false,
@@ -457,6 +504,12 @@ impl Driver {
         node.slot.inside().directory = lost.map(|lost| lost.prepare(&mut config));
         event!(self.trace, "start {id} {}", node.incarnation);
         self.trace.mark("node started");
+        self.changes.push((self.trace.now_ms(), self.trace.now_ms()));
+        if self.world.family == Family::Raft {
+            let (slot, writes) = (node.slot.clone(), self.writes.clone());
+            let main = RaftNode { config, env, slot, writes, sight: self.sight.clone(), trace: self.trace.clone() };
+            return node.process.start(mix(self.world.seed, id), node.incarnation, main.live());
+        }
         let mut options = host::options(&self.world);
         crate::topics::recovery::configure(&self.world, &self.vaults, &mut options);
         self.office.archive.iter().for_each(|archive| archive.equip(&self.world, id, &mut options));
@@ -486,11 +539,14 @@ impl Driver {
         let mut order: Vec<u64> = self.nodes.keys().copied().collect();
         self.rng.shuffle(&mut order);
         let purged = self.sight.seen().purges.len();
+        // No node has passed these.
+        self.trace.take_passed();
         for id in order {
             let Some(NodeHost { process, disk, .. }) = self.nodes.get_mut(&id) else { continue };
             if let Some(kill) = disk.brink().watch(|| process.tick(now)) {
                 self.killed(sim, id, kill, now);
             }
+            self.crash_at_marks(sim, id, now);
         }
         if self.sight.seen().purges.len() > purged && self.is_moving() {
             self.trace.mark("a record was purged during a move");
@@ -505,6 +561,15 @@ impl Driver {
         }
         self.cut_transfers(sim, now);
         self.look_at_copies(now);
+        if self.world.family.has_all_oracles() {
+            self.look_at_procedures(now);
+        } else if self.world.family == Family::Beyond && now.is_multiple_of(20) {
+            self.look_at_the_evidence(now);
+            self.look_at_growth(now);
+        }
+    }
+
+    fn look_at_procedures(&mut self, now: u64) {
         if now.is_multiple_of(5) {
             self.look_at_cues(now);
             self.look_at_removal();
@@ -544,6 +609,7 @@ impl Driver {
             if matches!(order, Order::Add { .. }) && done {
                 self.trace.mark("membership change");
             }
+            self.changes.push((now, now));
             if order.changes() {
                 // Who votes and who leads may have changed.
                 self.disturb(&[], now);
@@ -565,6 +631,9 @@ impl Driver {
     /// A process has ended by itself: whoever looks after it starts it again, unless its disk is damaged.
     fn ended(&mut self, sim: &mut Sim<'_>, id: u64, ended: host::Ended, now: u64) {
         self.end_process(sim, id, Left::All, false);
+        if self.world.family == Family::Beyond {
+            return self.restart_regardless(id, &ended, now);
+        }
         if self.restart_unadmitted(id, &ended, now) {
             return;
         }
@@ -619,6 +688,8 @@ impl Driver {
         node.slot.gone();
         node.process.end();
         node.disk.crash(left, &mut self.rng);
+        node.gave_up = false;
+        self.changes.push((self.trace.now_ms(), self.trace.now_ms()));
         if silent {
             let others: Vec<String> = self.all_hosts().into_iter().filter(|host| *host != name(id)).collect();
             let pairs: Vec<_> = others.into_iter().map(|other| (name(id), other)).collect();

@@ -8,6 +8,7 @@ use model::base::ids::GroupId;
 use raft::group::Group;
 
 use super::{Driver, Meant, name};
+use crate::family::Family;
 
 /// All must be well for so long, and be used, before the clients go home.
 const WELL_MS: u64 = 4_000;
@@ -143,6 +144,11 @@ impl Driver {
     /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
     /// done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
+        match self.world.family {
+            Family::Standard | Family::Swarm => {}
+            Family::Beyond => return now >= self.world.faults.last().map_or(0, |it| it.at_ms) + self.world.calm_ms,
+            Family::Raft => return self.has_every_node_checked(now),
+        }
         let longer_ms = crate::topics::pointers::longer_ms(&self.world);
         if let Some(closed) = self.closed_ms {
             if (closed + QUIET_MS / 2..closed + BACKUP_MS).contains(&now) && self.are_audit_backups_behind() {
@@ -159,7 +165,7 @@ impl Driver {
         let healthy = steady.is_some_and(|span| span.to_ms - span.from_ms >= WELL_MS);
         let all_well = self.nodes.values().all(|node| match node.meant {
             Meant::Up => now >= node.disturbed_ms + STEADY_AFTER_MS,
-            Meant::Removed => true,
+            Meant::Removed | Meant::NotStarted => true,
             Meant::DownUntil(_) | Meant::Damaged => false,
         });
         let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS + longer_ms;

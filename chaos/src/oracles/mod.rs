@@ -16,6 +16,7 @@ mod encounters;
 mod evidence;
 mod exactly_once;
 mod harvested;
+mod healthy;
 mod islands;
 mod linearizable;
 mod links;
@@ -106,6 +107,13 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     let mut violations = run.violations();
     if !violations.is_empty() {
         // The run was broken off there; what is missing afterwards means nothing.
+        return violations;
+    }
+    let found = [("Healthy", healthy::judge(run)), ("Grown", Vec::from_iter(run.two_voters.clone()))];
+    for (promise, found) in found {
+        violations.extend(found.into_iter().take(5).map(|(at_ms, what)| Violation { promise, at_ms, what }));
+    }
+    if !run.world.family.has_all_oracles() {
         return violations;
     }
     let seen = run.sight.seen();

@@ -44,6 +44,8 @@ pub struct Violation {
 pub struct Sight {
     inner: Arc<Mutex<Seen>>,
     trace: Trace,
+    /// The monitors assume one history for each group, which some worlds do not have.
+    is_monitoring: bool,
 }
 
 /// Clocks of two nodes tick a little differently.
@@ -68,7 +70,12 @@ fn is_local(key: &[u8]) -> bool {
 impl Sight {
     /// Nothing seen yet.
     pub fn new(trace: Trace) -> Self {
-        Self { inner: Arc::default(), trace }
+        Self { inner: Arc::default(), trace, is_monitoring: true }
+    }
+
+    /// One that ignores what the disks write.
+    pub fn without_monitors(trace: Trace) -> Self {
+        Self { is_monitoring: false, ..Self::new(trace) }
     }
 
     /// What was seen.
@@ -82,7 +89,7 @@ impl Sight {
         let taken = std::mem::take(&mut *seen);
         // The damage is still on the disks.
         (seen.rotted, seen.rebuilt) = (taken.rotted.clone(), taken.rebuilt.clone());
-        Self { inner: Arc::new(Mutex::new(taken)), trace: self.trace.clone() }
+        Self { inner: Arc::new(Mutex::new(taken)), ..self.clone() }
     }
 
     /// A promise was broken.
@@ -93,6 +100,9 @@ impl Sight {
 
     /// A batch goes into a log.
     pub fn log_written(&self, node: u64, batch: &Batch) {
+        if !self.is_monitoring {
+            return;
+        }
         let now = self.trace.now_ms();
         let mut seen = self.seen();
         for op in batch {
@@ -152,6 +162,9 @@ impl Sight {
 
     /// A replica says that its copy lacks nothing that was committed before so much time.
     pub fn dated(&self, node: u64, copy: &HeldCopy) {
+        if !self.is_monitoring {
+            return;
+        }
         let now = self.trace.now_ms();
         let mut seen = self.seen();
         let age = copy.age.as_millis() as u64;
@@ -198,7 +211,7 @@ impl Sight {
         let mut seen = self.seen();
         let was_rotted = seen.rotted.remove(&(node, Which::State(group)));
         // A crash makes the node repeat the step.
-        if !was_rotted && !seen.rebuilt.contains(&node) {
+        if self.is_monitoring && !was_rotted && !seen.rebuilt.contains(&node) {
             let what = format!("node {node} set its sound {} of {group} aside", part.name());
             seen.violated("Running", self.trace.now_ms(), what);
         }
@@ -209,6 +222,9 @@ impl Sight {
 
     /// A node opens the state of a group.
     pub fn opened(&self, node: u64, group: GroupId, state: &dyn Reader) {
+        if !self.is_monitoring {
+            return;
+        }
         let mut seen = self.seen();
         let damaged = seen.rotted.contains(&(node, Which::State(group)));
         seen.replicas.insert((node, group), measure(state, damaged));
@@ -216,6 +232,9 @@ impl Sight {
 
     /// A snapshot has replaced a state.
     pub fn installed(&self, node: u64, group: GroupId, state: &dyn Reader) {
+        if !self.is_monitoring {
+            return;
+        }
         let replica = measure(state, false);
         event!(self.trace, "installed {node} {group} {}", replica.applied);
         self.trace.mark("snapshot installed");
@@ -240,6 +259,9 @@ impl Sight {
 
     /// A batch goes into a state.
     pub fn state_written(&self, node: u64, group: GroupId, batch: &Batch, state: &dyn Reader) {
+        if !self.is_monitoring {
+            return;
+        }
         let now = self.trace.now_ms();
         let mut seen = self.seen();
         if matches!(&batch[..], [Op::DeleteRange(from, to)] if *from == [0] && *to == [0xff]) {

@@ -41,7 +41,7 @@ pub const TOPIC: Topic = Topic {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 /// Refers the traveller again and again, and has each alert acknowledged. It needs a world without authentication.

@@ -51,7 +51,7 @@ pub enum Arrangement {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 pub(crate) async fn work(mut desk: Desk) {

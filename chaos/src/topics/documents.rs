@@ -27,7 +27,7 @@ pub const TOPIC: Topic = Topic {
 
 /// Whether a world has this topic.
 pub fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 /// Every world gets a port, and some get two.

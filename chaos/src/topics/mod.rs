@@ -27,6 +27,11 @@ pub const FIRST_SEED: u64 = 30_001;
 /// The share of the later worlds that get a topic, if one fits.
 const PERCENT: u64 = 80;
 
+/// The probability of each topic that fits a swarm world.
+const SWARM_PERCENT: u64 = 6;
+/// The topics that only add clients and slot moves, and so go with any other.
+const COMBINABLE: [&str; 7] = ["alerts", "arrivals", "feeds", "names", "proposals", "trust", "vetting"];
+
 /// A feature with a workload, faults and an oracle of its own.
 pub struct Topic {
     pub name: &'static str,
@@ -78,13 +83,37 @@ pub fn draw(world: &mut World) {
     if world.seed < FIRST_SEED || !Rng::new(world.seed, 26).percent(PERCENT) {
         return;
     }
-    let rng_of = |topic: &Topic| Rng::new(world.seed, topic.name.bytes().map(u64::from).fold(27, crate::rng::mix));
-    let Some(topic) = ALL.iter().filter(|topic| (topic.fits)(world)).max_by_key(|topic| rng_of(topic).number()) else {
-        return;
-    };
-    let mut rng = rng_of(topic);
+    let fitting = ALL.iter().filter(|topic| (topic.fits)(world));
+    if let Some(topic) = fitting.max_by_key(|topic| rng_of(topic, world).number()) {
+        add(topic, world);
+    }
+}
+
+/// Draws each topic on its own. Of those that change the nodes or remove faults, a world gets one at most, and last.
+pub fn draw_independently(world: &mut World) {
+    let mut drawn = Vec::from_iter(ALL.iter().filter(|topic| rng_of(topic, world).percent(SWARM_PERCENT)));
+    drawn.sort_by_key(|topic| !COMBINABLE.contains(&topic.name));
+    for topic in drawn {
+        // With authentication both use the control officers' accounts, which have few sessions.
+        let lacks_accounts = world.gated && topic.name == names::TOPIC.name && world.has_topic(vetting::TOPIC.name);
+        if (topic.fits)(world) && !lacks_accounts {
+            add(topic, world);
+            if !COMBINABLE.contains(&topic.name) {
+                return;
+            }
+        }
+    }
+}
+
+/// The topic's own stream. Its first number is the topic's lot.
+fn rng_of(topic: &Topic, world: &World) -> Rng {
+    Rng::new(world.seed, topic.name.bytes().map(u64::from).fold(27, crate::rng::mix))
+}
+
+fn add(topic: &Topic, world: &mut World) {
+    let mut rng = rng_of(topic, world);
     rng.number();
-    world.topic = Some(topic.name.to_string());
+    world.further_topics.extend(world.topic.replace(topic.name.to_string()));
     (topic.draw)(world, &mut rng);
 }
 

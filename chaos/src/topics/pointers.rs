@@ -37,7 +37,7 @@ pub const TOPIC: Topic = Topic {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 /// [`LONGER_MS`] in such a world, and else 0.

@@ -43,7 +43,7 @@ pub const TOPIC: Topic = Topic {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 pub(crate) fn call(verb: &str, root: u64) -> Call {

@@ -11,9 +11,11 @@ mod correction;
 pub mod documents;
 mod edits;
 mod importer;
+mod joining;
 pub(crate) mod lane;
 mod liaison;
 mod links;
+pub mod listed;
 mod members;
 mod officer;
 pub mod operator;
@@ -23,6 +25,7 @@ pub mod receipts;
 pub mod regulars;
 mod retention;
 mod secondary;
+pub mod status;
 mod stranger;
 mod supervisor;
 pub mod visit;
@@ -38,6 +41,7 @@ use model::base::ids::RecordId;
 use model::base::time::{Clock, Entropy};
 use model::records::lookout::Action;
 
+use crate::family::Family;
 use crate::history::{Answer, Call, History};
 use crate::host;
 use crate::people;
@@ -76,6 +80,8 @@ pub struct Office {
     pub joined: Arc<AtomicBool>,
     /// The audit archive, in a world that has one.
     pub archive: Option<Archive>,
+    book: Arc<Mutex<listed::Book>>,
+    contradictions: Arc<Mutex<Vec<status::Contradiction>>>,
     /// No client begins a call any more.
     pub closing: Arc<AtomicBool>,
 }
@@ -108,8 +114,20 @@ impl Office {
             importing: Arc::default(),
             founded: Arc::default(),
             joined: Arc::default(),
+            book: Arc::default(),
+            contradictions: Arc::default(),
             closing: Arc::default(),
         }
+    }
+
+    /// What the clients of a world beyond the assumptions were told.
+    pub(crate) fn book(&self) -> MutexGuard<'_, listed::Book> {
+        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The calls that failed although `status` had said that all is well.
+    pub(crate) fn contradictions(&self) -> MutexGuard<'_, Vec<status::Contradiction>> {
+        self.contradictions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn known(&self) -> MutexGuard<'_, BTreeMap<RecordId, Known>> {
@@ -238,6 +256,9 @@ impl Role {
 /// Who works in which process.
 pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
     let clients = &world.clients;
+    if world.family == Family::Beyond {
+        return vec![("headquarters".to_string(), vec![(Role::Agency, 0)])];
+    }
     let mut processes = Vec::new();
     for region in 0..world.regions {
         let officers = (0..clients.officers).filter(|officer| officer % world.regions == region);
@@ -274,7 +295,7 @@ pub struct Means {
 
 /// A client of the whole cluster, with a certificate of its user in a gated world.
 pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -> Option<Client> {
-    client_at(world, (user, (1..=world.nodes).collect()), means, deadline)
+    client_at(world, (user, (1..=world.nodes_at_start()).collect()), means, deadline)
 }
 
 /// The same of some nodes.
@@ -398,7 +419,11 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         if alerts::is_in(&office.world) && !office.world.gated && (role, number) == (Role::Officer, 0) {
             drop(tokio::spawn(alerts::raise_and_acknowledge(desk.beside(98), means.clone())));
         }
+        if office.world.checks_status && (role, number) == (Role::Agency, 0) {
+            drop(tokio::spawn(status::work(desk.beside(99), means.clone())));
+        }
         drop(match role {
+            Role::Agency if office.world.family == Family::Beyond => tokio::spawn(listed::work(desk, means.clone())),
             Role::Officer => tokio::spawn(officer::work(desk)),
             Role::Agency => tokio::spawn(agency::work(desk, number)),
             Role::Importer => tokio::spawn(importer::work(desk, number)),

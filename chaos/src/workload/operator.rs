@@ -11,7 +11,7 @@ use model::base::ids::GroupId;
 use model::base::limits::DECISION_VALID_MS;
 use model::cluster::level::Level;
 
-use super::{Means, Office, client_of, members};
+use super::{Means, Office, client_at, joining, members};
 use crate::event;
 use crate::history::{Answer, Call};
 use crate::{host, people};
@@ -23,6 +23,7 @@ pub enum Order {
     Snapshot { node: u64 },
     RotateKeys,
     Add { node: u64, learner: bool },
+    Join { node: u64 },
     Remove { node: u64 },
     Place { voters: u32, replaced: Vec<(u64, u64)> },
     RaiseLevel,
@@ -137,9 +138,10 @@ async fn found(office: &Office, client: &Client, author: &Client) {
 /// Carries out one order after the other.
 pub async fn work(office: Office, orders: Orders, means: Means) {
     let deadline = Duration::from_secs(20);
-    let Some(client) = client_of(&office.world, people::MAINTENANCE, &means, deadline) else { return };
+    let client_of = |user| client_at(&office.world, (user, (1..=office.world.nodes).collect()), &means, deadline);
+    let Some(client) = client_of(people::MAINTENANCE) else { return };
     if office.world.gated {
-        let Some(author) = client_of(&office.world, people::POLICY[0], &means, deadline) else { return };
+        let Some(author) = client_of(people::POLICY[0]) else { return };
         found(&office, &client, &author).await;
     }
     loop {
@@ -156,7 +158,7 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
         };
         let done = tokio::select! {
             biased;
-            done = carry_out(&office, &client, &order) => done,
+            done = carry_out(&office, &client, &means, &order) => done,
             () = orders.superseded(&order) => false,
         };
         event!(office.trace, "order {order:?} {done}");
@@ -174,8 +176,9 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
 /// Attempts at an order that changes who is in the cluster.
 const ATTEMPTS: u64 = 40;
 
-async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
+async fn carry_out(office: &Office, client: &Client, means: &Means, order: &Order) -> bool {
     let attempts = match order {
+        Order::Join { node } => return joining::join(office, client, means, *node).await,
         Order::Readmit { node, after_ms } => return members::readmit(office, client, *node, *after_ms).await,
         Order::RemoveGroup { group, to } => return members::remove_group(office, client, *group, *to).await,
         Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
@@ -247,7 +250,7 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             client.move_slots(v1::MoveSlotsRequest { to, slots, rate, ..Default::default() }).await.map(drop)
         }
         // They repeat their calls themselves.
-        Order::Readmit { .. } | Order::RemoveGroup { .. } => Ok(()),
+        Order::Join { .. } | Order::Readmit { .. } | Order::RemoveGroup { .. } => Ok(()),
         Order::StopMove => client.stop_move().await.map(drop),
         Order::RaiseLevel => {
             client.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await.map(drop)

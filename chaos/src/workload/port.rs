@@ -59,7 +59,7 @@ pub(super) async fn work(mut desk: Desk, means: Means) {
     let (world, visitor) = (desk.office.world.clone(), desk.beside(1));
     let other = world.islands().into_iter().find(|other| *other != node && *other <= world.nodes);
     let visits = async {
-        if let Some(other) = other.filter(|_| world.sharded.is_some() && world.topic.as_deref() == Some("ports")) {
+        if let Some(other) = other.filter(|_| world.sharded.is_some() && world.has_topic("ports")) {
             visit::keep_visiting(&visitor, &means, other).await;
         }
         std::future::pending::<()>().await

@@ -146,7 +146,7 @@ impl Inner {
 impl Archive {
     /// The empty archive of a world with this topic.
     pub fn of(world: &World, trace: &Trace) -> Option<Self> {
-        (world.topic.as_deref() == Some(TOPIC.name)).then(|| Self { inner: Arc::default(), trace: trace.clone() })
+        world.has_topic(TOPIC.name).then(|| Self { inner: Arc::default(), trace: trace.clone() })
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {

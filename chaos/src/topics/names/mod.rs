@@ -47,7 +47,7 @@ pub const TOPIC: Topic = Topic {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 /// With authentication, only a supervisor could change a loaded crossing. Such worlds have hidden subjects instead.

@@ -14,10 +14,9 @@ use crate::drive::Stage;
 use crate::event;
 use crate::rng::Rng;
 use crate::trace::Trace;
+use crate::workload::listed::{SEEN_AFTER_MS, name};
 use crate::workload::{CALL_DEADLINE, QUESTION_DEADLINE};
 
-/// A lane's copy may be 5 s old, by a clock that drifts.
-const SEEN_AFTER_MS: u64 = 5_100;
 /// For calls that are expected to hang.
 const SHORT_DEADLINE: Duration = Duration::from_secs(2);
 
@@ -115,15 +114,6 @@ impl Load {
         self.tasks.iter().for_each(JoinHandle::abort);
         std::mem::take(&mut *self.desk.book())
     }
-}
-
-/// A name that resembles no other, so that only its own lookout refers it.
-fn name(rng: &mut Rng) -> String {
-    let mut word = || {
-        let letters = (0..9).map(|at| if at % 2 == 0 { &b"BDFGKLMNPRSTVZ"[..] } else { &b"AEIOU"[..] });
-        String::from_iter(letters.filter_map(|letters| rng.pick(letters).copied().map(char::from)))
-    };
-    format!("{} {}", word(), word())
 }
 
 async fn create(client: &Client, request_id: String, name: &str, is_lookout: bool) -> Result<(), ClientError> {

@@ -107,7 +107,7 @@ fn location(node: u64) -> String {
 
 /// Gives the nodes of this topic's worlds the short lease, and access to all backups.
 pub fn configure(world: &World, vaults: &BTreeMap<u64, Vault>, options: &mut Options) {
-    if world.topic.as_deref() == Some(NAME) {
+    if world.has_topic(NAME) {
         options.recovery_lease = Some(LEASE);
         for (node, vault) in vaults {
             options.recovery_stores.insert(location(*node), Arc::new(vault.clone()));

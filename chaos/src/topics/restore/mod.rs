@@ -59,5 +59,5 @@ fn draw(world: &mut World, _: &mut Rng) {
 
 /// Whether the restore needs a user, who is therefore never suspended.
 pub fn needs(world: &World, user: &str) -> bool {
-    world.topic.as_deref() == Some(NAME) && (user == AGENT || SIGNERS.contains(&user))
+    world.has_topic(NAME) && (user == AGENT || SIGNERS.contains(&user))
 }

@@ -57,7 +57,7 @@ fn draw(world: &mut World, rng: &mut Rng) {
 
 /// Whether a world has this topic.
 pub(crate) fn is_in(world: &World) -> bool {
-    world.topic.as_deref() == Some(TOPIC.name)
+    world.has_topic(TOPIC.name)
 }
 
 /// The subscriber's name decides the slot. A ceremony has no room for another account, so a gated world uses one that is

@@ -1,5 +1,7 @@
 //! A node as a simulated process: started through `Node::start_with`, watched, ended.
 
+pub mod raft_only;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
@@ -257,7 +259,7 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
             }
             () = tokio::time::sleep(LOOK) => {
                 looks += 1;
-                note_copies(&node, &slot);
+                note_copies(node.groups(), &slot);
                 if looks.is_multiple_of(LOOKS_BETWEEN) {
                     note_queues(&node, &slot);
                 }
@@ -277,7 +279,7 @@ fn end(slot: &Slot, error: &NodeError) {
 }
 
 /// Asked here, since only inside of the process its clock runs.
-fn note_copies(node: &Node, slot: &Slot) {
+fn note_copies(groups: &Groups, slot: &Slot) {
     let copy = |group: &raft::group::Group| {
         Some(HeldCopy {
             group: group.id(),
@@ -285,7 +287,7 @@ fn note_copies(node: &Node, slot: &Slot) {
             applied: group.machine().progress().borrow().applied,
         })
     };
-    slot.inside().copies = node.groups().iter().filter_map(copy).collect();
+    slot.inside().copies = groups.iter().filter_map(copy).collect();
 }
 
 /// Keeps the highest value of each queue's metric, and what the indexes hold.

@@ -1,0 +1,79 @@
+//! Drives a world beyond the assumptions: collects the evidence, and judges each GO by it.
+
+use model::base::ids::GroupId;
+use model::records::record::Dataset;
+
+use super::{Driver, Meant};
+use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
+use crate::host::Ended;
+
+/// A node that stopped with an error is started again after this time, as a service manager would.
+const RESTART_MS: u64 = 2_000;
+
+impl Driver {
+    /// A node may stop for any reason.
+    pub(super) fn restart_regardless(&mut self, id: u64, ended: &Ended, now: u64) {
+        let is_own_choice = ended.exit_code != 0;
+        if is_own_choice {
+            self.trace.mark(STOPPED);
+        }
+        let is_sound = !self.sight.seen().replaced.contains(&id) && !self.sight.seen().rotted(id);
+        if let Some(node) = self.nodes.get_mut(&id) {
+            node.meant = Meant::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
+            node.gave_up = is_own_choice && is_sound && self.evidence.was_member(id);
+        }
+    }
+
+    pub(super) fn look_at_the_evidence(&mut self, now: u64) {
+        if !self.cuts.is_empty() {
+            self.evidence.cut(now);
+        }
+        let mut book = self.office.book();
+        for node in self.nodes.values() {
+            let groups = node.slot.inside().groups.clone();
+            if node.process.stands() || (groups.is_none() && !node.gave_up) {
+                self.evidence.away(node.id, now);
+            }
+            let Some(group) = groups.as_ref().and_then(|groups| groups.get(GroupId::Records(0)).ok()) else { continue };
+            // Reading a damaged row would tell the node of the damage.
+            if self.sight.seen().rotted(node.id) {
+                self.evidence.away(node.id, now);
+                continue;
+            }
+            for listed in &book.listed {
+                let is_applied =
+                    || group.read_watch(|it| it.record(Dataset::Tecs, listed.id)).is_ok_and(|it| it.is_some());
+                if !self.evidence.holds(node.id, listed.id) && is_applied() {
+                    self.evidence.applied(node.id, listed.id, group.machine().progress().borrow().applied, now);
+                }
+            }
+            self.evidence.backed_up(node.id, group.backup_end());
+        }
+        for cleared in book.cleared.drain(..) {
+            let Some(why) = self.evidence.against(&cleared) else {
+                self.trace.mark(GO_EXCUSED);
+                continue;
+            };
+            let (node, id, at_ms) = (cleared.node, cleared.listed.id, cleared.listed.acknowledged_ms);
+            let what = format!("node {node} said GO for lookout {id}, which was acknowledged at {at_ms} ms: {why}");
+            self.sight.violated("NoGoWithEvidence", what);
+        }
+    }
+
+    /// Grown: a cluster of one node never has two voters, since it would stop when either fails.
+    pub(super) fn look_at_growth(&mut self, now: u64) {
+        if self.world.nodes > 1 {
+            return;
+        }
+        for (group, voters) in self.voters() {
+            match voters.len() {
+                2 => drop(self.two_voters.get_or_insert((now, format!("{group} has the two voters {voters:?}")))),
+                3 if !self.has_grown => {
+                    self.has_grown = true;
+                    self.trace.mark(GROWN);
+                }
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! NoGoWithEvidence: no lane clears a listed traveller, unless a disk was lost and no evidence of the lookout is in reach.
+//!
+//! Evidence is a node that has applied the lookout, or the answering node's backup. Only a fault destroys it or takes it
+//! out of reach: a node that overwrites the lookout, or stops by itself, has no excuse.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::base::ids::RecordId;
+
+use crate::workload::listed::{Cleared, SEEN_AFTER_MS};
+
+/// What a node has known for this long survives its crash: it may have missed that the last entries were committed.
+const DURABLE_MS: u64 = 2_000;
+/// A witness that comes into reach has 3 s to object, and copies may be read for 5 s more.
+const GRACE_MS: u64 = 3_000 + SEEN_AFTER_MS;
+
+/// What a disk holds: when it first had each lookout, and its group's log index then.
+type Held = BTreeMap<RecordId, (u64, u64)>;
+
+#[derive(Default)]
+struct Witness {
+    held: Held,
+    /// The time and the content of the last copy of its disk.
+    copy: Option<(u64, Held)>,
+    backed_up: BTreeSet<RecordId>,
+    /// When it first had a lookout, and so was a member.
+    member_ms: Option<u64>,
+    /// When a fault last kept it from running.
+    away_ms: u64,
+}
+
+/// A disk that went back to an earlier time.
+struct Loss {
+    at_ms: u64,
+    /// 0 for an empty disk.
+    back_to_ms: u64,
+}
+
+/// Who knows of which lookout, and who could have said so.
+#[derive(Default)]
+pub(super) struct Evidence {
+    nodes: BTreeMap<u64, Witness>,
+    losses: Vec<Loss>,
+    /// When the network was last cut anywhere.
+    cut_ms: u64,
+}
+
+fn durable(held: &Held, now: u64) -> Held {
+    held.iter().filter(|(_, (since_ms, _))| since_ms + DURABLE_MS <= now).map(|(id, at)| (*id, *at)).collect()
+}
+
+impl Evidence {
+    fn node(&mut self, node: u64) -> &mut Witness {
+        self.nodes.entry(node).or_default()
+    }
+
+    pub fn holds(&self, node: u64, id: RecordId) -> bool {
+        self.nodes.get(&node).is_some_and(|it| it.held.contains_key(&id))
+    }
+
+    pub fn was_member(&self, node: u64) -> bool {
+        self.nodes.get(&node).is_some_and(|it| it.member_ms.is_some())
+    }
+
+    /// A node's state has a lookout, at this index of its log or before.
+    pub fn applied(&mut self, node: u64, id: RecordId, index: u64, now: u64) {
+        let witness = self.node(node);
+        witness.held.entry(id).or_insert((now, index));
+        witness.member_ms.get_or_insert(now);
+    }
+
+    /// A node's backup has its log up to this index.
+    pub fn backed_up(&mut self, node: u64, index: u64) {
+        let Witness { held, backed_up, .. } = self.node(node);
+        backed_up.extend(held.iter().filter(|(_, (_, at))| *at <= index).map(|(id, _)| *id));
+    }
+
+    pub fn away(&mut self, node: u64, now: u64) {
+        self.node(node).away_ms = now;
+    }
+
+    pub fn cut(&mut self, now: u64) {
+        self.cut_ms = now;
+    }
+
+    pub fn crashed(&mut self, node: u64, now: u64) {
+        let witness = self.node(node);
+        (witness.held, witness.away_ms) = (durable(&witness.held, now), now);
+    }
+
+    pub fn copied(&mut self, node: u64, now: u64) {
+        let witness = self.node(node);
+        witness.copy = Some((now, durable(&witness.held, now)));
+    }
+
+    /// A node's disk is replaced by its last copy, or by an empty one.
+    pub fn lost(&mut self, node: u64, is_copy: bool, now: u64) {
+        let witness = self.node(node);
+        let (back_to_ms, held) = witness.copy.clone().filter(|_| is_copy).unwrap_or_default();
+        (witness.held, witness.away_ms) = (held, now);
+        self.losses.push(Loss { at_ms: now, back_to_ms });
+    }
+
+    /// Why a GO was wrong. None if it is excused.
+    pub fn against(&self, Cleared { listed, node, begun_ms }: &Cleared) -> Option<String> {
+        let losses = Vec::from_iter(self.losses.iter().filter(|loss| loss.back_to_ms <= listed.acknowledged_ms));
+        let own = self.nodes.get(node);
+        if losses.is_empty() {
+            return Some("no disk has lost it".into());
+        }
+        if self.holds(*node, listed.id) {
+            return Some("the node itself had it".into());
+        }
+        if own.is_some_and(|it| it.backed_up.contains(&listed.id)) {
+            return Some("the node's backup has it".into());
+        }
+        self.nodes.iter().filter(|(_, it)| it.held.contains_key(&listed.id)).find_map(|(id, witness)| {
+            let in_reach_ms = witness.away_ms.max(self.cut_ms);
+            // A node that starts must ask the members that it knows. Any other has to find the node first.
+            let could_be_asked = losses.iter().all(|loss| {
+                in_reach_ms < loss.at_ms && witness.member_ms.is_some_and(|ms| ms + DURABLE_MS <= loss.back_to_ms)
+            });
+            let could_object = in_reach_ms.max(own.map_or(0, |it| it.away_ms)) + GRACE_MS <= *begun_ms
+                && losses.iter().all(|loss| loss.at_ms + GRACE_MS <= *begun_ms);
+            (could_be_asked || could_object)
+                .then(|| format!("node {id} had it, and was in reach from {in_reach_ms} ms"))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::workload::listed::Listed;
+
+    const ID: RecordId = RecordId([1; 16]);
+
+    fn is_wrong(evidence: &Evidence, begun_ms: u64) -> bool {
+        let listed = Listed { id: ID, name: String::new(), acknowledged_ms: 6_000 };
+        evidence.against(&Cleared { listed, node: 1, begun_ms }).is_some()
+    }
+
+    /// Node 1 is rolled back to before a lookout that these nodes have applied.
+    fn rolled_back(nodes: &[u64]) -> Evidence {
+        let mut evidence = Evidence::default();
+        nodes.iter().for_each(|node| evidence.applied(*node, RecordId([0; 16]), 1, 1_000));
+        evidence.copied(1, 5_000);
+        nodes.iter().for_each(|node| evidence.applied(*node, ID, 9, 6_000));
+        evidence.lost(1, true, 10_000);
+        evidence
+    }
+
+    #[test]
+    fn a_go_is_excused_only_if_the_lookout_was_lost_everywhere() {
+        assert!(is_wrong(&Evidence::default(), 12_000));
+        assert!(!is_wrong(&rolled_back(&[1]), 60_000));
+        assert!(is_wrong(&rolled_back(&[1, 2]), 12_000));
+    }
+
+    #[test]
+    fn a_witness_that_was_away_gets_time_to_object() {
+        let mut evidence = rolled_back(&[1, 2]);
+        evidence.crashed(2, 10_500);
+        assert!(!is_wrong(&evidence, 10_499 + GRACE_MS));
+        assert!(is_wrong(&evidence, 10_500 + GRACE_MS));
+    }
+
+    #[test]
+    fn the_nodes_own_backup_is_evidence_as_far_as_it_reaches() {
+        for (end, is_evidence) in [(8, false), (9, true)] {
+            let mut evidence = Evidence::default();
+            evidence.applied(1, ID, 9, 6_000);
+            evidence.backed_up(1, end);
+            evidence.lost(1, false, 10_000);
+            assert_eq!(is_wrong(&evidence, 12_000), is_evidence);
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The clients of a world beyond the assumptions: an agency enters lookouts, and a lane at each node inspects the listed.
+
+use std::time::Duration;
+
+use client::{Client, v1};
+use model::base::ids::{RecordId, RequestId};
+
+use super::{Desk, Means, QUESTION_DEADLINE, client_of};
+use crate::event;
+use crate::family::beyond::REFERRED;
+use crate::history::{Answer, Call};
+use crate::rng::Rng;
+
+/// A lane's copy may be 5 s old, by a clock that drifts.
+pub(crate) const SEEN_AFTER_MS: u64 = 5_100;
+/// Short, so that a node that is down or refuses does not hold up the next call.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// An acknowledged lookout.
+#[derive(Debug, Clone)]
+pub struct Listed {
+    pub id: RecordId,
+    pub name: String,
+    pub acknowledged_ms: u64,
+}
+
+/// A GO for a listed traveller.
+#[derive(Debug, Clone)]
+pub struct Cleared {
+    pub listed: Listed,
+    pub node: u64,
+    pub begun_ms: u64,
+}
+
+/// What these clients were told.
+#[derive(Default)]
+pub struct Book {
+    pub listed: Vec<Listed>,
+    /// Those that the driver has not judged yet.
+    pub cleared: Vec<Cleared>,
+}
+
+/// A name that resembles no other, so that only its own lookout refers it.
+pub(crate) fn name(rng: &mut Rng) -> String {
+    let mut word = || {
+        let letters = (0..9).map(|at| if at % 2 == 0 { &b"BDFGKLMNPRSTVZ"[..] } else { &b"AEIOU"[..] });
+        String::from_iter(letters.filter_map(|letters| rng.pick(letters).copied().map(char::from)))
+    };
+    format!("{} {}", word(), word())
+}
+
+/// A lookout that refers this name.
+pub(super) fn lookout(request: RequestId, name: &str) -> v1::CreateLookoutRequest {
+    let names = vec![v1::Name { kind: "primary".into(), full: name.into(), ..Default::default() }];
+    let (action, reason) = ("refer".into(), "warrant".into());
+    let lookout = Some(v1::Lookout { subject: "person".into(), names, action, reason, ..Default::default() });
+    v1::CreateLookoutRequest { request_id: request.to_string(), lookout, ..Default::default() }
+}
+
+/// An inspection of one traveller.
+pub(super) fn inspection(name: &str) -> v1::InspectRequest {
+    let travellers = vec![v1::Traveller { name: name.into(), ..Default::default() }];
+    v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }
+}
+
+pub(super) async fn work(mut desk: Desk, means: Means) {
+    let Some(officer) = client_of(&desk.office.world, "officer-0", &means, QUESTION_DEADLINE) else {
+        return desk.office.trace.mark("a client without a configuration");
+    };
+    for (node, lane) in (1..).zip(officer.per_endpoint(PATIENCE)) {
+        drop(tokio::spawn(keep_inspecting(desk.beside(node), lane, node)));
+    }
+    let writers = desk.client.per_endpoint(PATIENCE);
+    while desk.next().await {
+        let Some(client) = desk.rng.pick(&writers) else { return };
+        let (request, name) = (client.new_request_id(), name(&mut desk.rng));
+        let message = lookout(request, &name);
+        let call = Call::Create { request, message: message.clone() };
+        let told = desk.call(client, call, client.create_lookout(message), Answer::Changed).await;
+        if let Some(id) = told.and_then(|changed| changed.id.parse().ok()) {
+            event!(desk.office.trace, "listed {id}");
+            desk.office.book().listed.push(Listed { id, name, acknowledged_ms: desk.office.trace.now_ms() });
+        }
+    }
+}
+
+async fn keep_inspecting(mut desk: Desk, lane: Client, node: u64) {
+    while desk.next().await {
+        let begun_ms = desk.office.trace.now_ms();
+        let listed = {
+            let book = desk.office.book();
+            let due = book.listed.partition_point(|it| it.acknowledged_ms + SEEN_AFTER_MS < begun_ms);
+            desk.rng.pick(&book.listed[..due]).cloned()
+        };
+        let Some(listed) = listed else { continue };
+        let message = inspection(&listed.name);
+        let (call, told) = (Call::Inspect { message: message.clone() }, lane.inspect(message));
+        let told = desk.call(&lane, call, told, |answer| Answer::Inspected(Box::new(answer))).await;
+        let advice = told.map(|answer| answer.advice).unwrap_or_default();
+        event!(desk.office.trace, "inspected {node} {} {advice}", listed.id);
+        match advice.as_str() {
+            "go" => desk.office.book().cleared.push(Cleared { listed, node, begun_ms }),
+            "refer" => desk.office.trace.mark(REFERRED),
+            _ => {}
+        }
+    }
+}

@@ -24,9 +24,22 @@ pub struct WallClock {
     drift_ppm: AtomicI64,
     /// While the process stands still, the time that it stopped at, plus one.
     stands_at: AtomicU64,
+    has_uptime: bool,
 }
 
 impl WallClock {
+    /// The clock of a machine that also tells its uptime, which no jump moves.
+    pub fn with_uptime() -> Self {
+        Self { has_uptime: true, ..Self::default() }
+    }
+
+    fn true_ms(&self) -> u64 {
+        match self.stands_at.load(Ordering::Relaxed) {
+            0 => self.now_ms.load(Ordering::Relaxed),
+            stands => stands - 1,
+        }
+    }
+
     /// True time goes on.
     pub fn set_now_ms(&self, now_ms: u64) {
         self.now_ms.store(now_ms, Ordering::Relaxed);
@@ -52,13 +65,14 @@ impl WallClock {
 
 impl Clock for WallClock {
     fn now(&self) -> UnixMillis {
-        let true_ms = match self.stands_at.load(Ordering::Relaxed) {
-            0 => self.now_ms.load(Ordering::Relaxed),
-            stands => stands - 1,
-        };
+        let true_ms = self.true_ms();
         let drifted = true_ms as i64 * self.drift_ppm.load(Ordering::Relaxed) / 1_000_000;
         let ms = EPOCH_MS as i64 + true_ms as i64 + drifted + self.ahead_ms.load(Ordering::Relaxed);
         UnixMillis(ms.max(0) as u64)
+    }
+
+    fn uptime_ms(&self) -> Option<i64> {
+        self.has_uptime.then(|| self.true_ms() as i64)
     }
 }
 

@@ -165,6 +165,13 @@ pub enum Kind {
         by_ms: i64,
         for_ms: u64,
     },
+    /// The wall clocks of several nodes step together, and are set right later. In a world with this fault, machines tell
+    /// their uptime, so nodes guard their time and no oracle excuses the step.
+    ClockStep {
+        nodes: Vec<u64>,
+        by_ms: i64,
+        for_ms: u64,
+    },
     /// The next snapshot that the node receives is cut off after so many pieces: the connection, or the node itself.
     CutTransfer {
         node: u64,
@@ -329,6 +336,7 @@ impl Kind {
             Self::RemoveGroup { .. } => "group to be removed",
             Self::On { .. } => "waiting for a cue",
             Self::ClockJump { .. } => "clock jump",
+            Self::ClockStep { .. } => "clock step",
             Self::CutTransfer { crash: true, .. } => "snapshot transfer cut by a crash",
             Self::CutTransfer { crash: false, .. } => "snapshot transfer cut by its connection",
             Self::Redeliver { .. } => "outbox delivered again",
@@ -395,7 +403,9 @@ impl Kind {
             Self::OneWay { from, to, .. } | Self::Drop { from, to } | Self::HalfOpen { from, to } => {
                 (*from).max(*to) >= number
             }
-            Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
+            Self::Isolate { nodes, .. } | Self::Split { nodes, .. } | Self::ClockStep { nodes, .. } => {
+                nodes.iter().any(|node| *node >= number)
+            }
             Self::Archive { trouble, .. } => trouble.node().is_some_and(|node| node >= number),
             Self::Readmit(readmission) => readmission.names(number),
             Self::CrashAtMark { victim, .. } => victim.is_some_and(|node| node >= number),
@@ -452,7 +462,7 @@ impl Kind {
             | Self::FullDisk { node, .. }
             | Self::ClockJump { node, .. }
             | Self::CutTransfer { node, .. } => *node == number,
-            Self::Isolate { nodes, .. } => nodes.contains(&number),
+            Self::Isolate { nodes, .. } | Self::ClockStep { nodes, .. } => nodes.contains(&number),
             Self::HalfOpenClients { to } => [0, number].contains(to),
             Self::CrashAll { .. } => true,
             _ => false,

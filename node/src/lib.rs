@@ -21,6 +21,9 @@ pub use node_core::runtime::{gauges, traces};
 pub use node_core::services::monitoring as metrics;
 pub use node_core::services::search::other_world;
 pub use node_core::{audit, backup, config};
+#[cfg(feature = "rocksdb")]
+#[doc(hidden)]
+pub use server::clock::MachineClock;
 pub use server::node::Node;
 pub use server::options::Options;
 pub use server::reset;

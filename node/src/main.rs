@@ -18,7 +18,8 @@ use portcullis_node::gauges::{SystemGauges, storage_memory_mib};
 use portcullis_node::journal::Journal;
 use portcullis_node::metrics::Metrics;
 use portcullis_node::traces::Traces;
-use portcullis_node::{Node, NodeError, Options, backup, reset};
+use portcullis_node::{MachineClock, Node, NodeError, Options, backup, reset};
+use raft::clock::{CredentialClock, GuardedClock};
 use rustix::mm::{MlockAllFlags, mlockall};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
@@ -234,8 +235,10 @@ async fn run(
     vault: Option<Arc<dyn backup::Vault>>,
     mut options: Options,
 ) -> Result<(), NodeError> {
-    let secure =
-        |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) });
+    let guard = Arc::new(GuardedClock::new(Arc::new(MachineClock::default())));
+    options.clock = Some(guard.clone());
+    let clock = Arc::new(CredentialClock(guard));
+    let secure = |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock });
     let secured =
         files(&arguments).map(secure).transpose().map_err(|error| NodeError::Channel(error.to_string()))?.map(Arc::new);
     config.names = secured.as_ref().map(|secured| secured.names()).unwrap_or_default();

@@ -6,6 +6,8 @@
 
 pub mod backup;
 mod beat;
+#[doc(hidden)]
+pub mod clock;
 pub mod error;
 pub mod group;
 pub mod groups;

@@ -346,6 +346,14 @@ impl Driver {
                     self.heal_at(now + for_ms, Heal::Clock(node, -by_ms));
                 }
             }
+            Kind::ClockStep { nodes, by_ms, for_ms } => {
+                for node in nodes {
+                    if let Some(host) = self.nodes.get(&node) {
+                        host.process.clock.jump_ms(by_ms);
+                        self.heal_at(now + for_ms, Heal::Clock(node, -by_ms));
+                    }
+                }
+            }
             Kind::CutTransfer { node, pieces, crash } => {
                 if let Some(host) = self.nodes.get_mut(&node) {
                     host.disk.cut_after_pieces(Some(pieces));

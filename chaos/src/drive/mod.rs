@@ -419,7 +419,9 @@ impl Driver {
 
     fn add_host(&mut self, sim: &mut Sim<'_>, id: u64, joins: bool) {
         let bridge = self.host(sim, &name(id));
-        let clock = Arc::new(WallClock::default());
+        let has_steps = self.world.family == Family::Beyond
+            || self.world.faults.iter().any(|fault| matches!(fault.kind, Kind::ClockStep { .. }));
+        let clock = Arc::new(if has_steps { WallClock::with_uptime() } else { WallClock::default() });
         clock.jump_ms(-self.early_ms);
         let mut process = Process::new(name(id), clock.clone());
         if let Some((drift, ahead)) = self.world.clocks.get(id as usize - 1) {

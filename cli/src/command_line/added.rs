@@ -16,6 +16,7 @@ pub(super) fn all() -> Vec<Addition> {
         top_level(commands::cluster::self_test::run),
         top_level(commands::cluster::recover::run),
         top_level(commands::cluster::restore::run),
+        top_level(commands::cluster::time::run),
         top_level(commands::tools::version::run),
         top_level(commands::screening::find_text::run),
         top_level(commands::records::face::run),

@@ -64,6 +64,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "restore",
             "recover-group",
             "upgrade",
+            "time",
             "drill",
             "founding",
             "pki",

@@ -160,7 +160,9 @@ impl Server {
     }
 
     async fn refresh(&self, issued: &mut UnixMillis, is_announced: &mut bool) -> Result<(), CliError> {
-        if SystemClock.now().since(*issued) >= REFRESH_MS {
+        // Also after the clock went back, since the certificate is then not valid yet.
+        let now = SystemClock.now();
+        if now.since(*issued) >= REFRESH_MS || now < *issued {
             let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, &self.entropy)?;
             self.acceptor.replace(acceptor);
             (*issued, *is_announced) = (SystemClock.now(), false);
@@ -254,7 +256,8 @@ impl Server {
         let v1::RedeemJoinTokenResponse { node, address, site, members } =
             self.client.redeem_join_token(request).await.map_err(of_the_cluster)?;
         let (host, _) = split_address(&address).ok_or_else(wire::unexpected)?;
-        let certificate = authority.certify_joiner((NodeId(node), host), key, SystemClock.now(), &self.entropy)?;
+        let certificate =
+            authority.certify_joiner((NodeId(node), host), key, self.client.cluster_time(), &self.entropy)?;
         let v1::JoinSite { region, zone, port } = site.unwrap_or_default();
         let (ca, revoked) = (text_of(&authority.certificate())?, text_of(&authority.list())?);
         Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited })
@@ -270,7 +273,8 @@ impl Server {
         let request = v1::AllowRenewalRequest { name: name.clone(), serial: present.serial.clone() };
         self.client.allow_renewal(request).await.map_err(of_the_cluster)?;
         self.limit(|limits, now| limits.certificates.take(&name, now, 0))?;
-        authority.renew(present, key, SystemClock.now(), &self.entropy)
+        // A certificate dated by this machine's wrong clock would lock its holder out.
+        authority.renew(present, key, self.client.cluster_time(), &self.entropy)
     }
 
     fn limit(&self, take: impl FnOnce(&mut Limits, u64) -> Result<u64, u64>) -> Result<(), CliError> {

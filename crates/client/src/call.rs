@@ -12,7 +12,7 @@ use proto::{Answer, metadata, v1};
 use tokio::time::Instant;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::metadata::{Ascii, MetadataValue};
+use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
@@ -62,12 +62,12 @@ pub(crate) async fn send(
     path: &'static str,
     request: Request<Bytes>,
     decode: Decode<'_>,
-) -> Result<(usize, Worth, Option<MetadataValue<Ascii>>), Status> {
+) -> Result<(usize, Worth, MetadataMap), Status> {
     let mut grpc = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
     grpc.ready().await.map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
     let answer = grpc.unary(request, PathAndQuery::from_static(path), RawCodec).await?;
     let (number, worth) = decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))?;
-    Ok((number, worth, answer.metadata().get(metadata::MEMBERS).cloned()))
+    Ok((number, worth, answer.into_parts().0))
 }
 
 /// How a call is carried out.
@@ -328,7 +328,8 @@ impl Client {
             let (margin, begun) = (timeout / 10, Instant::now());
             let attempt = tokio::time::timeout(timeout + margin, Box::pin(send(channel, path, request, decode))).await;
             let failure = match attempt {
-                Ok(Ok((answer, worth, members))) => {
+                Ok(Ok((answer, worth, headers))) => {
+                    self.shared.clock.learn(&headers);
                     turn.found_room();
                     let is_final = worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island());
                     match (is_final, part) {
@@ -337,7 +338,7 @@ impl Client {
                         (false, _) => endpoints.prepare_fallbacks(),
                     }
                     if wants_members {
-                        endpoints.learn(members.as_ref().and_then(|members| members.to_str().ok()));
+                        endpoints.learn(headers.get(metadata::MEMBERS).and_then(|members| members.to_str().ok()));
                     }
                     if is_final {
                         return Ok(answer);
@@ -356,7 +357,10 @@ impl Client {
                     at = endpoints.step(at, 1);
                     continue;
                 }
-                Ok(Err(status)) => Failure::of(&status, &address),
+                Ok(Err(status)) => {
+                    self.shared.clock.learn(status.metadata());
+                    Failure::of(&status, &address)
+                }
                 Err(_) => Failure::timed_out(&address, timeout),
             };
             self.note_silence(at, &failure, begun);

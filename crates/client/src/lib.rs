@@ -9,6 +9,7 @@ mod batch;
 mod call;
 mod cases;
 mod cluster;
+mod cluster_clock;
 mod completeness;
 mod config;
 mod discovery;
@@ -64,6 +65,7 @@ mod stream;
 mod subjects;
 mod subscriptions;
 mod team;
+mod time;
 mod trust;
 mod turns;
 mod work;
@@ -72,7 +74,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::base::ids::RequestId;
-use model::base::time::{Clock, Entropy};
+use model::base::time::{Clock, Entropy, UnixMillis};
 use tonic::transport::Channel;
 
 pub use completeness::Completeness;
@@ -112,7 +114,7 @@ struct Shared {
     config: Config,
     identity: config::Identity,
     endpoints: Arc<Endpoints>,
-    clock: Arc<dyn Clock>,
+    clock: Arc<cluster_clock::ClusterClock>,
     entropy: Arc<dyn Entropy>,
     keeper: Arc<session::Keeper>,
 }
@@ -142,6 +144,7 @@ impl Client {
         let start = usize::from(entropy.sixteen()[0]);
         let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
         let keeper = Arc::new(session::Keeper::new(sessions));
+        let clock = Arc::new(cluster_clock::ClusterClock::new(clock));
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
         Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
     }
@@ -170,7 +173,12 @@ impl Client {
 
     /// A new request id: with it a write happens once, however often it is sent.
     pub fn new_request_id(&self) -> RequestId {
-        RequestId::new(self.shared.clock.now(), self.shared.entropy.sixteen())
+        RequestId::new(self.cluster_time(), self.shared.entropy.sixteen())
+    }
+
+    /// The client's time, unless the last answer showed that the cluster's is over five minutes away.
+    pub fn cluster_time(&self) -> UnixMillis {
+        self.shared.clock.cluster()
     }
 
     /// What the client was configured with.

@@ -40,7 +40,7 @@ impl Client {
     pub(crate) fn keep_receipt(&self, answer: &impl Answer) {
         let Some((receipts, (call, audit))) = self.receipts.as_ref().zip(answer.evidence()) else { return };
         if !TO_VERIFY.contains(&call) {
-            receipts.keep(&Receipt { at: self.shared.clock.now(), call, receipt: &audit.receipt, group: &audit.group });
+            receipts.keep(&Receipt { at: self.shared.clock.own(), call, receipt: &audit.receipt, group: &audit.group });
         }
     }
 }

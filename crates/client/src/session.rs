@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use model::access::people::founding::signer;
+use model::base::error::RefusalCode;
 use model::base::ids::UserId;
 use model::command::signed::Act;
 use model::records::record::Stamp;
@@ -209,6 +210,23 @@ impl Client {
     }
 
     async fn log_on_within(
+        &self,
+        banner_sha256: &str,
+        factors: Option<v1::Factors>,
+        deadline: Duration,
+    ) -> Result<v1::LogOnResponse, ClientError> {
+        let until = Instant::now() + deadline;
+        match self.try_log_on(banner_sha256, factors.clone(), deadline).await {
+            // This machine's clock is wrong, and the refusal has told the cluster's time.
+            Err(error) if error.code == RefusalCode::RequestTooOld.code() => {
+                let left = until.saturating_duration_since(Instant::now());
+                Box::pin(self.try_log_on(banner_sha256, factors, left)).await
+            }
+            outcome => outcome,
+        }
+    }
+
+    async fn try_log_on(
         &self,
         banner_sha256: &str,
         factors: Option<v1::Factors>,

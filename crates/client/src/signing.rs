@@ -49,7 +49,7 @@ impl Client {
         let config = &self.shared.config;
         let (user, agency) = (UserId::new(&config.user)?, AgencyId::new(&config.agency)?);
         let statement = Statement { cluster, request, user: &user, agency: &agency, act };
-        Ok(Signature::new(key, &statement, self.shared.clock.now()))
+        Ok(Signature::new(key, &statement, self.shared.clock.own()))
     }
 }
 

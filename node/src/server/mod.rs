@@ -1,6 +1,8 @@
 //! Configures, starts and stops a node.
 
 #[cfg(feature = "rocksdb")]
+pub mod clock;
+#[cfg(feature = "rocksdb")]
 mod data_dir;
 mod host;
 pub mod join;

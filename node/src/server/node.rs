@@ -9,6 +9,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
 use model::crypto::certificate::CertificateName;
+use raft::clock::GuardedClock;
 use raft::groups::{Groups, Known};
 use raft::network::Router;
 use raft::remote::Host;
@@ -32,7 +33,8 @@ use node_core::cluster::placement::Reconciler;
 use node_core::cluster::repair::Controller;
 use node_core::cluster::retention::RetentionWorker;
 use node_core::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
-use node_core::cluster::{bootstrap, level};
+use node_core::cluster::time::TimeKeeper;
+use node_core::cluster::{bootstrap, level, time};
 use node_core::config::{Config, Start};
 use node_core::gate::{Admission, Authority, DenialReporter, Denials, Gate, Spending, Summaries};
 use node_core::keys::Keys;
@@ -111,7 +113,10 @@ impl Node {
         Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, options, seed)))
     }
 
-    async fn start_seeded(config: Config, env: Env, options: Options, seed: u64) -> Result<Self, NodeError> {
+    async fn start_seeded(config: Config, mut env: Env, options: Options, seed: u64) -> Result<Self, NodeError> {
+        // From here on, every part reads cluster time.
+        let guard = options.clock.clone().unwrap_or_else(|| Arc::new(GuardedClock::new(env.clock.clone())));
+        env.clock = guard.clone();
         let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
         let metrics = Metrics::new(config.searches).map_err(unregistered)?;
         metrics.introduce(&config).map_err(unregistered)?;
@@ -134,7 +139,8 @@ impl Node {
             config.keyring.check(),
             config.listen.clone(),
             ground,
-        );
+        )
+        .with_guard(guard);
         let site = site(&config.region, &config.zone, &config.port);
         router.present(|presence| (presence.site, presence.level) = (site, Some(config.level)));
         let group_metrics = (metrics.log.clone(), metrics.groups.clone());
@@ -155,6 +161,7 @@ impl Node {
         )
         .await
         .map_err(NodeError::Groups)?;
+        time::start(&groups);
         let directory = groups.get(GroupId::Directory).map_err(|error| NodeError::Access(error.to_string()))?.clone();
         let (clock, entropy) = (env.clock.clone(), env.entropy.clone());
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
@@ -288,6 +295,14 @@ impl Node {
             entropy: env.entropy.clone(),
             caller: teller.caller.clone(),
         };
+        let time_keeper = TimeKeeper {
+            groups: groups.clone(),
+            pipeline: pipeline.clone(),
+            entropy: env.entropy.clone(),
+            caller: teller.caller.clone(),
+            work: env.work,
+        };
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(time_keeper.keep()).boxed());
         let retention = RetentionWorker {
             groups: groups.clone(),
             directory: directory.clone(),

@@ -9,6 +9,7 @@ use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
 use node_core::services::pointers::keeper::GROUPS_WITHOUT_POINTERS;
+use raft::clock::GuardedClock;
 
 /// A balance waits for stable membership at most this long, unless [`Options::balance_after`] says otherwise.
 const BALANCE_AFTER_MAX: Duration = Duration::from_secs(60);
@@ -28,6 +29,9 @@ pub struct Options {
     /// For tests: the backup stores that a recovery finds at these locations.
     #[doc(hidden)]
     pub recovery_stores: BTreeMap<String, Arc<dyn Vault>>,
+    /// The guard over the environment's clock, if TLS reads it too.
+    #[doc(hidden)]
+    pub clock: Option<Arc<GuardedClock>>,
     /// The verifier for single sign-on.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
     /// The place for closed audit years that all nodes share.
@@ -69,6 +73,7 @@ impl Default for Options {
             indexing_gate: None,
             recovery_lease: None,
             recovery_stores: BTreeMap::new(),
+            clock: None,
             id_tokens: None,
             archive: None,
             archive_copy: None,

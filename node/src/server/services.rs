@@ -39,6 +39,7 @@ impl Services {
             cases: cases.cases.cases_server(),
             catalog: accounts.portal.catalog_server(),
             cluster: admin.cluster.cluster_server(),
+            cluster_time: admin.cluster.cluster_time_server(),
             copies: accounts.portal.copies_server(),
             disclosures: accounts.disclosures.disclosures_server(),
             documents: records.travel_documents.documents_server(),

@@ -39,6 +39,7 @@ mod shown;
 mod signed;
 mod stolen_disk;
 mod subjects;
+mod time;
 mod trust;
 mod verdict;
 mod visibility;

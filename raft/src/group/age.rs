@@ -222,12 +222,12 @@ impl Group {
     /// after one until it is confirmed again.
     pub(super) fn missed_since(&self, at: Instant) -> Duration {
         let mut missed = self.0.missed.lock().unwrap_or_else(PoisonError::into_inner);
-        missed.since(at, (Instant::now(), self.0.router.clock().now()))
+        missed.since(at, (Instant::now(), self.0.router.guard().wall()))
     }
 
     fn compare_clocks(&self) {
         let mut missed = self.0.missed.lock().unwrap_or_else(PoisonError::into_inner);
-        missed.note(Instant::now(), self.0.router.clock().now());
+        missed.note(Instant::now(), self.0.router.guard().wall());
     }
 
     /// When the copy last had all that was committed, and the round trip to its source.

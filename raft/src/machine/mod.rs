@@ -556,10 +556,7 @@ impl RaftStateMachine<Config> for Machine {
                             let place = format!("log entry {} of {}", entry.log_id.index, self.0.group);
                             io::Error::other(StorageError::of_codec(place, error))
                         })?;
-                        next.time = next.time.max(envelope.time);
-                        if let Command::MoveSlots(steps) = &envelope.command {
-                            next.time = next.time.max(steps.log_time());
-                        }
+                        next.time = model::command::time::log_time(self.0.group, next.time, &envelope);
                         if planted(KnownBug::TimeRunsBack) {
                             next.time = envelope.time;
                         }

@@ -27,8 +27,9 @@ impl Reached {
     }
 
     /// The same once an entry was applied: one that was stamped by a slow clock proves less than the one before it.
+    /// Log time is earlier than before only if it was set back.
     pub(super) fn with(self, time: UnixMillis, at: Instant) -> Self {
-        if time > self.least(at) { Self::new(time, at) } else { self }
+        if time > self.least(at) || time < self.time { Self::new(time, at) } else { self }
     }
 }
 
@@ -48,5 +49,11 @@ mod tests {
         assert_eq!(slow.least(later), noon.after(9_990), "a leader whose clock is behind");
         let next = slow.with(noon.after(10_050), later);
         assert_eq!((next.least(later), next.least(begun)), (noon.after(10_050), noon.after(10_050)));
+    }
+
+    #[test]
+    fn log_time_that_was_set_back_proves_no_more() {
+        let (noon, begun) = (UnixMillis(1_800_000_000_000), Instant::now());
+        assert_eq!(Reached::new(noon.after(90_000), begun).with(noon, begun).least(begun), noon);
     }
 }

@@ -41,6 +41,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use crate::clock::GuardedClock;
 use crate::incarnation::Incarnations;
 use crate::metrics::PeerMetrics;
 use crate::readmission::Past;
@@ -160,6 +161,7 @@ struct Inner {
     address: String,
     network: Arc<dyn Network>,
     clock: Arc<dyn Clock>,
+    guard: OnceLock<Arc<GuardedClock>>,
     metrics: PeerMetrics,
     stamps: Stamps,
     /// By address, with a number that tells a connection from the one before.
@@ -218,6 +220,7 @@ impl Router {
             address,
             network,
             clock,
+            guard: OnceLock::new(),
             metrics,
             stamps,
             channels,
@@ -325,6 +328,26 @@ impl Router {
         &self.0.clock
     }
 
+    /// Names the guard that [`Self::clock`] is. Called once, before any group starts.
+    #[doc(hidden)]
+    pub fn with_guard(self, guard: Arc<GuardedClock>) -> Self {
+        self.0.guard.get_or_init(|| guard);
+        self
+    }
+
+    /// Cluster time beside the machine's own clock.
+    #[doc(hidden)]
+    pub fn guard(&self) -> &GuardedClock {
+        self.0.guard.get_or_init(|| Arc::new(GuardedClock::new(self.0.clock.clone())))
+    }
+
+    /// Whether a peer has lately told a time that is not this node's.
+    #[doc(hidden)]
+    pub fn hears_another_time(&self) -> bool {
+        let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
+        skew.offs_ms(self.0.clock.now().0, Instant::now()).any(|off| off > model::cluster::time::AGREEMENT_MS)
+    }
+
     /// Moments as this node and its peers tell each other.
     pub(crate) fn stamps(&self) -> &Stamps {
         &self.0.stamps
@@ -414,10 +437,10 @@ impl Router {
         skew.ahead_ms(self.0.me, voters, self.0.clock.now().0, tokio::time::Instant::now())
     }
 
-    /// How far this node's clock is from those of its peers, either way; None where that cannot be told.
+    /// How far this machine's wall clock is from the time of its peers, either way; None where that cannot be told.
     pub fn clock_off_ms(&self) -> Option<u64> {
         let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
-        skew.off_ms(self.0.clock.now().0, tokio::time::Instant::now())
+        skew.off_ms(self.guard().wall().0, tokio::time::Instant::now())
     }
 
     /// Asks a peer who it is and what it knows of this node.

@@ -344,6 +344,7 @@ impl PeerService {
             crate::mirror::STATION_PULL => Box::pin(group.answer_station_pull(&self.groups, &request.body)).await,
             crate::remote::BACKUP_AGES => group.answer_backup_ages(),
             crate::remote::CHECK => Box::pin(group.answer_check(&request.body)).await,
+            crate::remote::CLOCKS => group.answer_clocks(),
             crate::remote::POINTER_CLAIM => group.answer_pointer_claim(),
             crate::groups::COMMITTED => self.groups.answer_committed(),
             crate::group::PROMOTE_TOGETHER => Box::pin(group.answer_promotion(&request.body)).await,

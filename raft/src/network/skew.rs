@@ -1,5 +1,5 @@
 //! How the clocks of the peers stand to ours. A leader whose clock is ahead of its quorum's median stamps nothing, since
-//! log time never runs back.
+//! log time does not run back by itself.
 //!
 //! An observation is a peer's clock with our monotonic time at that moment, and is carried on by the monotonic time since:
 //! so a step of our own clock shows at once, in what it differs from all of them.
@@ -45,17 +45,21 @@ impl Skew {
     /// How far our clock, which shows `clock_ms`, is from most of the clocks that are known, ours among them. None where it takes one more
     /// to tell: of two that differ, either may be the wrong one.
     pub fn off_ms(&self, clock_ms: u64, now: Instant) -> Option<u64> {
-        let off = |(clock, at): &(u64, Instant)| {
-            let since = Some(now.saturating_duration_since(*at)).filter(|since| *since <= FRESH)?;
-            Some(clock.saturating_add(since.as_millis() as u64).abs_diff(clock_ms))
-        };
-        let mut offs: Vec<u64> = self.seen.values().filter_map(off).collect();
+        let mut offs: Vec<u64> = self.offs_ms(clock_ms, now).collect();
         offs.sort_unstable();
         match offs[..] {
             [] => None,
             [one] => Some(one).filter(|off| *off < CLOCK_OFF_MS),
             _ => Some(offs[(offs.len() - 1) / 2]),
         }
+    }
+
+    /// How far each clock that is known is from ours, which shows `clock_ms`.
+    pub(super) fn offs_ms(&self, clock_ms: u64, now: Instant) -> impl Iterator<Item = u64> {
+        self.seen.values().filter_map(move |(clock, at)| {
+            let since = Some(now.saturating_duration_since(*at)).filter(|since| *since <= FRESH)?;
+            Some(clock.saturating_add(since.as_millis() as u64).abs_diff(clock_ms))
+        })
     }
 
     /// How far our clock, which shows `clock_ms`, is ahead of the median of the voters' clocks, ours among them. None where

@@ -5,6 +5,7 @@ mod archive;
 mod backup_ages;
 mod call;
 mod checks;
+mod clocks;
 mod coverage;
 mod index_rows;
 mod inventory;
@@ -37,6 +38,7 @@ pub(crate) use call::{Call, Peer};
 pub(crate) use checks::CHECK;
 #[doc(hidden)]
 pub use checks::Checker;
+pub(crate) use clocks::CLOCKS;
 pub(crate) use coverage::{Claim, POINTER_CLAIM};
 pub(crate) use index_rows::INDEX_ROWS;
 #[doc(hidden)]

@@ -27,14 +27,23 @@ impl MovedClock {
         clock
     }
 
-    /// Moves the clock for every process that runs by it.
+    /// Lets time pass for every process that runs by this clock.
     pub fn set(&self, time: &str) {
         let time = UnixMillis::read("time", time).expect("a time").0 as i64;
         let ahead = (time - SystemClock.now().0 as i64) / 1_000;
+        self.write(0, ahead);
+    }
+
+    /// Puts only the wall clock so many seconds ahead, as a wrong time server would. Zero sets it right.
+    pub fn step(&self, seconds: i64) {
+        self.write(8, seconds);
+    }
+
+    fn write(&self, offset: u64, seconds: i64) {
         // In place: the file is mapped, and must never be shorter than what is read of it.
         let mut file = OpenOptions::new();
         let file = file.create(true).truncate(false).write(true).open(self.path("ahead")).expect("a file");
-        file.write_all_at(&ahead.to_ne_bytes(), 0).expect("writes");
+        file.write_all_at(&seconds.to_ne_bytes(), offset).expect("writes");
     }
 
     /// Has a process, and those that it starts, run by this clock.

@@ -90,6 +90,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::keys::seal => Sealed;
         model::access::session => Session;
         model::cluster::slots => SlotMap;
+        model::cluster::time => TimeRecord;
         model::records::source => JournalEntry, RunNumber, SourceState;
         model::storage => HistoryRow, Tallied;
         model::records::subject => Discrepancy, SubjectRecord;

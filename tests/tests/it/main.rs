@@ -106,6 +106,7 @@ mod status;
 mod subjects;
 mod subscriptions;
 mod tidy;
+mod time;
 mod travel_documents;
 mod trust_files;
 mod un_list;

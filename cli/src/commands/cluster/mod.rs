@@ -16,6 +16,7 @@ pub mod root_key;
 pub(crate) mod self_test;
 pub mod slots;
 pub(crate) mod status;
+pub(crate) mod time;
 pub mod upgrade;
 pub mod watch;
 

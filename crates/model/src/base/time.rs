@@ -1,4 +1,4 @@
-//! Time as the log knows it: milliseconds since 1970 in UTC, stamped by a leader, never running back.
+//! Time as the log knows it: milliseconds since 1970 in UTC, stamped by a leader.
 
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +67,12 @@ impl UnixMillis {
         millis.map(Self).ok_or_else(bad)
     }
 
+    /// Reads the value of HTTP's `Date` header.
+    pub fn of_http_date(text: &str) -> Option<Self> {
+        let time = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(text).ok()?;
+        u64::try_from(time.as_millisecond()).ok().map(Self)
+    }
+
     /// The day in UTC; `None` beyond the calendar.
     pub fn day(self) -> Option<PartialDate> {
         let time = jiff::Timestamp::from_millisecond(i64::try_from(self.0).ok()?).ok()?;
@@ -101,6 +107,12 @@ impl std::fmt::Display for UnixMillis {
 pub trait Clock: Send + Sync + 'static {
     /// The time now.
     fn now(&self) -> UnixMillis;
+
+    /// Milliseconds since any fixed moment, by a clock that nobody sets. With it, a node can tell a step of the wall
+    /// clock from time that has passed. Without it, the node follows every step.
+    fn uptime_ms(&self) -> Option<i64> {
+        None
+    }
 }
 
 /// Where randomness is drawn; handed in by `env`, seeded in tests.

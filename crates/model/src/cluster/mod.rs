@@ -15,3 +15,5 @@ pub mod recovery;
 pub mod scale;
 pub mod slot_move;
 pub mod slots;
+#[doc(hidden)]
+pub mod time;

@@ -37,6 +37,10 @@ crate::numbered! {
         520 => Pointers(Box<super::pointers::Change>),
         560 => CarryChanges(Box<super::carry_changes::CarryChanges>),
         580 => ChangeTrust(Box<super::trust::ChangeTrust>),
+        600 => ChangeTime(super::time::ChangeTime),
+        /// Sets the group's log time back to this entry's stamp.
+        601 => RewindLog(()),
+        602 => ReinstateLookouts(super::time::ReinstateLookouts),
     }
 }
 
@@ -59,6 +63,9 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
         Later::CarryChanges(command) => super::carry_changes::decide(command),
         Later::ChangeTrust(command) => super::trust::decide(view, context, envelope, command),
+        Later::ChangeTime(change) => super::time::change(view, context, change),
+        Later::RewindLog(()) => super::time::rewind(view, context),
+        Later::ReinstateLookouts(command) => super::time::reinstate(view, context, envelope, command),
         Later::Pointers(change) => super::pointers::decide(view, context, change),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),

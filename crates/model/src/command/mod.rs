@@ -67,6 +67,8 @@ pub mod tally;
 #[doc(hidden)]
 pub mod team;
 #[doc(hidden)]
+pub mod time;
+#[doc(hidden)]
 pub mod trust;
 pub mod undo_import;
 pub mod update;

@@ -249,6 +249,10 @@ specify! { Later, it;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
     // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
     ChangeTrust: Level::NATIONAL, Remembered, Small, [], unsigned;
+    // A signature is judged by log time, which this command sets right.
+    ChangeTime: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    RewindLog: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    ReinstateLookouts: Level::INTEGRITY, Reapplied, Small, [], unsigned;
 }
 
 impl Level {

@@ -51,6 +51,7 @@ use crate::cluster::placement::repair::Repair;
 use crate::cluster::recovery::Recovery;
 use crate::cluster::scale::{Held, RemovedGroups, Scale, Split};
 use crate::cluster::slots::SlotMap;
+use crate::cluster::time::TimeRecord;
 use crate::crypto::merkle::{Frontier, Hash, Node};
 use crate::crypto::sealed::Sealed;
 use crate::keys::body::Body;
@@ -283,6 +284,9 @@ declare! {
     [0xf6] TRUST_HEAD: () => TrustHead, Group, Plain, Always;
     /// By the SHA-256 of the DER.
     [0xf7] TRUST_ITEMS: Hash => TrustItem, Group, Plain, Always;
+
+    /// From feature level 15. Whoever signs a restore plan has checked the time.
+    [0xc0] TIME: () => TimeRecord, Group, Plain, UntilRestore;
 
     // Partner interfaces.
     [0xb2] INTERFACES: String => Interface, Group, Plain, Always;

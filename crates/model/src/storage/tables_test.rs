@@ -87,6 +87,7 @@ fn keys_checksums_and_slots_match_the_fixture() {
         PURGED_POINTERS: (Dataset::Bci, Slotted(id), UnixMillis(9)),
         TRUST_HEAD: (),
         TRUST_ITEMS: [6; 32],
+        TIME: (),
     });
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all

@@ -2,7 +2,8 @@
 //! Each change is audited before it is made, and its outcome afterwards.
 
 pub(crate) mod readmit;
-pub(crate) mod upgrades;
+pub(crate) mod time;
+mod upgrades;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

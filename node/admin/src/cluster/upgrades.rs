@@ -73,7 +73,7 @@ impl ClusterService {
         }))
     }
 
-    async fn raise_level(
+    pub(super) async fn raise_level(
         &self,
         admitted: &Admitted,
         request: message::RaiseLevelRequest,

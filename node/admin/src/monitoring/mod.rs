@@ -88,7 +88,7 @@ impl WatchService {
             lists: imports.into_iter().map(list).collect(),
             certificate_fault: self.metrics.vitals.certificate_fault().unwrap_or_default(),
             backups: Some(self.backup_service.backups()?),
-            now_ms: router.clock().now().0,
+            now_ms: router.guard().wall().0,
         }))
     }
 }

@@ -158,6 +158,7 @@ impl NoRecordDataHere for v1::JoinAuthority {}
 impl NoRecordDataHere for v1::RedeemJoinTokenResponse {}
 impl NoRecordDataHere for v1::AllowRenewalResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
+impl NoRecordDataHere for v1::TimeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}
 impl NoRecordDataHere for v1::PlanRecoveryResponse {}

@@ -48,7 +48,8 @@ impl Running {
         let (Some(chains), Some((_, begun))) = (known.as_ref(), self.keeper.backups.standing().newest) else {
             return true;
         };
-        Duration::from_millis(self.now().since(begun)) >= self.keeper.schedule.states_every
+        // The newest backup is from the future if the time was set back.
+        Duration::from_millis(self.now().0.abs_diff(begun.0)) >= self.keeper.schedule.states_every
             || chains.ends().is_empty()
             || chains.0.iter().any(|open| !open.live.is_empty() && open.root_key != root_key)
     }
@@ -179,7 +180,7 @@ impl Running {
     /// objects yet.
     pub async fn prune(&self) -> Result<()> {
         let is_wanted = self.needs_pruning.load(Ordering::SeqCst) && self.chains.lock().await.is_some();
-        if !is_wanted || self.writing.try_write().is_err() {
+        if !is_wanted || self.writing.try_write().is_err() || self.keeper.groups.time_hold()?.is_some() {
             return Ok(());
         }
         // This can take seconds, for which no state should wait.

@@ -6,3 +6,4 @@ pub mod placement;
 pub mod repair;
 pub mod retention;
 pub mod scale;
+pub mod time;

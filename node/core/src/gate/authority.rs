@@ -66,7 +66,7 @@ pub struct Authorised {
     policies: (u64, Arc<Bundle>),
     proof: Proof,
     made_at: UnixMillis,
-    /// The work was ordered earlier, in a session that began with the banner.
+    /// The call needs no session, or the work was ordered earlier in one that began with the banner.
     delegated: bool,
 }
 
@@ -203,13 +203,15 @@ impl Authority {
         if need != Need::Status && !on_island {
             self.fresh()?;
         }
+        let needs_no_session = matches!(need, Need::Status | Need::WithoutSession(_));
+        let now = if needs_no_session { self.directory.operator_time(now) } else { now };
         let (known, session) = match proof {
             Proof::System { name, key } => {
                 (self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?, None)
             }
             // Cluster status must be available when no session can begin, and before any account exists.
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
-            Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
+            Proof::Person { .. } if needs_no_session => (self.person((&caller.agency, &caller.user), now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
                 let mut session = self.session(caller, handle, (on_island, left)).await?;
                 let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
@@ -234,8 +236,9 @@ impl Authority {
         };
         // Finding a new session can advance the replica, and the policies must not be older than the session.
         let policies = self.policies()?;
+        let delegated = matches!(need, Need::WithoutSession(_));
         let authorised =
-            Authorised { known, function, session, policies, proof: proof.clone(), made_at: now, delegated: false };
+            Authorised { known, function, session, policies, proof: proof.clone(), made_at: now, delegated };
         *circumstances = Some(authorised.circumstances());
         if function.is_some() {
             self.may(&authorised, caller, Act::Use, None, now)?;

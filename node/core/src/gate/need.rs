@@ -13,6 +13,9 @@ pub enum Need {
     /// The status function, checked against a possibly stale replica and without a session. A certificate is enough
     /// until the first account exists.
     Status,
+    /// A function, without a session. Only for the call that repairs what prevents a log-on.
+    #[doc(hidden)]
+    WithoutSession(Function),
     /// A service function (R11).
     Function(Function),
     /// A primary or subject query, depending on its purpose.
@@ -28,7 +31,7 @@ impl Need {
         match self {
             Self::Identity | Self::Session => None,
             Self::Status => Some(Function::ClusterStatus),
-            Self::Function(function) => Some(function),
+            Self::Function(function) | Self::WithoutSession(function) => Some(function),
             Self::Question if purpose.as_str() == PRIMARY => Some(Function::PrimaryQuery),
             Self::Question => Some(Function::SubjectQuery),
         }

@@ -57,7 +57,7 @@ impl Sweeper {
             let now = self.clock.now();
             let Some(share) = groups.routing()?.share(group.id()).cloned() else { break };
             let due = share.read(|state| state.due(now, SWEEP_MAX))?;
-            if due.is_empty() || due == last {
+            if due.is_empty() || due == last || groups.time_hold()?.is_some() {
                 break;
             }
             last.clone_from(&due);

@@ -135,7 +135,7 @@ impl ManifestScreening {
         }
         // By log time, so that one wrong clock cannot end the watch.
         let now = now.min(ChangeLog(&self.groups).time()?);
-        if now >= watched_until {
+        if now >= watched_until && self.groups.time_hold()?.is_none() {
             let edit_flight = |flight: &mut Flight| flight.is_watched = now < flight.watched_until;
             let amendment = Amendment { edit_flight: &edit_flight, ..Amendment::of(id, sender) };
             self.amend_flight(&self.watch_step(node)?, amendment, Vec::new()).await?;

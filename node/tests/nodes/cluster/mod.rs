@@ -179,9 +179,17 @@ impl Store for Gated {
 }
 
 /// A node's clock, which can be put wrong.
-#[derive(Default)]
 pub struct WrongClock {
     ahead_ms: AtomicI64,
+    /// The time that [`Cluster::pass`] has added.
+    passed_ms: AtomicI64,
+    booted: Instant,
+}
+
+impl Default for WrongClock {
+    fn default() -> Self {
+        Self { ahead_ms: AtomicI64::new(0), passed_ms: AtomicI64::new(0), booted: Instant::now() }
+    }
 }
 
 impl WrongClock {
@@ -198,7 +206,12 @@ impl WrongClock {
 
 impl Clock for WrongClock {
     fn now(&self) -> UnixMillis {
-        UnixMillis(SystemClock.now().0.saturating_add_signed(self.ahead_ms.load(Ordering::SeqCst)))
+        let moved_ms = self.ahead_ms.load(Ordering::SeqCst) + self.passed_ms.load(Ordering::SeqCst);
+        UnixMillis(SystemClock.now().0.saturating_add_signed(moved_ms))
+    }
+
+    fn uptime_ms(&self) -> Option<i64> {
+        Some(self.booted.elapsed().as_millis() as i64 + self.passed_ms.load(Ordering::SeqCst))
     }
 }
 
@@ -463,10 +476,17 @@ impl Cluster {
         let groups = self.running().into_iter().flat_map(|node| self.node(node).groups().iter());
         let fresh: Vec<_> = groups.filter(is_fresh).collect();
         for clock in &self.clocks {
-            clock.ahead_ms.fetch_add(time.as_millis() as i64, Ordering::SeqCst);
+            clock.passed_ms.fetch_add(time.as_millis() as i64, Ordering::SeqCst);
         }
         let begun = std::time::Instant::now();
-        while !fresh.iter().all(is_fresh) && begun.elapsed() < CONFIRMED * 3 {
+        // A restart before the directory has recorded the time would be taken for downtime.
+        let is_recorded = |node| {
+            let record = self.node(node).groups().time_record().ok().flatten();
+            record.is_none_or(|record| !record.needs_mark(self.clock(node).now()))
+        };
+        while !(fresh.iter().all(is_fresh) && self.running().into_iter().any(is_recorded))
+            && begun.elapsed() < CONFIRMED * 3
+        {
             std::thread::sleep(LOOK);
         }
     }
@@ -542,7 +562,8 @@ impl Cluster {
         self.members.insert(id, address.clone());
         self.ports.extend(is_port.then_some(id));
         self.disks.push(Disk::new());
-        self.clocks.push(Arc::new(WrongClock { ahead_ms: self.clocks[0].ahead_ms.load(Ordering::SeqCst).into() }));
+        let passed_ms = self.clocks[0].passed_ms.load(Ordering::SeqCst).into();
+        self.clocks.push(Arc::new(WrongClock { passed_ms, ..WrongClock::default() }));
         self.nodes.push(Some(self.boot(id.0 as usize)));
         format!("{id}={address}")
     }

@@ -129,7 +129,7 @@ pub(in crate::command) fn expire(
             | Command::SeenSessions(_)
             | Command::Later(Later::Propose(_))
     );
-    if !sweeps {
+    if !sweeps || crate::command::time::hold(view, now)?.is_some() {
         return Ok(effects);
     }
     let oldest = PROPOSAL_INDEX.scan(view.state()).keys(EXPIRED_MAX, |(expires, id, _)| (expires, id));

@@ -117,6 +117,13 @@ fn officer(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp
     Ok(stamp)
 }
 
+fn refuse_held(view: &dyn View, now: UnixMillis) -> Step<()> {
+    match crate::command::time::hold(view, now)? {
+        Some(hold) => Err(unfit(RefusalCode::WrongState, format!("{hold}; see `portcullis time status`"))),
+        None => Ok(()),
+    }
+}
+
 fn second(first: &Stamp, by: &Stamp) -> Step<()> {
     if first.by == by.by { Err(unfit(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
 }
@@ -178,6 +185,7 @@ fn start_purge(view: &dyn View, envelope: &Envelope, schedule: u64, scope: &Purg
     if scope.on > today {
         return Err(Invalid::new("on", format!("is in the future: for a majority of nodes it is {today}")).into());
     }
+    refuse_held(view, envelope.time)?;
     refuse_running(view, Track::of(scope))?;
     let number = view.state().last_purge().map_err(unreadable)?.map_or(0, |last| last.number) + 1;
     let (scope, request) = (scope.clone(), envelope.request);
@@ -236,6 +244,7 @@ fn request_for(view: &dyn View, id: u32) -> Step<Option<RetiredKey>> {
 }
 
 fn destroy_key(view: &dyn View, id: u32, now: UnixMillis, by: Stamp) -> Ordered {
+    refuse_held(view, now)?;
     let request = request_for(view, id)?;
     let key = view.data_key(id)?.ok_or_else(|| Invalid::new("key", format!("there is no data key {id}")))?;
     let (bucket, made) = (key.bucket, key.made);

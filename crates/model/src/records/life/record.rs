@@ -118,6 +118,19 @@ impl Life {
         Some(next)
     }
 
+    /// The life of a lookout that expired after `now`, by a time that was wrong. It is back on primary for the rest of
+    /// its approved term, and for at least a day.
+    #[doc(hidden)]
+    pub fn reinstated(&self, now: UnixMillis) -> Option<Self> {
+        let place = self.primary.as_ref().filter(|place| place.stage == Stage::Expired && place.since > now)?;
+        // An edit of an expired lookout keeps the approval of the earlier content.
+        let approved = place.approved.clone().filter(|approved| self.written.at <= approved.at);
+        let term = approved.as_ref().map(|approved| approved.at.after(APPROVED_MS));
+        let stage = if approved.is_some() { Stage::Approved } else { Stage::Provisional };
+        let until = term.max(Some(now.after(PROVISIONAL_MS)));
+        Some(Self { primary: Some(Place { stage, since: now, until, approved, ..place.clone() }), ..self.clone() })
+    }
+
     /// What a question of a time meets.
     pub fn presence(&self, at: UnixMillis) -> Presence {
         let place = self.primary.as_ref().filter(|place| place.stage.is_on_primary());

@@ -209,12 +209,12 @@ impl Island {
     }
 
     fn mode_until(&self, authorised_until: UnixMillis) -> Mode {
-        let Ground { clock, limits, groups, .. } = &self.0.ground;
+        let Ground { limits, groups, .. } = &self.0.ground;
         let (closed, waiting, newest_spooled) = {
             let standing = self.0.spools.standing();
             (standing.closed, standing.waiting(), standing.newest)
         };
-        let (clock, age) = (clock.now(), self.copy_age());
+        let (clock, age) = (self.latest_time(), self.copy_age());
         let outlook = Outlook {
             alone_ms: ALONE_MS,
             authorised_until,
@@ -225,6 +225,12 @@ impl Island {
             ordered_closed: groups.router().was_removed(),
         };
         mode(&outlook, limits.copy_age_max.as_millis() as u64)
+    }
+
+    /// Alone, a node cannot tell a step of its wall clock from a suspension. It assumes that the time has passed.
+    fn latest_time(&self) -> UnixMillis {
+        let own = self.0.ground.groups.router().guard().reading();
+        own.time.max(own.wall)
     }
 
     /// The groups that an answer reads.
@@ -263,7 +269,7 @@ impl Island {
             let reached =
                 |mark: &&spools::Mark| mark.applied.get(&group.id().number()).is_some_and(|then| *then <= applied);
             let at = standing.marks.iter().rev().find(reached)?.at;
-            let by_clock = Duration::from_millis(self.0.ground.clock.now().max(standing.newest).since(at));
+            let by_clock = Duration::from_millis(self.latest_time().max(standing.newest).since(at));
             Some(by_clock.max(self.0.started.elapsed()))
         })
     }

@@ -41,7 +41,7 @@ impl RetentionWorker {
     /// `checked` is the last day that this node has dealt with. A failure in one place does not hold up the others.
     pub(super) async fn expire_items(&self, checked: &mut Option<Day>) -> Result<()> {
         let (on, mut outcome) = (self.today(), Ok(()));
-        if *checked == Some(on) || !self.directory.leads() || self.level() < Level::REPAIR {
+        if *checked == Some(on) || !self.directory.leads() || self.level() < Level::REPAIR || self.is_held()? {
             return Ok(());
         }
         let Ok(routing) = self.groups.routing() else { return Ok(()) };

@@ -29,7 +29,7 @@ impl RetentionWorker {
     /// `checked` is the last day that this node has dealt with.
     pub(super) async fn order_manifest_purge(&self, checked: &mut Option<Day>) -> Result<()> {
         let on = self.today();
-        if *checked == Some(on) || !self.directory.leads() {
+        if *checked == Some(on) || !self.directory.leads() || self.is_held()? {
             return Ok(());
         }
         let is_due = if self.level() >= Level::REPAIR {

@@ -193,6 +193,11 @@ impl RetentionWorker {
         self.directory.machine().level()
     }
 
+    /// Whether the time is in doubt.
+    fn is_held(&self) -> Result<bool> {
+        Ok(self.groups.time_hold()?.is_some())
+    }
+
     /// The day that has begun on a majority of clocks.
     fn today(&self) -> Day {
         Day::of(self.groups.router().clock().now().before(AFTER_MIDNIGHT_MS))

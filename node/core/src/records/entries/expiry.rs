@@ -38,6 +38,9 @@ impl Entries {
         while share.group().leads() {
             let due = share.read(|state| state.0.expired_entries(from, now, BATCH))?;
             let Some(slot) = due.first().map(|id| id.collection.slot()) else { break };
+            if self.groups.time_hold()?.is_some() {
+                break;
+            }
             // The slot is being moved, or the log's time is behind this clock.
             if due == last {
                 from = SlotId(slot.0 + 1);

@@ -26,12 +26,12 @@ pub(crate) struct ClockSteps {
 
 impl ClockSteps {
     pub(crate) fn new(groups: &Groups) -> Self {
-        Self { began: Instant::now(), settled_ms: AtomicI64::new(groups.router().clock().now().0 as i64) }
+        Self { began: Instant::now(), settled_ms: AtomicI64::new(groups.router().guard().wall().0 as i64) }
     }
 
     /// Returns at once unless the clock has stepped. It grants nothing: each copy's age is still checked where it is read.
     pub(super) async fn settle(&self, groups: &Groups, admitted: &Admitted) {
-        let ahead_ms = groups.router().clock().now().0 as i64 - self.began.elapsed().as_millis() as i64;
+        let ahead_ms = groups.router().guard().wall().0 as i64 - self.began.elapsed().as_millis() as i64;
         if Duration::from_millis(ahead_ms.abs_diff(self.settled_ms.load(Ordering::Relaxed))) < STEP_MIN {
             return;
         }

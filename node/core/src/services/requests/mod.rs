@@ -62,7 +62,7 @@ use crate::services::requests::shown::Fetched;
 pub(super) const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, counts of work, and the
 /// banner. They hold no personal data, and are polled. Refusals are still audited.
-const WITHOUT_EVENT: [&str; 16] = [
+const WITHOUT_EVENT: [&str; 17] = [
     "audit_checkpoint",
     "audit_published",
     "backup_status",
@@ -74,6 +74,7 @@ const WITHOUT_EVENT: [&str; 16] = [
     "repair_status",
     "self_test_get",
     "slots_status",
+    "time_status",
     "upgrade_status",
     "watch_report",
     "watch_events",

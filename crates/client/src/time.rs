@@ -1,0 +1,18 @@
+//! Calls that read and confirm cluster time. They need no session.
+
+use proto::{rpc, v1};
+
+use crate::call::Plan;
+use crate::{Client, ClientError};
+
+impl Client {
+    /// Cluster time beside one machine's clock, and whether expiry is held.
+    pub async fn time_status(&self) -> Result<v1::TimeResponse, ClientError> {
+        self.unary(self.look(), v1::TimeStatusRequest {}, rpc::cluster_time::STATUS).await
+    }
+
+    /// Confirms that the machines' clocks are right, and sets cluster time to them.
+    pub async fn confirm_time(&self, message: v1::ConfirmTimeRequest) -> Result<v1::TimeResponse, ClientError> {
+        self.unary(Plan { session: false, ..self.change() }, message, rpc::cluster_time::CONFIRM).await
+    }
+}

@@ -59,6 +59,10 @@ impl OverviewService {
         }
         let directory = self.groups.get(GroupId::Directory)?;
         observed.restored_to = self.island.as_ref().and_then(Island::restored_to);
+        if observed.restored_to.is_some() {
+            // Only this node's own progress says whether it may be replaced.
+            observed.nodes.iter_mut().filter(|(id, _)| **id != router.me()).for_each(|(_, node)| node.report = None);
+        }
         observed.lacks_signers = !directory.read(can_be_approved)?;
         let (repair, applied) =
             directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;

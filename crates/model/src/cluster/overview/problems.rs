@@ -11,7 +11,7 @@ use crate::base::ids::{GroupId, NodeId};
 /// A sentence names at most this many groups or nodes.
 const NAMED_MAX: usize = 8;
 
-/// The code of the only problem that a node from before a restore reports.
+/// The code of the first problem that a node from before a restore reports.
 pub const CLUSTER_RESTORED: &str = "cluster-restored";
 
 crate::coded! {
@@ -63,7 +63,9 @@ pub(super) fn named(items: &[impl Display]) -> String {
 pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
     // Every other problem would be one of the old cluster, which must not be started again.
     if let Some(node) = observed.restored_to {
-        return vec![restored(node)];
+        let take_back =
+            super::conditions::find(observed, false).into_iter().filter(|it| it.code.starts_with("take-back-"));
+        return std::iter::once(restored(node)).chain(take_back).collect();
     }
     let all = replication(observed, overview).into_iter().chain(nodes(observed, overview));
     let all = all.chain(backups(observed, overview));

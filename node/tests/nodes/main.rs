@@ -12,6 +12,7 @@ mod clocks;
 mod cluster;
 mod damage;
 mod entities;
+mod error_codes;
 mod federation;
 mod feeds;
 mod imports;

@@ -86,6 +86,7 @@ mod reference;
 mod referrals;
 mod released;
 mod released_clients;
+mod released_metrics;
 mod repair;
 mod reports;
 mod restart;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use crate::process::{binary, reap};
-use crate::{MovedClock, wait_for};
+use crate::{Context, MovedClock, wait_for};
 
 /// Longer than any command takes; what takes longer hangs.
 const COMMAND_MAX: Duration = Duration::from_secs(90);
@@ -45,6 +45,11 @@ impl Cli {
     /// Commands with a context file.
     pub fn with_context(path: &Path) -> Self {
         Self { context: Some(path.to_path_buf()), ..Self::default() }
+    }
+
+    /// The context that its commands use.
+    pub fn context(&self) -> Context {
+        Context::read(self.context.as_ref().expect("a context"))
     }
 
     /// Commands that run by another clock, if there is one.

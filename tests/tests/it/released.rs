@@ -4,6 +4,7 @@ use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::Duration;
 
+use model::cluster::level::Level;
 use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, wait_for, workspace_root};
 use serde::Deserialize;
 use serde_json::Value;
@@ -25,8 +26,12 @@ struct Expected {
 
 #[derive(Deserialize)]
 struct Read {
+    /// The command line's arguments, or `call` and the last three of `call.sh`.
     command: Vec<String>,
     answer: Value,
+    /// A restore drops what it reads.
+    #[serde(default)]
+    until_restore: bool,
 }
 
 /// The node of a6ce4d1 has a fixed address, so its tests take turns.
@@ -45,8 +50,9 @@ fn unpack_release(commit: &str, nodes: u64) -> (Playground, Expected) {
     let expected: Expected = serde_json::from_slice(&expected).unwrap();
     let clock = Some(MovedClock::at(&expected.clock));
     let playground = Playground::prepare(PlaygroundOptions { nodes, clock, ..Default::default() });
-    let archive = release.join("cluster.tar.gz");
-    assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(playground.path("")).status().unwrap().success());
+    let archives = ["cluster.tar.gz", "cluster.tar.xz"].map(|name| release.join(name));
+    let archive = archives.iter().find(|archive| archive.exists()).unwrap();
+    assert!(Command::new("tar").arg("-xf").arg(archive).current_dir(playground.path("")).status().unwrap().success());
     (playground, expected)
 }
 
@@ -71,9 +77,20 @@ fn has_all(now: &Value, then: &Value) -> bool {
     }
 }
 
+fn answer_now(playground: &Playground, cli: &Cli, command: &[String]) -> Value {
+    if command[0] != "call" {
+        return cli.json(&Vec::from_iter(command.iter().map(String::as_str)));
+    }
+    let mut script = playground.on_its_clock(Command::new(workspace_root().join("formats/released/call.sh")));
+    script.arg(&cli.context().endpoints()[0]).arg(playground.path("data/pki")).args(&command[1..]);
+    let output = script.output().unwrap();
+    assert!(output.status.success(), "{command:?}: {output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
 fn assert_whole(playground: &Playground, cli: &Cli, expected: &Expected) {
-    for Read { command, answer } in &expected.reads {
-        let now = cli.json(&command.iter().map(String::as_str).collect::<Vec<_>>());
+    for Read { command, answer, .. } in &expected.reads {
+        let now = answer_now(playground, cli, command);
         assert!(has_all(&now, answer), "{command:?} answers\n{now}\nand the release answered\n{answer}");
     }
     let copy = playground.text_path("copy.png");
@@ -111,33 +128,58 @@ fn the_released_data_directory_and_backup_open_with_every_record_and_audit_event
     assert_whole(&playground, &cli, &expected);
 }
 
+/// A restored cluster sends every result but `board` again, as a new version of the passenger.
+fn forget_passenger_versions(answer: &mut Value) {
+    match answer {
+        Value::Object(fields) if fields.contains_key("update_pending") => {
+            fields.retain(|field, _| field != "version" && field != "update_pending");
+        }
+        Value::Object(fields) => fields.values_mut().for_each(forget_passenger_versions),
+        Value::Array(items) => items.iter_mut().for_each(forget_passenger_versions),
+        _ => {}
+    }
+}
+
+fn assert_restores_whole(mut playground: Playground, mut expected: Expected) {
+    playground.stop();
+    expected.reads.retain(|read| !read.until_restore);
+    expected.reads.iter_mut().for_each(|read| forget_passenger_versions(&mut read.answer));
+    let (_node, cli) = restored(&playground, "--from @backup");
+    assert_whole(&playground, &cli, &expected);
+}
+
 #[test]
 fn the_released_sharded_cluster_and_its_backups_open_with_every_record_and_audit_event() {
-    let (mut playground, mut expected) = unpack_release("297350ac", 4);
+    let (mut playground, expected) = unpack_release("297350ac", 4);
     assert_compares_every_kind(&expected, 19);
     playground.start_again();
     assert_eq!(playground.group_at(1, "audit-0")["role"], "mirror");
     assert_whole(&playground, &playground.cli(), &expected);
-    playground.stop();
+    assert_restores_whole(playground, expected);
+}
 
-    // A restored cluster sends every result but `board` again, as a new version of the passenger.
-    for read in expected.reads.iter_mut().filter(|read| read.command[0] == "manifest") {
-        let passengers = match read.command[1].as_str() {
-            "show" => read.answer["passengers"].as_array_mut().unwrap().as_mut_slice(),
-            _ => std::slice::from_mut(&mut read.answer["passenger"]),
-        };
-        for passenger in passengers.iter_mut().map(|passenger| passenger.as_object_mut().unwrap()) {
-            passenger.retain(|field, _| field != "version" && field != "update_pending");
-        }
-    }
-    let (_node, cli) = restored(&playground, "--from @backup");
+#[test]
+fn the_released_cluster_with_a_port_and_a_recovered_group_is_raised_and_restored_whole() {
+    let (mut playground, expected) = unpack_release("fec49ebf", 4);
+    assert_compares_every_kind(&expected, 19);
+    playground.start_again();
+    let cli = playground.cli_of(1);
+    assert_eq!(cli.json(&["upgrade", "status"])["level"], 14);
     assert_whole(&playground, &cli, &expected);
+
+    let newest = Level::NEWEST.to_string();
+    assert_eq!(cli.json(&["upgrade", "raise", &newest])["level"], Level::NEWEST.0);
+    let port = playground.cli_of(5);
+    let lane = port.json(&["primary", "inspect", "--lane", "2", "--name", "Ivan Petrov", "--dob", "1970-01-02"]);
+    assert_eq!(lane["travellers"][0]["hits"][0]["id"], expected.kinds["lookout"], "{lane}");
+    assert_restores_whole(playground, expected);
 }
 
 /// Raises a cluster to partial replication, adds nodes and rebalances.
 pub(crate) fn shard(playground: &Playground, added: std::ops::RangeInclusive<u64>) {
     let cli = playground.cli_of(1);
-    assert_eq!(cli.json(&["upgrade", "raise", "11"])["level"], 11);
+    let level = cli.json(&["upgrade", "status"])["level"].as_u64().unwrap();
+    assert_eq!(cli.json(&["upgrade", "raise", "11"])["level"], level.max(11));
     let add = Vec::from_iter(added.clone().map(|node| format!("--add={node}={}", playground.add_node(node, &[]))));
     cli.json(&Vec::from_iter(["cluster", "rebalance"].into_iter().chain(add.iter().map(String::as_str))));
     added.for_each(|node| playground.wait_ready(node));

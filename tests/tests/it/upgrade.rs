@@ -141,8 +141,9 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
     OVER.store(false, Ordering::Relaxed);
     let load = tokio::spawn(crate::placement::load(playground.client(), &OVER));
     crate::released::shard(&playground, 4..=6);
-    assert_eq!(cli.json(&["upgrade", "raise", "15"])["level"], 15);
-    // From this level a restart needs the directory's voters to confirm the data directory.
+    let newest = model::cluster::level::Level::NEWEST.0;
+    assert_eq!(cli.json(&["upgrade", "raise", &newest.to_string()])["level"], newest);
+    // From level 12 a restart needs the directory's voters to confirm the data directory.
     for node in [2, 5] {
         playground.stop_node(node);
         playground.restart(node);

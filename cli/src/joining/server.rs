@@ -18,6 +18,7 @@ use futures_util::stream::FuturesUnordered;
 use model::access::admission::Buckets;
 use model::base::ids::NodeId;
 use model::base::time::{Clock, UnixMillis};
+use model::cluster::time::SLEW_MAX_MS;
 use model::crypto::certificate::{Bearer, CertificateName};
 use rcgen::PublicKey;
 use tokio::net::{TcpListener, TcpStream};
@@ -86,7 +87,7 @@ impl Server {
         let authority = Authority::open(dir)?;
         source.read()?;
         JoinKey::provide(dir, &entropy)?;
-        let (identity, acceptor) = new_identity(&authority, &entropy)?;
+        let (identity, acceptor) = new_identity(&authority, SystemClock.now(), &entropy)?;
         let (authorities, revoked) = (authority.certificate(), vec![authority.list()]);
         let ca_sha256 = certificates_in(&authorities)?[0].sha256.to_vec();
         let files = Files { certificate: identity.clone(), key: identity, authorities, revoked };
@@ -160,12 +161,17 @@ impl Server {
     }
 
     async fn refresh(&self, issued: &mut UnixMillis, is_announced: &mut bool) -> Result<(), CliError> {
-        // Also after the clock went back, since the certificate is then not valid yet.
-        let now = SystemClock.now();
-        if now.since(*issued) >= REFRESH_MS || now < *issued {
-            let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, &self.entropy)?;
+        // Also after the time went back, since the certificate is then not valid yet.
+        let is_due = |now: UnixMillis| now.since(*issued) >= REFRESH_MS || issued.since(now) > SLEW_MAX_MS;
+        if is_due(self.client.cluster_time()) {
+            // This machine's clock may have stepped. Any answer tells the cluster's time; without one, the clock counts.
+            drop(self.client.announce_authority(self.announcement.clone()).await);
+        }
+        let now = self.client.cluster_time();
+        if is_due(now) {
+            let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, now, &self.entropy)?;
             self.acceptor.replace(acceptor);
-            (*issued, *is_announced) = (SystemClock.now(), false);
+            (*issued, *is_announced) = (now, false);
         }
         if !*is_announced {
             self.client.announce_authority(self.announcement.clone()).await?;
@@ -288,8 +294,12 @@ impl Server {
     }
 }
 
-fn new_identity(authority: &Authority, entropy: &SystemEntropy) -> Result<(PathBuf, Acceptor), CliError> {
-    let identity = authority.issue_own(SystemClock.now(), entropy)?;
+fn new_identity(
+    authority: &Authority,
+    now: UnixMillis,
+    entropy: &SystemEntropy,
+) -> Result<(PathBuf, Acceptor), CliError> {
+    let identity = authority.issue_own(now, entropy)?;
     let acceptor = Acceptor::read(&identity, &authority.certificate());
     Ok((identity, acceptor.map_err(|error| CliError::Failed(error.to_string()))?))
 }

@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::base::time::UnixMillis;
+use model::base::time::{Clock, UnixMillis};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
 use rustls::crypto::CryptoProvider;
@@ -15,6 +15,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
+use rustls::time_provider::TimeProvider;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use sha2::{Digest, Sha256};
@@ -85,7 +86,30 @@ impl Shown {
     }
 }
 
+/// A clock as rustls reads it.
+struct Handshakes(Arc<dyn Clock>);
+
+impl std::fmt::Debug for Handshakes {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Handshakes")
+    }
+}
+
+impl TimeProvider for Handshakes {
+    fn current_time(&self) -> Option<UnixTime> {
+        Some(unix_time(self.0.now()))
+    }
+}
+
 impl Material {
+    /// Handshakes then check certificates by this clock, and not by the machine's.
+    pub(crate) fn on_clock(mut self, clock: &Arc<dyn Clock>) -> Self {
+        let time: Arc<dyn TimeProvider> = Arc::new(Handshakes(clock.clone()));
+        Arc::make_mut(&mut self.server).time_provider = time.clone();
+        Arc::make_mut(&mut self.client).time_provider = time;
+        self
+    }
+
     /// Judges certificates as a handshake would now. Their signatures are checked again only where the verdict may have changed: by
     /// other files, or because one of them has ended.
     pub fn judge(&self, shown: &Shown, now: UnixMillis) -> Result<(), rustls::Error> {

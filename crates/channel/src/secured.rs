@@ -40,6 +40,7 @@ impl Side {
         if !self.settings.files.still_make(&self.material(), now) {
             match self.settings.files.read(now) {
                 Ok(material) => {
+                    let material = material.on_clock(&self.settings.clock);
                     *self.material.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(material);
                     tracing::info!("reloaded certificates and revocation lists");
                 }
@@ -67,7 +68,7 @@ impl Secured {
     /// Secures a network with these files and keeps up with them for as long as it is used. Reads them once, blocking; must
     /// be called within a runtime.
     pub fn over(inner: Arc<dyn Network>, settings: Settings) -> Result<Self, FileError> {
-        let material = RwLock::new(Arc::new(settings.files.read(settings.clock.now())?));
+        let material = RwLock::new(Arc::new(settings.files.read(settings.clock.now())?.on_clock(&settings.clock)));
         let side = Arc::new(Side { settings, material, connections: Connections::default() });
         tokio::spawn(keep_up(Arc::downgrade(&side)));
         Ok(Self { inner, side })

@@ -191,7 +191,8 @@ async fn t15_another_authority_an_expired_certificate_and_none_are_refused() {
 
     ours.issue("late", "user/late", -1);
     assert!(matches!(over(ours.files("late")), Err(FileError::Expired { .. })), "told before anything is sent");
-    let long_ago: Arc<dyn Clock> = Arc::new(Set::default());
+    // Both certificates were valid then, so it is the node that refuses.
+    let long_ago: Arc<dyn Clock> = Arc::new(Set(today().now().before(36 * 60 * 60 * 1_000).0.into()));
     let settings = Settings { files: ours.files("late"), look_every: SOON, clock: long_ago };
     let late = Secured::over(Arc::new(Tcp), settings).expect("its clock says it is good");
     meet(&late, &address, None).await.expect_err("expired");

@@ -142,7 +142,7 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
     wait_for_condition(&cluster, "expiry-held", true);
     let purge = || {
         let on = Day::of(now().before(DAY_MS as u64)).to_string();
-        call(&cluster, 1, OFFICER, "Retention/StartPurge", json!({"on": on, "schedule_version": 0}))
+        call(&cluster, 1, OFFICER, "Retention/StartPurge", json!({"on": on, "schedule_version": 1, "reason": "Due"}))
     };
     assert!(purge().is_err_and(|error| error.contains("is not confirmed")), "{:?}", purge());
 

@@ -1,3 +1,5 @@
+//! Tests of the commands that set the time right.
+
 use super::*;
 use crate::base::limits::{APPROVED_MS, PROVISIONAL_MS};
 use crate::command::testing::*;

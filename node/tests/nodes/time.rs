@@ -180,8 +180,9 @@ fn a_restart_with_wrong_clocks_is_undone_when_they_are_corrected() {
 #[test]
 fn a_suspension_of_every_machine_is_followed_once_it_is_confirmed() {
     let cluster = with_a_lookout(Cluster::start());
-    cluster.clock(1).put_ahead(3 * DAY_MS);
-    let alone = json!({"time": cluster.clock(1).now().rfc3339()});
+    let wrong = cluster.clock(cluster.serving(1));
+    wrong.put_ahead(3 * DAY_MS);
+    let alone = json!({"time": wrong.now().rfc3339()});
     let refused = || call(&cluster, 1, OFFICER, "ClusterTime/Confirm", alone.clone()).unwrap_err();
     eventually("one clock is not enough", || {
         Some(refused()).filter(|it| it.contains("no majority")).ok_or_else(refused)

@@ -14,6 +14,7 @@ use model::records::travel_document::{DocumentStatus, TravelDocument};
 
 use super::complete::known_before_ms;
 use super::evidence::Event;
+use super::islands::late_documents;
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 use crate::sight::{Positions, SeenVersion};
@@ -178,7 +179,7 @@ impl Lane<'_> {
         let since = |at_ms: u64| count_until(versions, |it| it.applied_ms < at_ms);
         let finding = case.evidence.events().filter(|it| it.group == event.group).find_map(|it| {
             let late = it.payload.late.as_ref().filter(|late| late.answer == event.leaf.index)?;
-            late.documents.iter().find(|(whose, _)| *whose == place).map(|(_, state)| (state, it.applied_ms))
+            late_documents(late).find(|(whose, _)| *whose == place).map(|(_, state)| (state, it.applied_ms))
         });
         if let Some((state, found_ms)) = finding {
             case.run.trace.mark("a missed report was found later");

@@ -4,9 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::audit::offline::Late;
 use model::base::ids::{GroupId, Purpose, RecordId};
 use model::records::record::RecordState;
 use model::screening::screen::Score;
+use model::screening::verdict::Flag;
 use search::{PreparedQuery, PreparedRecord, Scorer};
 
 use super::deadlines::is_on_primary;
@@ -21,13 +23,20 @@ use crate::workload::{PURPOSE, port};
 /// The longest gap at a port that is cut off.
 const GAP_MAX_MS: u64 = 2_000;
 
+/// The findings about documents, without those from a traveller's history.
+pub(super) fn late_documents(late: &Late) -> impl Iterator<Item = &(u16, String)> {
+    late.documents.iter().filter(|(_, finding)| Flag::from_code(finding).is_none())
+}
+
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = chains(case);
     let mut told: BTreeMap<(GroupId, u64), BTreeSet<(RecordId, u64)>> = BTreeMap::new();
     for event in case.evidence.events() {
         let Some(late) = &event.payload.late else { continue };
-        case.run.trace.mark(if !late.documents.is_empty() {
+        case.run.trace.mark(if late_documents(late).next().is_some() {
             "a document was found later"
+        } else if event.payload.results.is_empty() && event.leaf.header.code.is_none() {
+            continue;
         } else if event.payload.results.is_empty() {
             "a revoked officer on an island"
         } else {

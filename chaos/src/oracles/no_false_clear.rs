@@ -7,6 +7,7 @@ use model::cluster::island::DEFERRED;
 
 use super::complete::known_before_ms;
 use super::evidence::Event;
+use super::islands::late_documents;
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
 use crate::workload::regulars::Passport;
@@ -63,5 +64,5 @@ fn misuse(case: &Case<'_>, answer: &v1::InspectResponse, event: &Event, place: u
 fn is_found_later(case: &Case<'_>, answer: &Event, place: u16) -> bool {
     let mut late =
         case.evidence.events().filter(|it| it.group == answer.group).filter_map(|it| it.payload.late.as_ref());
-    late.any(|late| late.answer == answer.leaf.index && late.documents.iter().any(|(whose, _)| *whose == place))
+    late.any(|late| late.answer == answer.leaf.index && late_documents(late).any(|(whose, _)| *whose == place))
 }

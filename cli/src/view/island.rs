@@ -6,6 +6,7 @@ use batch::answer::AuditRef;
 use cli_base::text::{optional, percent};
 use client::v1;
 use model::base::time::UnixMillis;
+use model::screening::verdict::Flag;
 use serde::Serialize;
 
 use super::page_text;
@@ -289,7 +290,7 @@ pub struct LateAnswer {
     pub revoked: bool,
 }
 
-/// A report of a document that it lacked.
+/// What it lacked about a traveller: the state of a document, or a reason code from the history.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LateDocument {
     pub asked: Option<String>,
@@ -354,12 +355,11 @@ impl LateHits {
                 text.push_str("  LIST SHORTENED: more lookouts were missed. The most severe are shown.\n");
             }
             for LateDocument { asked, state } in &answer.documents {
-                let _ = writeln!(
-                    text,
-                    "  DOCUMENT {}: shown by {}",
-                    state.to_uppercase(),
-                    asked.as_deref().unwrap_or("somebody")
-                );
+                let asked = asked.as_deref().unwrap_or("somebody");
+                let _ = match Flag::from_code(state) {
+                    Some(flag) => writeln!(text, "  HISTORY of {asked}: {}", flag.line()),
+                    None => writeln!(text, "  DOCUMENT {}: shown by {asked}", state.to_uppercase()),
+                };
             }
             if answer.revoked {
                 text.push_str("  The officer's access was narrowed while the port was cut off.\n");

@@ -33,6 +33,7 @@ use node_core::screening::question::ScreeningQuery;
 use node_core::screening::replica::Lasted;
 use node_core::services::audit_log::reads::{LogPage, Order};
 use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::offline::late_hits::Basis;
 use node_core::services::screening::results;
 use node_core::services::search::input::QueryInput;
 use raft::group::Group;
@@ -42,6 +43,7 @@ use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use crate::offline::IslandService;
+use crate::offline::history::Patience;
 use crate::offline::restored::Pass;
 
 /// The polling interval for new answers.
@@ -66,8 +68,11 @@ pub(super) enum Versions {
 /// An answer that is being rescreened.
 pub(super) struct Case {
     pub index: u64,
-    header: EventHeader,
+    pub header: EventHeader,
     pub payload: EventPayload,
+    pub was_offline: bool,
+    /// Whether some of its crossings or stays could not be read again.
+    pub has_history_gap: bool,
     /// Whether it lacked a group.
     partial: bool,
     /// Whether it is from before a restore, so that any lookout in force may be new to it.
@@ -78,7 +83,7 @@ pub(super) struct Case {
     pub questions: Option<std::ops::Range<usize>>,
     /// By lookout: the query that would have matched it, and the newest matching version.
     pub late: BTreeMap<RecordId, Missed>,
-    /// The travellers whose document has a finding that the lane was not told.
+    /// What the lane was not told about each traveller: the state of a document, or the code of a flag.
     pub documents: Vec<(u16, String)>,
 }
 
@@ -148,10 +153,11 @@ impl IslandService {
     pub(crate) async fn keep_judging(self, node: Caller) {
         let work = async {
             let (mut together, mut pass) = (TOGETHER, Pass::after(Duration::ZERO));
+            let mut patience = BTreeMap::<GroupId, Patience>::new();
             loop {
                 let mut is_idle = true;
                 for log in self.led_logs() {
-                    match self.judge_some(log, &node, together).await {
+                    match self.judge_some(log, &node, together, patience.entry(log.id()).or_default()).await {
                         Ok(0) => {}
                         Ok(_) => (together, is_idle) = ((together * 2).min(TOGETHER), false),
                         Err(error) => {
@@ -176,12 +182,23 @@ impl IslandService {
     }
 
     /// Rescreens the oldest answers, and returns how many.
-    async fn judge_some(&self, audit: &Group, node: &Caller, most: usize) -> Result<usize, ApiError> {
+    async fn judge_some(
+        &self,
+        audit: &Group,
+        node: &Caller,
+        most: usize,
+        patience: &mut Patience,
+    ) -> Result<usize, ApiError> {
         let indexes = audit.read(|state| UNJUDGED.scan(state.0).rows(most, |index, it| (index, it.episode > 0)))?;
         if indexes.is_empty() {
+            *patience = Patience::default();
+            return Ok(0);
+        }
+        if self.awaits_deliveries(patience).await? {
             return Ok(0);
         }
         let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceTheCopy).await?;
+        patience.accept(audit.id(), &cases)?;
         self.tell_owners(&cases).await?;
         let mut answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
         for (index, reason) in unreadable {
@@ -200,7 +217,11 @@ impl IslandService {
     pub(super) fn raise_alarm(&self, late_hits: u64) {
         if late_hits > 0 {
             self.metrics.island.late_hits.inc_by(late_hits);
-            tracing::warn!(event = "alarm", late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
+            tracing::warn!(
+                event = "alarm",
+                late_hits,
+                "a lane had missed lookouts or other findings (`portcullis island late-hits`)"
+            );
         }
     }
 
@@ -234,7 +255,7 @@ impl IslandService {
             let is_marked = audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
             let is_earlier = is_marked || self.precedes_the_restore(&payload);
             let asked = self.asked_again(&AuditedAnswer { header: &header, payload: &payload })?;
-            // A connected node had a fresh watch set, so only its documents are checked again.
+            // A connected node had a fresh watch set, so its lookouts are not searched again.
             let asked = asked.filter(|_| was_offline);
             let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
             questions.extend(asked.into_iter().flatten());
@@ -242,6 +263,8 @@ impl IslandService {
                 index,
                 revoked: self.lost_access_since(&header, payload.epoch)?,
                 header,
+                was_offline,
+                has_history_gap: false,
                 // A removed group whose changes were not saved counts as one that the answer lacked.
                 partial: self.shards.was_partial(&payload)?
                     || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(is_lost)),
@@ -261,15 +284,15 @@ impl IslandService {
                 self.judge_removed(&routing, (&removed, *group), &mut cases, &questions).await?;
             }
         }
-        let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_documents(case)));
+        let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case)));
         try_join_all(checks).await?;
         Ok((cases, unreadable))
     }
 
-    async fn check_documents(&self, case: &mut Case) -> Result<(), ApiError> {
+    async fn check_travellers(&self, case: &mut Case) -> Result<(), ApiError> {
         let given = AuditedAnswer { header: &case.header, payload: &case.payload };
         case.documents = self.inspector.reported_since(&given, &at_any_lane(&case.header)?).await?;
-        Ok(())
+        self.check_history(case).await
     }
 
     /// Whether an answer was read from a log that a restore has since replaced.
@@ -449,6 +472,8 @@ impl IslandService {
             let at_port = Caller { port: PortId::new(&header.port)?, ..node.clone() };
             let mut own = EventHeader::new(EventKind::LateHit, self.gate.request_id(), &at_port, self.gate.now());
             own.code = revoked.then(|| REVOKED.to_string());
+            let mut bases = BTreeSet::from_iter(documents.iter().map(|(_, finding)| Basis::of(finding)));
+            bases.extend((revoked || !late.is_empty()).then_some(Basis::WatchSet));
             let (listed, shortened) = listed(late);
             let (questions, results) = listed.into_iter().map(|missed| (missed.query, missed.result.clone())).unzip();
             let payload = EventPayload {
@@ -458,11 +483,11 @@ impl IslandService {
                 ..Default::default()
             };
             let draft = event.insert(self.pipeline.draft(own, &payload)?);
-            draft.tokens.push(self.late_at(&at_port.port));
+            draft.tokens.extend(bases.into_iter().map(|basis| basis.token(&self.records, &at_port.port)));
             draft.tokens.extend(case.is_earlier.then(|| self.late_for(*index)));
         }
         // For a group that it lacked, the lookouts that came and went since are unknown.
-        let unjudgeable = questions.is_none() || *partial;
+        let unjudgeable = questions.is_none() || *partial || case.has_history_gap;
         Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
     }
 }

@@ -8,7 +8,7 @@ use node_core::gate::Admitted;
 use node_core::records::entries::{Batch, Expect};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::offline::late_hits::{TRACKED_MS, marks, tracked};
+use node_core::services::offline::late_hits::{Basis, TRACKED_MS, marks, tracked, ways};
 use node_core::services::requests::{Call, request_id};
 use node_core::services::writing::codes;
 use proto::v1 as message;
@@ -75,7 +75,8 @@ impl IslandService {
             return Err(codes("outcome", OUTCOMES.into_iter().chain([OPEN])).into());
         }
         let logs = self.shards.current_logs(admitted).await?;
-        if !tracked(&logs, self.late_at(port), admitted.at).await?.contains(&id) {
+        let ways = ways(&self.records, port, &Basis::open_to(&admitted.visibility));
+        if !tracked(&logs, &ways, admitted.at).await?.contains(&id) {
             return Err(Invalid::new("id", "is not a late hit of your port from the last 90 days".into()).into());
         }
         let (asked, mut batch) = (format!("{id} {outcome}"), Batch::default());

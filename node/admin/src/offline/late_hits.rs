@@ -2,10 +2,9 @@
 
 use futures_util::future::try_join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
-use model::audit::found_by::FoundBy;
 use model::audit::groups::FIRST;
 use model::base::error::Invalid;
-use model::base::ids::{PortId, RecordId, Token, to_hex};
+use model::base::ids::{RecordId, to_hex};
 use model::base::time::UnixMillis;
 use model::screening::screen::Score;
 use node_core::audit::{Released, Unreleased};
@@ -13,7 +12,7 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::audit_log::reads::Order;
 use node_core::services::audit_log::shown::AuditedAnswer;
-use node_core::services::offline::late_hits::token;
+use node_core::services::offline::late_hits::{Basis, ways};
 use node_core::services::requests::page_size;
 use node_core::services::shards::logs::{Logs, MergedLeaf};
 use node_core::services::shards::reach::is_up;
@@ -50,11 +49,6 @@ impl IslandService {
         Ok(Some([own, self.event_at(log, answer).await?]))
     }
 
-    /// The token that lists a port's late hits.
-    pub(super) fn late_at(&self, port: &PortId) -> Token {
-        token(&self.records, port)
-    }
-
     pub(super) async fn list_late_hits(
         &self,
         admitted: &Admitted,
@@ -87,7 +81,8 @@ impl IslandService {
         }
         cursors.resize(groups.len(), u64::MAX);
         let logs = Logs { groups, behind: Vec::new(), lost: Vec::new() };
-        let (way, mut found) = ([FoundBy::Token(self.late_at(&admitted.caller.port))], Vec::new());
+        let bases = Basis::open_to(&admitted.visibility);
+        let (way, mut found) = (ways(&self.records, &admitted.caller.port, &bases), Vec::new());
         let mut reading = logs.read(&way, Vec::from_iter(cursors.iter().map(|before| 0..*before)), Order::NewestFirst);
         while found.len() < size {
             let Some(met) = reading.next().await? else { break };
@@ -102,7 +97,8 @@ impl IslandService {
             events.append(&mut try_join_all(reads).await?);
         }
         for [(header, payload), (asked, of_answer)] in events.into_iter().flatten() {
-            let Some(late) = payload.late else { continue };
+            let Some(mut late) = payload.late else { continue };
+            late.documents.retain(|(_, finding)| bases.contains(&Basis::of(finding)));
             let whom = self.whom(&AuditedAnswer { header: &asked, payload: &of_answer });
             let whom = |question: u16| whom.get(usize::from(question)).cloned().unwrap_or_default();
             let document = |(question, state)| message::LateDocument { asked: whom(question), state };

@@ -1,7 +1,8 @@
 //! Island management for supervisors and operators: authorisations, drills and their results. `judge.rs` rescreens
-//! island answers, `restored.rs` repeats that after a restore, and `late_hits.rs` reports the misses to the port.
+//! island answers, `history.rs` adds their crossings and stays, `restored.rs` repeats that after a restore, and `late_hits.rs` reports the misses to the port.
 
 pub(crate) mod delivery;
+mod history;
 pub(crate) mod judge;
 mod late_hit_reviews;
 pub(crate) mod late_hits;

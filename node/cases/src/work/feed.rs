@@ -37,7 +37,7 @@ impl Changed {
     pub fn affects(&self, source: &Source, records: &Records) -> bool {
         let (kinds, tokens) = match self {
             Self::Nothing => return false,
-            Self::Unknown => return !matches!(source, Source::HeldImports(_) | Source::LateHits(_)),
+            Self::Unknown => return !matches!(source, Source::HeldImports(_) | Source::LateHits(..)),
             Self::Records { kinds, tokens } => (kinds, tokens),
         };
         match source {
@@ -55,7 +55,7 @@ impl Changed {
             Source::Crossings(_) => kinds.contains(&RecordKind::Crossing),
             // The change log does not list these.
             Source::Acknowledgements(_) | Source::HandledLateHits(_) | Source::Notices(_) => true,
-            Source::HeldImports(_) | Source::LateHits(_) => false,
+            Source::HeldImports(_) | Source::LateHits(..) => false,
         }
     }
 }

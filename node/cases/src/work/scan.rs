@@ -75,9 +75,9 @@ impl Scanner {
             Source::ChangedLookouts => snapshot.items = self.changed_lookouts(memory)?,
             Source::Notices(user) => snapshot.items = self.notices(user).await?,
             Source::HeldImports(agency) => snapshot.marks = self.held_imports(agency)?,
-            Source::LateHits(port) => {
-                let logs = self.shards.logs();
-                let ids = late_hits::tracked(&logs, late_hits::token(&self.records, port), self.now()).await?;
+            Source::LateHits(port, bases) => {
+                let (logs, ways) = (self.shards.logs(), late_hits::ways(&self.records, port, bases));
+                let ids = late_hits::tracked(&logs, &ways, self.now()).await?;
                 snapshot.marks = ids.into_iter().map(|id| (id, 0)).collect();
             }
             Source::Acknowledgements(port) => return self.marks(source, acknowledgements(port), memory).await,

@@ -9,6 +9,7 @@ use model::records::case::CaseState;
 use model::records::labels::Labels;
 use model::records::life::Stage;
 use model::records::record::RecordHeader;
+use node_core::services::offline::late_hits::Basis;
 
 pub(super) const MINUTE_MS: u64 = 60_000;
 /// The periods that topics cover. A snapshot covers more, so that the time of a scan never shows in a topic.
@@ -30,7 +31,7 @@ pub(super) enum Source {
     ChangedLookouts,
     HeldImports(AgencyId),
     Notices(UserId),
-    LateHits(PortId),
+    LateHits(PortId, Vec<Basis>),
     HandledLateHits(PortId),
     Flights,
     /// Manifest entries with an open hit or a meeting.
@@ -63,7 +64,7 @@ impl Source {
     pub fn age_max(&self) -> Duration {
         match self {
             Self::HeldImports(_) => Duration::from_secs(3),
-            Self::LateHits(_) => Duration::from_secs(15),
+            Self::LateHits(..) => Duration::from_secs(15),
             _ => Duration::from_secs(120),
         }
     }

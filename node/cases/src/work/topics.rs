@@ -13,6 +13,7 @@ use model::records::life::Stage;
 use node_core::gate::cut::Visibility;
 use node_core::gate::{Admitted, Gate};
 use node_core::services::manifests::is_operator;
+use node_core::services::offline::late_hits::Basis;
 
 use super::snapshot::{CHANGED_MS, Facts, Item, LANES_MS, LAPSING_MS, MINUTE_MS, OpenFinding, Snapshot, Source};
 
@@ -169,7 +170,9 @@ impl Viewer {
             Topic::Lookouts => (Source::ChangedLookouts, None),
             Topic::Imports => (Source::HeldImports(self.caller.agency.clone()), None),
             Topic::Notices => (Source::Notices(self.caller.user.clone()), None),
-            Topic::LateHits => (Source::LateHits(port.clone()), Some(Source::HandledLateHits(port))),
+            Topic::LateHits => {
+                (Source::LateHits(port.clone(), Basis::open_to(&self.visibility)), Some(Source::HandledLateHits(port)))
+            }
             Topic::Redress | Topic::RedressDue => (Source::Redress, None),
             Topic::Flights => (Source::Flights, self.lookouts.is_some().then_some(Source::Travellers)),
             Topic::Lanes => (Source::Crossings(port), None),

@@ -4,12 +4,20 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use model::access::function::Function;
+use model::access::grants::Grants;
+use model::access::principal::Principal;
+use model::audit::event::EventHeader;
+use model::base::ids::RequestId;
+use model::base::time::UnixMillis;
 use model::command::envelope::Caller;
+use model::records::record::Dataset;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use super::{Admitted, Gate, Proof};
+use super::cut::Visibility;
+use super::{Admitted, Gate, Proof, Recheck};
 use crate::runtime::error::ApiError;
+use crate::runtime::topology::of_the_node;
 
 /// Who ordered the work. It stores no rights.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -42,7 +50,35 @@ impl Gate {
             by.system.clone().map_or(Proof::Person { certificate: None }, |name| Proof::System { name, key: None });
         let decided = self.authority().map(|authority| authority.delegated(&caller, &proof, function, at));
         let (authorised, circumstances) = decided.transpose()?.unzip();
-        let mut admitted = Admitted {
+        let mut admitted = Admitted { authorised, circumstances, ..self.without_connection(caller, proof, at, within) };
+        if let Some(authority) = self.authority() {
+            admitted.cut_by(authority);
+        }
+        Ok(admitted)
+    }
+
+    /// Admits the repetition of a lane's check, as of the time of its event. It sees the records of level 1, whatever
+    /// has become of the officer's account. Its results may only be stored, for readers who see those records too.
+    pub(crate) fn admit_recheck(
+        &self,
+        event: &EventHeader,
+        recheck: Recheck,
+        within: Duration,
+    ) -> Result<Admitted, ApiError> {
+        let caller = of_the_node(self.node, &event.port)?;
+        let nobody = Principal::of_nothing(caller.user.clone(), caller.agency.clone());
+        let datasets = Dataset::ALL.iter().copied().collect();
+        let grants = Arc::new(Grants::of(&Principal { datasets, level_one: true, ..nobody }));
+        Ok(Admitted {
+            visibility: Visibility::Gated { grants, function: Function::PrimaryQuery, second: None },
+            request: RequestId(event.id),
+            recheck: Some(recheck),
+            ..self.without_connection(caller, Proof::Person { certificate: None }, UnixMillis(event.at_ms), within)
+        })
+    }
+
+    fn without_connection(&self, caller: Caller, proof: Proof, at: UnixMillis, within: Duration) -> Admitted {
+        Admitted {
             visibility: self.cuts.of(&caller),
             caller,
             request: self.request_id(),
@@ -51,7 +87,7 @@ impl Gate {
             terms: Vec::new(),
             signature: None,
             claimed: None,
-            authorised,
+            authorised: None,
             proof,
             handle: None,
             gives_way: true,
@@ -59,7 +95,8 @@ impl Gate {
             follows_partners: false,
             is_background: false,
             on_island: false,
-            circumstances,
+            recheck: None,
+            circumstances: None,
             remote: None,
             forwarded: None,
             in_browser: false,
@@ -67,10 +104,6 @@ impl Gate {
             permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + within,
-        };
-        if let Some(authority) = self.authority() {
-            admitted.cut_by(authority);
         }
-        Ok(admitted)
     }
 }

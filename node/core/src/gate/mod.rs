@@ -83,6 +83,12 @@ pub struct Gate {
     card_policies: Arc<BTreeSet<String>>,
 }
 
+/// What a repeated check keeps of the lane's access.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Recheck {
+    pub sees_enhanced_documents: bool,
+}
+
 /// An admitted request.
 #[derive(Debug, Clone)]
 pub struct Admitted {
@@ -115,6 +121,8 @@ pub struct Admitted {
     pub(crate) is_background: bool,
     /// The request is authorised from a replica of any staleness, and its event is spooled.
     pub on_island: bool,
+    /// Set if the cluster repeats a lane's check. `at` and `request` are then those of that check.
+    pub(crate) recheck: Option<Recheck>,
     /// The caller's visibility filter.
     pub visibility: Visibility,
     /// For the audit event. Set once the caller is known.
@@ -236,6 +244,7 @@ impl Gate {
             follows_partners: metadata.get(metadata::PARTNERS).is_some_and(|value| value == metadata::FOLLOW),
             is_background: metadata.contains_key(metadata::BACKGROUND),
             on_island: false,
+            recheck: None,
             circumstances: None,
             remote: remote.cloned(),
             forwarded: portal.map(|_| portal::client(metadata)),

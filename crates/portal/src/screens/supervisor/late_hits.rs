@@ -1,7 +1,10 @@
 //! What the port missed while it was offline, what was done about it, and its authorisation to work offline.
 
+use std::collections::BTreeMap;
+
 use client::rpc::{islands, late_hit_reviews};
 use model::access::function::Function;
+use model::screening::verdict::Flag;
 use serde_json::{Value, json};
 
 use super::queue::{ROWS, finish, take};
@@ -23,6 +26,7 @@ async fn load(cx: &Cx) -> Result<Value, Error> {
         Err(Error::Api(error)) if error.is_unknown_call() => unmarked(cx.call(islands::LATE_HITS, request).await?),
         found => found?,
     };
+    values["reasons"] = json!(BTreeMap::from_iter(Flag::ALL.iter().map(|flag| (flag.code(), flag.line()))));
     if cx.may(Function::ClusterStatus) && cx.wants("authorisation") {
         values["status"] = cx.call(islands::STATUS, json!({})).await?;
     }

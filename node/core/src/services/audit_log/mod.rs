@@ -46,6 +46,7 @@ use crate::runtime::searches::Searches;
 use crate::services::audit_log::prove::payload_of;
 use crate::services::audit_log::reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
 use crate::services::audit_log::visibility::{AuditRedactor, Redaction};
+use crate::services::offline::late_hits::Basis;
 use crate::services::primary::inspect::Inspector;
 use crate::services::reading::RecordReader;
 use crate::services::requests::terms::number;
@@ -241,8 +242,11 @@ impl AuditService {
         let mut payload = payload.unwrap_or_default();
         let Leaf { recorded_ms, header, session_sequence, port_sequence, spooled, .. } = leaf;
         redaction.cut(&header, &mut payload).await?;
-        // Saying which answer missed a lookout would reveal the lookout.
-        let is_told = |late: &Late| !payload.results.is_empty() || !late.documents.is_empty() || header.code.is_some();
+        // Saying which answer missed a hidden record would reveal the record.
+        let is_told = |late: &Late| {
+            let is_open = |(_, finding): &(u16, String)| redaction.opens(Basis::of(finding));
+            !payload.results.is_empty() || late.documents.iter().any(is_open) || header.code.is_some()
+        };
         if let Some(late) = payload.late.take().filter(is_told) {
             payload.terms.push(Term { field: "event".into(), value: late.answer.to_string() });
         }

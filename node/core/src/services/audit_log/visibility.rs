@@ -25,6 +25,7 @@ use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 use crate::services::crossings::CrossingReader;
 use crate::services::documents::DocumentLookup;
+use crate::services::offline::late_hits::Basis;
 use crate::services::primary::evidence::has_hidden_visa;
 use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::reading::{RecordReader, audit_reference};
@@ -246,6 +247,11 @@ impl<'a> Redaction<'a> {
             payload.results.truncate(1);
         }
         Ok(())
+    }
+
+    /// Whether the reader may know of a late finding with this basis.
+    pub fn opens(&self, basis: Basis) -> bool {
+        Basis::open_to(&self.reader.visibility).contains(&basis)
     }
 
     /// Whether the reader sees all records that the request named. Otherwise their connection must stay hidden.

@@ -57,6 +57,9 @@ impl CrossingReader {
     /// Whether the caller may see tribal cards and enhanced licences, which the policies restrict to one agency at
     /// primary (R19).
     pub(super) fn sees_enhanced_documents(&self, admitted: &Admitted) -> bool {
+        if let Some(recheck) = admitted.recheck {
+            return recheck.sees_enhanced_documents;
+        }
         let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
         let level = AccessLevel::One;
         let labels = Labels::new(CROSSINGS, agency, level, &[], user);

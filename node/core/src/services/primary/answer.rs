@@ -52,6 +52,8 @@ pub(super) const ISSUER_UNCHECKED: &str = "unchecked";
 pub(super) const MISSING: &str = "missing";
 /// The term that says which issuer records the lane could have seen, so that the later check tells no more (R19).
 pub(super) const ISSUER_CHECK: &str = "issuer_check";
+/// The term of an answer whose crossings or stays must be read again, with the same values.
+pub(super) const HISTORY_CHECK: &str = "history_check";
 pub(super) const WITH_ENHANCED: &str = "with-enhanced";
 pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
 pub(crate) const UNKNOWN_STANDING: &str = "how the document stands is not known";

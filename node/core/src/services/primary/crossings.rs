@@ -39,7 +39,7 @@ pub fn time(field: &str, text: &str) -> Result<Option<UnixMillis>, Invalid> {
 }
 
 /// The position at which crossings older than `time` begin.
-fn before(time: UnixMillis) -> Timed {
+pub(super) fn before(time: UnixMillis) -> Timed {
     Timed { at: time, dataset: CROSSINGS, id: RecordId([u8::MAX; 16]) }
 }
 

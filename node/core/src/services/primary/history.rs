@@ -28,7 +28,7 @@ use crate::services::documents::IssuerRecords;
 use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, name_gap};
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::answer::LookedUp;
-use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::primary::crossings::{VisibleCrossing, before};
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
@@ -225,7 +225,8 @@ impl Inspector {
             lists.push(List {
                 dataset: CROSSINGS,
                 tokens,
-                after: None,
+                // Later crossings must not push out those that the lane should have seen.
+                after: admitted.recheck.map(|_| before(admitted.at)),
                 limit,
                 is_by_document: wanted.document.is_some(),
             });
@@ -246,8 +247,10 @@ impl Inspector {
         }
         let mut numbers = numbers_of(party.presented());
         numbers.extend(visas.iter().flatten().map(|visa| visa.number.as_str()));
+        // A recheck follows the delivery of decisions, whose pointers may not be stored yet.
+        let asks_all = admitted.recheck.is_some();
         let (mut round, mut listed) =
-            self.read_lists((admitted.at, sight.as_ref(), false), reach, &mut lists, numbers).await;
+            self.read_lists((admitted.at, sight.as_ref(), asks_all), reach, &mut lists, numbers).await;
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
             rows.i94s = has_list.then(|| i94s.next()).flatten();
@@ -384,12 +387,11 @@ impl Inspector {
 
     /// The next part of a list. It needs every group that may have some of it.
     async fn read_on(&self, reader: Reader<'_>, reach: &Reach, list: List) -> Result<Listed, ApiError> {
-        let Reader { admitted, sight, .. } = reader;
+        let (Reader { admitted, sight, .. }, asks_all) = (reader, reader.admitted.recheck.is_some());
         admitted.left()?;
         let (mut reach, mut listed) = (reach.clone(), Vec::new());
         if reach.missing.is_empty() {
-            let reading =
-                Reading { lists: &[list], sight, asks_all: false, documents_of: &BTreeSet::new(), at: admitted.at };
+            let reading = Reading { lists: &[list], sight, asks_all, documents_of: &BTreeSet::new(), at: admitted.at };
             listed = self.pointers.read(&mut reach, &reading).await;
         }
         reach.routing.whole()?;

@@ -8,8 +8,9 @@ use futures_util::future::join;
 use model::audit::beside::Beside;
 use model::audit::event::{EventHeader, EventPayload, Term};
 use model::base::date::BirthDate;
-use model::base::ids::Purpose;
+use model::base::ids::{GroupId, Purpose};
 use model::cluster::island::DEFERRED;
+use model::cluster::level::Level;
 use model::records::crossing::Direction;
 use model::records::travel_document::ShownDocument;
 use model::screening::primary::of_document;
@@ -40,7 +41,7 @@ use crate::services::primary::INSPECT;
 use crate::services::primary::advice::RecentAdvice;
 use crate::services::primary::against::RecentParties;
 use crate::services::primary::answer::{
-    Answer, ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of,
+    Answer, HISTORY_CHECK, ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of,
 };
 use crate::services::primary::evidence::{Evidence, evidence_flags};
 use crate::services::primary::history::{Histories, Round};
@@ -101,6 +102,8 @@ struct Findings {
     members: Vec<LookedUp>,
     fetched: Fetched,
     reach: Reach,
+    /// Whether some crossings or stays were not read.
+    lacks_history: bool,
 }
 
 impl Inspector {
@@ -131,7 +134,7 @@ impl Inspector {
         let mut payload = search_event(admitted, rules, &searched);
 
         let findings = self.look_up_documents(admitted, (party, direction), searched, evidence).await;
-        let header = self.record_findings(admitted, &findings.members, &mut payload);
+        let header = self.record_findings(admitted, &findings, &mut payload);
         let released = self.release_verdict(admitted, request, (party, findings), (as_of, header, payload)).await?;
         self.metrics.overridden(overridden);
         self.notices.send(&admitted.caller.user, notices);
@@ -196,6 +199,8 @@ impl Inspector {
         evidence: Vec<Evidence>,
     ) -> Findings {
         let Searched { answered, round, histories, manifests } = searched;
+        // An island shows no crossings, even from a whole replica.
+        let mut lacks_history = admitted.on_island || histories.has_gap();
         let (mut members, mut fetched) = (Vec::new(), Fetched::new());
         for ((member, hits), crossings) in party.all().zip(answered.hits).zip(histories.crossings) {
             // A failure is reported as unchecked, and keeps the hits.
@@ -214,24 +219,35 @@ impl Inspector {
         let occasion = Occasion { encounter: admitted.request, direction };
         let stays = self.party_stays(admitted, &round, (party, &members), occasion).await;
         for (member, found) in members.iter_mut().zip(stays) {
+            lacks_history |= found.has_failed;
             fetched.extend(member.evidence.add_stay(found).into_iter().map(|record| (record.header.id, Some(record))));
         }
         fetched.extend(round.documents.into_records().map(|record| (record.header.id, Some(record))));
-        Findings { members, fetched, reach: round.reach }
+        Findings { members, fetched, reach: round.reach, lacks_history }
     }
 
     /// Step 4: completes the audit event with what the officer will see, and with the checks that must be repeated.
-    fn record_findings(&self, admitted: &Admitted, members: &[LookedUp], payload: &mut EventPayload) -> EventHeader {
+    fn record_findings(&self, admitted: &Admitted, findings: &Findings, payload: &mut EventPayload) -> EventHeader {
+        let members = &findings.members;
         payload.beside = Beside::of(members.iter().flat_map(LookedUp::shown_ids).collect(), Vec::new());
         payload.inspected = Some(LookedUp::all_kept(members));
         let mut header = admitted.event(INSPECT.kind);
-        if members.iter().filter_map(|member| member.standing.as_ref()).any(|it| it.state == ISSUER_UNCHECKED) {
+        let lacks_issuer = members.iter().filter_map(|it| it.standing.as_ref()).any(|it| it.state == ISSUER_UNCHECKED);
+        let lacks_history = findings.lacks_history && self.rechecks_history();
+        for check in
+            [lacks_issuer.then_some(ISSUER_CHECK), lacks_history.then_some(HISTORY_CHECK)].into_iter().flatten()
+        {
             let sees_enhanced = self.crossings.sees_enhanced_documents(admitted);
             let scope = if sees_enhanced { WITH_ENHANCED } else { "without-enhanced" };
-            payload.terms.push(Term { field: ISSUER_CHECK.into(), value: scope.into() });
+            payload.terms.push(Term { field: check.into(), value: scope.into() });
             header.code = Some(DEFERRED.into());
         }
         header
+    }
+
+    /// Whether every node can repeat the check of crossings and stays, and knows who may read its results.
+    pub fn rechecks_history(&self) -> bool {
+        self.groups.get(GroupId::Directory).is_ok_and(|directory| directory.machine().level() >= Level::INTEGRITY)
     }
 
     /// Step 5: decides with the flags of cases and partners, and releases the answer once it is audited.
@@ -239,7 +255,7 @@ impl Inspector {
         &self,
         admitted: &Admitted,
         message::InspectRequest { travellers, plate, .. }: message::InspectRequest,
-        (party, Findings { members, fetched, reach }): (&Party, Findings),
+        (party, Findings { members, fetched, reach, .. }): (&Party, Findings),
         (mut as_of, header, mut payload): (message::AsOf, EventHeader, EventPayload),
     ) -> Result<Released<message::InspectResponse>, ApiError> {
         let mut flags = self.party_flags(admitted, &reach, (party, &members)).await;

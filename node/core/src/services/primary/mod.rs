@@ -23,6 +23,7 @@ pub mod party_screening;
 pub mod passages;
 pub mod queries;
 pub mod recall;
+pub mod recheck;
 pub mod reconstruct;
 pub mod referral;
 pub mod scans;

@@ -62,6 +62,8 @@ pub struct TravellerStay {
     pub is_visa_hidden: bool,
     pub stay: Option<message::StayStanding>,
     pub flags: BTreeSet<Flag>,
+    /// Whether a read beyond the first round failed, or the visa's record was out of reach.
+    pub has_failed: bool,
     /// Those that the two messages name.
     pub records: Vec<StoredRecord>,
 }
@@ -152,7 +154,8 @@ impl StayReader {
     pub(crate) async fn check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> TravellerStay {
         self.try_check(admitted, traveller).await.unwrap_or_else(|error| {
             tracing::debug!(code = error.code(), "cannot check a visa or a stay");
-            TravellerStay { stay: incomplete(), flags: [Flag::StayUnchecked].into(), ..TravellerStay::default() }
+            let flags = [Flag::StayUnchecked].into();
+            TravellerStay { stay: incomplete(), flags, has_failed: true, ..TravellerStay::default() }
         })
     }
 
@@ -186,8 +189,9 @@ impl StayReader {
 
         let gathered = self.gather(admitted, traveller, (&terms, &of_visa), (issuer, Day::of(clock))).await?;
         let is_complete = gathered.is_complete();
-        let (travels, mut records) =
-            gathered.finish(UnixMillis(u64::MAX), Current::Encounter(occasion.encounter)).await?;
+        let has_failed = gathered.has_failed() || matches!(issuer, Issuer::OutOfReach);
+        let until = admitted.recheck.map_or(UnixMillis(u64::MAX), |_| admitted.at);
+        let (travels, mut records) = gathered.finish(until, Current::Encounter(occasion.encounter)).await?;
 
         let (mut checked, is_visitor) = (TravellerStay::default(), !is_citizen(presented));
         if is_visitor {
@@ -203,6 +207,8 @@ impl StayReader {
             checked.visa = Some(visa_message((shown, issuer), record.map(|it| it.header.id), &visa));
             checked.is_visa_hidden = matches!(issuer, Issuer::Hidden(_));
             checked.flags.extend(visa.flags);
+        }
+        if let Some(shown) = shown.filter(|_| admitted.recheck.is_none()) {
             let officer = admitted.caller.user.clone();
             let seen = SeenVisa { officer, number: shown.number.clone(), class: class.map(String::from) };
             // The decision names the printed document, even if a chip's comes first here.
@@ -215,7 +221,7 @@ impl StayReader {
         let ids = shown_ids(None, checked.stay.as_ref());
         records.retain(|it| ids.contains(&it.header.id));
         records.extend(record.cloned());
-        Ok(TravellerStay { records, ..checked })
+        Ok(TravellerStay { records, has_failed, ..checked })
     }
 
     /// Adds to the first round as far back as the visa's entries and the limits of the traveller's classes need.

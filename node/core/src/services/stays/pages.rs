@@ -45,7 +45,7 @@ impl<'a> Pages<'a> {
             admitted,
             reach: reach.clone(),
             sight: sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted)),
-            asks_all: !has_dataset(admitted, dataset),
+            asks_all: !has_dataset(admitted, dataset) || admitted.recheck.is_some(),
             rest: Some(List { dataset, tokens, after: None, limit: FIRST_PAGE, is_by_document: false }),
             looked_at: 0,
         }

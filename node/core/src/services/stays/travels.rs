@@ -41,6 +41,7 @@ pub(super) struct Gathered<'a> {
     i94s: Vec<(SeenCase, StoredRecord)>,
     passages: Vec<Passage>,
     is_complete: bool,
+    has_failed: bool,
     /// When the first read began that could meet hidden records.
     begun: Option<Instant>,
 }
@@ -48,11 +49,16 @@ pub(super) struct Gathered<'a> {
 impl<'a> Gathered<'a> {
     pub fn new(reader: &'a StayReader, admitted: &'a Admitted, reach: &'a Reach, traveller: Person) -> Self {
         let (i94s, passages, is_complete) = (Vec::new(), Vec::new(), !admitted.on_island);
-        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, begun: None }
+        Self { reader, admitted, reach, traveller, i94s, passages, is_complete, has_failed: false, begun: None }
     }
 
     pub fn is_complete(&self) -> bool {
         self.is_complete
+    }
+
+    /// Whether a read failed, so that a later one may find more.
+    pub fn has_failed(&self) -> bool {
+        self.has_failed
     }
 
     pub fn mark_incomplete(&mut self) {
@@ -61,6 +67,7 @@ impl<'a> Gathered<'a> {
 
     fn keep<T>(&mut self, result: Result<T, ApiError>) -> Option<T> {
         self.is_complete &= result.is_ok();
+        self.has_failed |= result.is_err();
         result.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a traveller's stays")).ok()
     }
 

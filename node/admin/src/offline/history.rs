@@ -1,0 +1,104 @@
+//! Adds the refusals, open referrals and overstays that a lane could not read to an answer's late hits, and decides how
+//! long that check may hold up the other answers (decision 140).
+
+use std::time::Duration;
+
+use model::base::ids::GroupId;
+use node_core::records::lane_queries::IslandBacklog;
+use node_core::runtime::error::ApiError;
+use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::offline::query_log;
+use raft::error::GroupError;
+use tokio::time::{Instant, timeout};
+
+use crate::offline::IslandService;
+use crate::offline::judge::{Case, DEADLINE};
+
+/// How long answers wait for a backlog of decisions that does not shrink.
+const DELIVERY_WAIT: Duration = Duration::from_secs(10);
+/// Attempts at one answer in which every group has a quorum, and a read of its history fails all the same.
+const GAPS_MAX: u32 = 120;
+
+/// What the oldest answers of one audit log have waited for.
+#[derive(Default)]
+pub(super) struct Patience {
+    /// The smallest backlog of decisions that was seen, and when.
+    backlog: Option<(u64, Instant)>,
+    gaps: u32,
+}
+
+impl Patience {
+    /// Whether to wait for a backlog of this size.
+    fn awaits(&mut self, undelivered: u64) -> bool {
+        if undelivered == 0 {
+            self.backlog = None;
+            return false;
+        }
+        let (_, since) = match self.backlog {
+            Some(smallest) if smallest.0 <= undelivered => smallest,
+            _ => *self.backlog.insert((undelivered, Instant::now())),
+        };
+        since.elapsed() < DELIVERY_WAIT
+    }
+
+    /// Fails if the cases should be screened again because of a gap. One damaged record must not block the log for good.
+    pub fn accept(&mut self, log: GroupId, cases: &[Case]) -> Result<(), ApiError> {
+        let Some(case) = cases.iter().find(|case| case.has_history_gap) else {
+            self.gaps = 0;
+            return Ok(());
+        };
+        self.gaps += 1;
+        if self.gaps < GAPS_MAX {
+            let reason = format!("the history for its event {} could not be read", case.index);
+            return Err(GroupError::Unavailable { group: log, reason }.into());
+        }
+        tracing::error!(event = "alarm", %log, leaf = case.index, "a party's history cannot be checked again");
+        self.gaps = 0;
+        Ok(())
+    }
+}
+
+impl IslandService {
+    /// Whether answers should wait for pending decisions: a refusal among them is in no history yet.
+    pub(super) async fn awaits_deliveries(&self, patience: &mut Patience) -> Result<bool, ApiError> {
+        let waited = std::mem::take(&mut patience.backlog);
+        if !self.inspector.rechecks_history() {
+            return Ok(false);
+        }
+        // Nothing is delivered while a group is down, so the wait starts when all are back.
+        self.groups.linearize(DEADLINE).await?;
+        let mut undelivered = 0;
+        for log in self.pending.lane_logs() {
+            // An audit group that is down must not stop the late hits of the others.
+            if let Ok(Ok((_, count))) = timeout(DEADLINE, query_log(log, false, IslandBacklog {})).await {
+                undelivered += count;
+            }
+        }
+        patience.backlog = waited;
+        Ok(patience.awaits(undelivered))
+    }
+
+    pub(super) async fn check_history(&self, case: &mut Case) -> Result<(), ApiError> {
+        let given = AuditedAnswer { header: &case.header, payload: &case.payload };
+        if self.inspector.rechecks_history() && given.lacked_history(case.was_offline) {
+            let missed = Box::pin(self.inspector.missed_history(&given)).await?;
+            case.documents.extend(missed.flags.into_iter().map(|(place, flag)| (place, flag.to_string())));
+            case.has_history_gap = missed.has_gap;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn answers_wait_while_the_backlog_shrinks() {
+        let mut patience = Patience::default();
+        for (undelivered, awaits) in [(9, true), (8, true), (7, true), (7, false), (8, false), (6, true), (0, false)] {
+            assert_eq!(patience.awaits(undelivered), awaits, "{undelivered}");
+            tokio::time::advance(DELIVERY_WAIT).await;
+        }
+    }
+}

@@ -109,6 +109,17 @@ class Calls(unittest.TestCase):
             self.client(self.server(DROP, problem(403, "FUNC"))).create_lookout({}, request_id=request_id)
         self.assertEqual((caught.exception.code, caught.exception.request_id), ("FUNC", request_id))
 
+    def test_a_lookout_gets_another_id_only_if_nothing_can_have_happened(self):
+        down = problem(503, "group-down")
+        self.client(self.server(down, down, DONE)).create_lookout({})
+        self.assertEqual(len(set(self.sent("request_id"))), 3)
+        self.seen.clear()
+        with self.assertRaises(OutcomeUnknown):
+            self.client(self.server(DROP, down, DONE)).create_lookout({})
+        self.assertEqual(len(set(self.sent("request_id"))), 1)
+        with self.assertRaises(Unavailable):
+            self.client(self.server(down, DONE)).create_lookout({}, request_id=new_request_id())
+
     def test_a_refusal_is_typed_and_not_repeated(self):
         for status, kind in {400: Invalid, 401: NotAuthenticated, 403: Refused, 404: NotFound, 409: Conflict}.items():
             self.seen.clear()

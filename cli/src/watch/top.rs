@@ -8,8 +8,16 @@ use super::Seen;
 use crate::view::columns;
 
 /// Outcomes of a call that are the cluster's fault and not the caller's.
-const FAILURES: [&str; 7] =
-    ["unavailable", "audit-unavailable", "island-closed", "outcome-unknown", "deadline", "busy", "internal"];
+const FAILURES: [&str; 8] = [
+    "unavailable",
+    "group-down",
+    "audit-unavailable",
+    "island-closed",
+    "outcome-unknown",
+    "deadline",
+    "busy",
+    "internal",
+];
 /// The gauges of what waits at a node.
 const QUEUES: [&str; 5] = ["admission_waiting", "searches_waiting", "audit_queue", "group_proposals", "log_sync_queue"];
 

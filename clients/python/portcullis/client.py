@@ -26,7 +26,9 @@ READ = re.compile(
     r"[a-z-]+/((get|list|history|screen|explain|find|status)(-[a-z-]+)?|banner|who-am-i)|primary/(inspect|examine)"
 )
 # Waiting does not cure these, so each endpoint is tried once.
-LASTING_CODES = ("tls", "internal")
+LASTING_CODES = ("tls", "internal", "group-down")
+# The request ids that one new lookout is tried under.
+REQUEST_IDS_MAX = 32
 ATTEMPT_SECONDS_MAX = 60.0
 FIRST_PAUSE_SECONDS, PAUSE_SECONDS_MAX = 0.05, 1.0
 RENEWALS_MAX = 3
@@ -190,8 +192,16 @@ class Client:
 
     def create_lookout(self, lookout: Json, *, request_id: str | None = None) -> Change:
         """Creates a lookout of level 1, which all users can see. For another level, `write` to lookouts/create."""
-        answer = self.write("lookouts/create", {"lookout": lookout}, request_id=request_id)
-        return Change(answer["id"], int(answer["version"]), answer)
+        end, ids_left = time.monotonic() + self.timeout, 0 if request_id else REQUEST_IDS_MAX - 1
+        while True:
+            try:
+                answer = self.write("lookouts/create", {"lookout": lookout}, request_id=request_id)
+                return Change(answer["id"], int(answer["version"]), answer)
+            except Unavailable as error:
+                # Nothing was changed, and the request id chooses the records group.
+                if error.code != "group-down" or ids_left == 0 or time.monotonic() >= end:
+                    raise
+                ids_left -= 1
 
     def write(self, path: str, request: Json | None = None, *, request_id: str | None = None) -> Json:
         """Makes a change that takes a request id. Every attempt has the same id, so it happens once."""

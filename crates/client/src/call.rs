@@ -18,7 +18,7 @@ use tonic::{Request, Status};
 
 use crate::Client;
 use crate::endpoints::Kind;
-use crate::error::{BUSY, ClientError, DEADLINE, Failure, SLOW_DOWN};
+use crate::error::{BUSY, ClientError, DEADLINE, Failure, GROUP_DOWN, SLOW_DOWN};
 use crate::round::Round;
 use crate::session::{RENEWALS_MAX, SESSION_NEEDED, STEP_UP_NEEDED};
 
@@ -83,6 +83,8 @@ pub(crate) struct Plan {
     pub session: bool,
     /// The caller's, under what he asks for, where it gives rights.
     pub signature: Option<Signature>,
+    /// Whether no earlier call has sent its request id, so that the caller can replace one that was certainly not applied.
+    pub has_new_id: bool,
 }
 
 /// What an attempt that may have been carried out means for the call.
@@ -143,7 +145,8 @@ impl Client {
     pub(crate) fn read(&self) -> Plan {
         let config = &self.shared.config;
         let (effect, kind) = (Effect::Question, Kind::Reading);
-        Plan { attempt: config.attempt, deadline: config.deadline, effect, kind, session: true, signature: None }
+        let (attempt, deadline) = (config.attempt, config.deadline);
+        Plan { attempt, deadline, effect, kind, session: true, signature: None, has_new_id: false }
     }
 
     /// The plan of a look at the cluster, without a session: how it stands must be seen when none could begin.
@@ -402,7 +405,8 @@ impl Client {
                 continue;
             }
             course.maybe_done |= failure.maybe_done;
-            if !failure.retry {
+            let needs_another_id = plan.has_new_id && !course.maybe_done && failure.error.code == GROUP_DOWN;
+            if !failure.retry || needs_another_id {
                 return Err(course.finish(failure.error, failure.settles));
             }
             // Whoever gives a change again is not to meet the same dead node; who asks too much asks no other node instead.

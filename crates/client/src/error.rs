@@ -16,6 +16,9 @@ pub(crate) const BUSY: &str = "busy";
 /// The code of a node that was not done when the time of the attempt was over.
 pub(crate) const DEADLINE: &str = "deadline";
 
+/// The code of a node that proposed nothing, because the group that the request id chooses is down.
+pub(crate) const GROUP_DOWN: &str = "group-down";
+
 /// An error names at most this many endpoints.
 const ENDPOINTS_NAMED_MAX: usize = 8;
 

@@ -7,7 +7,7 @@ use tonic::Status;
 
 use crate::ErrorKind;
 use crate::fake::Behaviour::{BreakAfter, Down, Fail, Hang, Part, Silent, Work};
-use crate::fake::{Fake, client, client_that, patient_client};
+use crate::fake::{Fake, client, client_that, client_with_ids, patient_client};
 
 const SHORT: Duration = Duration::from_millis(600);
 const LONG: Duration = Duration::from_secs(10);
@@ -60,6 +60,26 @@ async fn a_write_keeps_its_request_id_over_all_attempts() {
     let calls = [fake.calls("n1:1"), fake.calls("n2:1"), fake.calls("n3:1")].concat();
     assert_eq!(calls.len(), 3);
     assert!(calls[0].len() == 32 && calls.iter().all(|id| *id == calls[0]));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lookout_gets_another_request_id_only_if_no_attempt_can_have_been_applied() {
+    let down = || Fail(with_code(Status::unavailable("records-1 is down"), "group-down"));
+    let (lost, own) = (Fail(Status::unknown("transport error")), "07".repeat(16));
+    for (script, request_id, ids) in [
+        (vec![down(), down(), Work], "", 3),
+        (vec![down(), down(), Work], own.as_str(), 1),
+        (vec![lost.clone(), down(), Work], "", 1),
+        (vec![down(), lost, down(), Work], "", 2),
+    ] {
+        let fake = Fake::new([&script[..]]);
+        let mut message = v1::CreateLookoutRequest { request_id: request_id.into(), ..Default::default() };
+        client_with_ids(&fake, LONG).create_lookout_in_place(&mut message).await.expect("done");
+        let mut sent = fake.calls("n1:1");
+        assert_eq!((sent.len(), sent.last()), (script.len(), Some(&message.request_id)));
+        sent.dedup();
+        assert_eq!(sent.len(), ids, "{sent:?}");
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -384,6 +384,22 @@ pub fn client_that(fake: &Fake, deadline: Duration, acknowledges: Option<&str>) 
     connect(fake, (deadline, Duration::from_millis(100)), acknowledges)
 }
 
+/// Randomness that differs each time.
+#[derive(Default)]
+struct Counter(std::sync::atomic::AtomicU8);
+
+impl Entropy for Counter {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(self.0.fetch_add(1, std::sync::atomic::Ordering::Relaxed));
+    }
+}
+
+/// A client whose request ids differ.
+pub fn client_with_ids(fake: &Fake, deadline: Duration) -> crate::Client {
+    let (config, entropy) = (client(fake, deadline).config().clone(), Arc::new(Counter::default()));
+    crate::Client::connect(config, Arc::new(fake.clone()), Arc::new(Still), entropy).expect("configuration")
+}
+
 /// A client that would give one attempt more than all of its deadline.
 pub fn patient_client(fake: &Fake, deadline: Duration) -> crate::Client {
     connect(fake, (deadline, deadline * 2), None)

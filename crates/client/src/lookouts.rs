@@ -2,8 +2,14 @@
 
 use model::base::ids::RequestId;
 use proto::{rpc, v1};
+use tokio::time::Instant;
 
+use crate::call::Plan;
+use crate::error::GROUP_DOWN;
 use crate::{Client, ClientError};
+
+/// The request ids that one new lookout is tried under.
+const REQUEST_IDS_MAX: usize = 32;
 
 /// The request id of a message: the caller's, or a new one that is put in.
 pub(crate) fn settle(client: &Client, request_id: &mut String) -> Result<RequestId, ClientError> {
@@ -16,13 +22,35 @@ pub(crate) fn settle(client: &Client, request_id: &mut String) -> Result<Request
 }
 
 impl Client {
-    /// Creates a lookout; an empty request id is filled in.
+    /// Creates a lookout. An empty request id is filled in, and replaced if it chooses a records group that is down.
     pub async fn create_lookout(
         &self,
         mut message: v1::CreateLookoutRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::lookouts::CREATE).await
+        self.create_lookout_in_place(&mut message).await
+    }
+
+    /// The same, but the message keeps the request id that was sent last.
+    #[doc(hidden)]
+    pub async fn create_lookout_in_place(
+        &self,
+        message: &mut v1::CreateLookoutRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let (has_new_id, end, mut tried) = (message.request_id.is_empty(), Instant::now() + self.config().deadline, 0);
+        loop {
+            let (id, deadline) =
+                (settle(self, &mut message.request_id)?, end.saturating_duration_since(Instant::now()));
+            tried += 1;
+            let plan = Plan { has_new_id: has_new_id && tried < REQUEST_IDS_MAX, deadline, ..self.write(id) };
+            // An attempt with too little time would end with an unknown outcome.
+            let may_replace = || plan.has_new_id && Instant::now() + deadline / 2 < end;
+            match self.unary(plan, message.clone(), rpc::lookouts::CREATE).await {
+                Err(error) if error.code == GROUP_DOWN && !error.outcome_unknown && may_replace() => {
+                    message.request_id.clear();
+                }
+                result => return result,
+            }
+        }
     }
 
     /// Replaces a lookout's content if it still has the expected version. A change that weakens an approved lookout is

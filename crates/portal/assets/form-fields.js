@@ -6,7 +6,7 @@
 const UNTRACKED_PATH = /^\/(search|audit|timeline|cases|lane|lane\/decision|lists\/import)$|\/(find|signing-key)$/;
 const UNTRACKED = "[data-draft=off], [target], [role=search], .download";
 /** Hidden fields that may differ between two showings of the same form, or that a script fills in, as with an image. */
-const INCIDENTAL = /^(csrf|request_id|entries|merge_with|through|kinds|page|after|from|show|days|size|image_data)$|version$/;
+const INCIDENTAL = /^(csrf|request_id|unsettled|entries|merge_with|through|kinds|page|after|from|show|days|size|image_data)$|version$/;
 /** Longer than an id, shorter than anything sealed. */
 const IDENTIFIER_CHARS_MAX = 40;
 

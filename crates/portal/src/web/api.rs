@@ -116,7 +116,13 @@ impl Cx {
                 Some((id, act)) => self.signature(&client, id, &act)?,
                 None => None,
             };
-            let answer = client.call_encoded(path, message.into(), id, signature).await?;
+            let answer = client.call_encoded(path, message.into(), id, signature).await.map_err(|mut error| {
+                // An outage does not settle an earlier attempt, so the form must keep its request id.
+                let is_of_form = id.is_some_and(|id| id.to_string() == self.form().get("request_id"));
+                let is_resent = is_of_form && !self.form().get("unsettled").is_empty();
+                error.outcome_unknown |= is_resent && error.kind == client::ErrorKind::Unavailable;
+                error
+            })?;
             let answer = DynamicMessage::decode(method.output(), &*answer).map_err(Error::internal)?;
             answer.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
         })

@@ -175,7 +175,7 @@ impl Cx {
         values["error"] = error.view();
         // With the same id, sending the form again cannot apply it twice.
         if let Error::Api(ClientError { outcome_unknown: true, request_id: Some(id), .. }) = &error {
-            values["request_id"] = json!(id);
+            (values["request_id"], values["unsettled"]) = (json!(id), json!(true));
         }
         Ok((error.status(), self.page(template, values)?).into_response())
     }

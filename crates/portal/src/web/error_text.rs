@@ -37,6 +37,13 @@ pub(super) fn of(error: &ClientError) -> String {
     if is_outage(error) {
         return "a part of the system is not answering".into();
     }
+    match (error.code.as_str(), error.outcome_unknown) {
+        ("group-down", true) => return "a part of the system is not answering".into(),
+        ("group-down", false) => {
+            return "a part of the system is down. Save again, and another part will be tried".into();
+        }
+        _ => {}
+    }
     let mut text = error.text.as_str();
     if let Some(field) = &error.field {
         text = text.strip_prefix(&format!("{field}: ")).unwrap_or(text);

@@ -176,7 +176,9 @@ fn error_page(cx: &Cx, error: Error) -> Reply {
         Error::SignIn | Error::Locked | Error::StepUp => sign_in::interrupt(cx, &error),
         Error::Sign { statement, request, at } => {
             let mut fields = cx.form().fields.clone();
-            fields.retain(|(name, _)| !["csrf", "request_id", "signature", "reviewed"].contains(&name.as_str()));
+            fields.retain(|(name, _)| {
+                !["csrf", "request_id", "unsettled", "signature", "reviewed"].contains(&name.as_str())
+            });
             cx.page("sign.html", json!({ "statement": statement, "request_id": request, "at": at, "fields": fields }))
         }
         Error::Api(_) | Error::Http(..) => cx.page_with_error("error.html", json!({}), error),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use model::access::denial::Denial;
 use model::access::id_token::TokenError;
 use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::GroupId;
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::time::UnixMillis;
 use model::cluster::island::Closed;
@@ -89,6 +90,12 @@ pub enum ApiError {
     Hidden(Denial),
     #[error("{0}")]
     Group(#[from] GroupError),
+    /// Nothing was proposed. A new record's request id chooses its group, so another id may succeed.
+    #[error(
+        "{0} is down, so this attempt changed nothing. Send it with a new request id, unless an earlier attempt with \
+         this id has an unknown outcome: repeat that one when the group is back"
+    )]
+    GroupDown(GroupId),
     #[error("{0}")]
     Audit(#[from] AuditError),
     #[error("the request exceeded its deadline")]
@@ -156,6 +163,7 @@ impl ApiError {
             Self::Group(GroupError::NoReplica { .. }) => "unknown-group",
             Self::Group(GroupError::NoRoom { .. }) => "no-room",
             Self::Group(_) => "unavailable",
+            Self::GroupDown(_) => "group-down",
             Self::Audit(AuditError::Closed(_)) => "island-closed",
             Self::Audit(_) => "audit-unavailable",
             Self::Deadline => "deadline",
@@ -292,7 +300,7 @@ impl ApiError {
             Self::Group(GroupError::Refused { .. }) => Code::InvalidArgument,
             Self::Group(GroupError::NoReplica { .. }) => Code::NotFound,
             Self::Group(GroupError::NoRoom { .. }) => Code::FailedPrecondition,
-            Self::Group(_) | Self::Audit(_) => Code::Unavailable,
+            Self::Group(_) | Self::GroupDown(_) | Self::Audit(_) => Code::Unavailable,
             Self::Deadline => Code::DeadlineExceeded,
             Self::Gone => Code::Cancelled,
             Self::Internal(_) => Code::Internal,
@@ -358,7 +366,7 @@ mod tests {
         let damaged = raft::storage::StorageError::Damaged { place: "/data/SECRET".into(), reason: "SECRET".into() };
         for cause in [ApiError::Internal("record SECRET".into()), damaged.into()] {
             assert!(cause.to_string().contains("SECRET"));
-            let group = model::base::ids::GroupId::Directory;
+            let group = GroupId::Directory;
             let told = Status::from(ApiError::from(GroupError::Unknown { group, reason: cause.as_cause() }));
             assert!(told.message().ends_with(" log") && !told.message().contains("SECRET"), "{told}");
         }

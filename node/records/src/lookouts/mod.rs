@@ -116,6 +116,7 @@ impl LookoutService {
         let warnings = warnings_to(lookout.warnings());
         let level = self.writer.may_create(admitted, DATASET, &request.level, &request.labels)?;
         let (record, owner, labels) = (RecordId::of_request(id), admitted.caller.agency.clone(), request.labels);
+        self.shards.refuse_group_down(admitted, record).await?;
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
         let draft = self.records.draft(record, &lookout, owner, (level, labels), None)?;
         let command = CreateRecord { draft, event: self.writer.change_event(admitted, CREATE.kind, id)? };

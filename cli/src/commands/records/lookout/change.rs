@@ -113,11 +113,12 @@ pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     fields.apply(&mut lookout)?;
     let lookout = checked(lookout)?;
     let client = globals.client_for(Function::LookoutCreate)?;
-    let request_id = once.id(&client);
-    let (id, lookout) = (request_id.clone(), Some(lookout));
-    let message =
-        v1::CreateLookoutRequest { request_id: id, lookout, level: level.clone(), labels: labels.clone(), draft };
-    let change = Change::new(client.create_lookout(message).await?, request_id);
+    // Without a request id, the client chooses one whose records group is up.
+    let (request_id, lookout) = (once.request_id.map(|id| id.to_string()).unwrap_or_default(), Some(lookout));
+    let mut message =
+        v1::CreateLookoutRequest { request_id, lookout, level: level.clone(), labels: labels.clone(), draft };
+    let created = client.create_lookout_in_place(&mut message).await?;
+    let change = Change::new(created, message.request_id);
     globals.output.show(&change, Change::to_text)?;
     // The lookout exists by now, so a failure to check its labels must not fail the command.
     if matches!(level.as_str(), "3" | "4")

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::base::ids::GroupId;
+use model::base::ids::{GroupId, RecordId};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::remote::Query;
@@ -22,6 +22,10 @@ pub const LANE_WAIT: Duration = Duration::from_secs(1);
 const DISTANCE_STEP: Duration = Duration::from_millis(2);
 /// Below this, a group's staleness also stands for that of its watch set, which is never higher.
 const AGE_STEP: Duration = Duration::from_secs(1);
+
+/// How long a group gets to show that it is up: after it fell silent, and if this node has never heard from it.
+const SILENT_WAIT: Duration = Duration::from_millis(250);
+const UNHEARD_WAIT: Duration = Duration::from_secs(2);
 
 /// That a request has found the copies of all groups fresh, so that its later steps need not ask each group again.
 #[derive(Clone)]
@@ -62,6 +66,18 @@ pub fn out_of_reach(group: GroupId) -> ApiError {
 }
 
 impl Shards {
+    /// Refuses a new record before anything is proposed, if its group is down while another could take it.
+    pub async fn refuse_group_down(&self, admitted: &Admitted, record: RecordId) -> Result<(), ApiError> {
+        let routing = self.routing()?;
+        let Ok(group) = routing.holder(record.slot()).map(Share::group) else { return Ok(()) };
+        if is_up(group) || !routing.shares().any(|share| is_up(share.group())) {
+            return Ok(());
+        }
+        let wait = if group.staleness().is_some() { SILENT_WAIT } else { UNHEARD_WAIT };
+        let (wait, _parked) = (wait.min(admitted.left()? / 2), admitted.park());
+        Box::pin(group.linearize(wait)).await.map(drop).map_err(|_| ApiError::GroupDown(group.id()))
+    }
+
     /// The wait never takes more than a third of the request's remaining time.
     pub fn reach(&self, admitted: &Admitted, wait: Duration) -> Result<Reach, ApiError> {
         let mut reach =

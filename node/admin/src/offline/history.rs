@@ -29,16 +29,16 @@ pub(super) struct Patience {
 
 impl Patience {
     /// Whether to wait for a backlog of this size.
-    fn awaits(&mut self, undelivered: u64) -> bool {
+    fn awaits(&mut self, undelivered: u64, now: Instant) -> bool {
         if undelivered == 0 {
             self.backlog = None;
             return false;
         }
         let (_, since) = match self.backlog {
             Some(smallest) if smallest.0 <= undelivered => smallest,
-            _ => *self.backlog.insert((undelivered, Instant::now())),
+            _ => *self.backlog.insert((undelivered, now)),
         };
-        since.elapsed() < DELIVERY_WAIT
+        now - since < DELIVERY_WAIT
     }
 
     /// Fails if the cases should be screened again because of a gap. One damaged record must not block the log for good.
@@ -75,7 +75,7 @@ impl IslandService {
             }
         }
         patience.backlog = waited;
-        Ok(patience.awaits(undelivered))
+        Ok(patience.awaits(undelivered, Instant::now()))
     }
 
     pub(super) async fn check_history(&self, case: &mut Case) -> Result<(), ApiError> {
@@ -93,12 +93,12 @@ impl IslandService {
 mod tests {
     use super::*;
 
-    #[tokio::test(start_paused = true)]
-    async fn answers_wait_while_the_backlog_shrinks() {
-        let mut patience = Patience::default();
+    #[test]
+    fn answers_wait_while_the_backlog_shrinks() {
+        let (mut patience, mut now) = (Patience::default(), Instant::now());
         for (undelivered, awaits) in [(9, true), (8, true), (7, true), (7, false), (8, false), (6, true), (0, false)] {
-            assert_eq!(patience.awaits(undelivered), awaits, "{undelivered}");
-            tokio::time::advance(DELIVERY_WAIT).await;
+            assert_eq!(patience.awaits(undelivered, now), awaits, "{undelivered}");
+            now += DELIVERY_WAIT;
         }
     }
 }

@@ -12,7 +12,7 @@ use super::*;
 use crate::cluster::{people, until};
 use crate::shards::OPERATOR;
 
-fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
+pub(super) fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
     cluster.run(1, async |channel| {
         let chief = Person::new(&channel, "chief");
         let mut client = proto::v1::islands_client::IslandsClient::new(channel);
@@ -31,6 +31,7 @@ pub(super) fn island(is_port: bool) -> (Cluster, Person) {
     let mut cluster = Cluster::staffed_by(&[
         ("ann", General, &officer, Dataset::ALL),
         ("chief", Supervisor, &chief, Dataset::ALL),
+        ("deputy", Supervisor, &[IslandAuthorise], &[Dataset::Tecs]),
         (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
     ]);
     if is_port {
@@ -201,6 +202,33 @@ fn an_island_with_only_mirrors_screens_and_delivers_its_decisions() {
     let ann = User(&cluster, session);
     let inspection = || ann.try_call("Cases/Get", json!({"id": referral["id"]})).ok();
     retention::eventually(|| inspection().filter(|it| it["state"] == "submitted"));
+}
+
+#[test]
+fn an_open_referral_that_an_island_did_not_show_is_a_late_hit_for_those_who_see_crossings() {
+    for is_port in [false, true] {
+        let (mut cluster, session) = island(is_port);
+        let party = json!({"lane": "1", "travellers": [traveller("Early Bird", "E1")]});
+        let passed = User(&cluster, session).call("Primary/Inspect", party);
+        assert_eq!(passed["verdict"]["state"], "go", "{passed}");
+
+        reconnect(&mut cluster);
+        let [chief, deputy] = ["chief", "deputy"].map(|user| User::signed_on(&cluster, user));
+        let review =
+            retention::eventually(|| chief.try_call("LateHitReviews/List", json!({})).ok()?["reviews"].get(0).cloned());
+        assert_eq!(review["answer"]["encounter"], passed["encounter"]);
+        assert_eq!(review["answer"]["documents"], json!([{"asked": "Early Bird", "state": "open-inspection"}]));
+        let count = |user: &User<'_>| {
+            let work = user.try_call("Work/Wait", json!({"topics": [{"name": "late-hits"}]})).ok()?;
+            work["topics"][0]["count"].as_u64()
+        };
+        retention::eventually(|| count(&chief).filter(|count| *count == 1));
+        assert_eq!(retention::eventually(|| count(&deputy)), 0);
+        assert_eq!(deputy.call("Islands/LateHits", json!({}))["answers"], json!([]));
+        let mark = json!({"id": review["id"], "outcome": "located"});
+        deputy.fails("LateHitReviews/Mark", mark.clone(), "not a late hit");
+        chief.call("LateHitReviews/Mark", mark);
+    }
 }
 
 /// Uploads, as the port, an answer that claims to be of a node and that no key opens.

@@ -1,25 +1,29 @@
 //! A port's lanes while a records group is down.
 
+use std::collections::BTreeMap;
+
 use model::base::ids::{GroupId, RecordId};
+use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::records::case::Day;
 use proto::v1;
 use serde_json::{Value, json};
 
 use super::PORT;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, new_id, until};
+use crate::cluster::{Cluster, asked, new_id, until};
 
 const LOST: GroupId = GroupId::Records(1);
 
-fn try_call(cluster: &Cluster, method: &str, request: Value) -> Result<Value, String> {
+pub(super) fn try_call(cluster: &Cluster, method: &str, request: Value) -> Result<Value, String> {
     let channel = cluster.run(PORT, async |channel| channel);
     cluster.call_json(channel.clone(), &Person::new(&channel, "officer"), method, request)
 }
 
-fn call(cluster: &Cluster, method: &str, request: Value) -> Value {
+pub(super) fn call(cluster: &Cluster, method: &str, request: Value) -> Value {
     try_call(cluster, method, request).unwrap()
 }
 
-fn eventually(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
+pub(super) fn eventually(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
     for _ in 0..600 {
         if let Some(answer) = try_call(cluster, method, request.clone()).ok().filter(&holds) {
             return answer;
@@ -29,7 +33,7 @@ fn eventually(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&V
     panic!("{method}: {:?}", try_call(cluster, method, request));
 }
 
-fn is_lost(cluster: &Cluster, id: RecordId) -> bool {
+pub(super) fn is_lost(cluster: &Cluster, id: RecordId) -> bool {
     cluster.node(PORT).groups().routing().unwrap().holder(id.slot()).unwrap().id() == LOST
 }
 
@@ -52,7 +56,7 @@ fn party(number: &str) -> Value {
     json!({ "lane": "1", "travellers": [impostor(number)] })
 }
 
-fn lose(cluster: &mut Cluster) -> [usize; 2] {
+pub(super) fn lose(cluster: &mut Cluster) -> [usize; 2] {
     let stopped = cluster.lose(LOST);
     let is_silent = async || cluster.group(PORT, LOST).staleness().is_none_or(|age| age.as_secs() > 5);
     cluster.run(PORT, async |_| until("the port misses the group", is_silent).await);
@@ -94,6 +98,83 @@ fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
     let is_delivered = |it: &Value| it["crossings"][0]["id"] == pending["crossings"][0];
     eventually(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
     assert_eq!(call(&cluster, "Audit/Shown", json!({ "receipt": passed["audit"]["receipt"] }))["compared"], "same");
+}
+
+#[test]
+fn refusals_referrals_and_overstays_in_a_lost_group_become_late_hits_after_a_restart() {
+    let mut cluster = Cluster::start().sharded();
+    let person = |name: &str| json!({ "name": name, "birth_date": "1991-08-23", "nationality": "MEX" });
+    let lost_id = |cluster: &Cluster| {
+        std::iter::repeat_with(new_id).find(|id| is_lost(cluster, RecordId::of_request(*id))).unwrap().to_string()
+    };
+    let decide = |cluster: &Cluster, encounter: Value, name: &str, disposition: &str| {
+        let travellers = json!([{ "traveller": person(name), "disposition": disposition }]);
+        let decision =
+            json!({ "request_id": lost_id(cluster), "encounter": encounter, "lane": "1", "travellers": travellers });
+        call(cluster, "Primary/Dispose", decision)
+    };
+    let inspect = |cluster: &Cluster, name: &str| {
+        call(cluster, "Primary/Inspect", json!({ "lane": "1", "travellers": [person("Ann Lee"), person(name)] }))
+    };
+    let encounter = || json!(new_id().to_string());
+    decide(&cluster, encounter(), "Rafael Ortiz", "refused");
+    decide(&cluster, encounter(), "Selma Varga", "referred");
+    let ago = |days: u32| Day(Day::of(new_id().time()).0 - days).to_string();
+    let i94 = json!({ "i94": { "arrived": ago(100), "class_of_admission": "B2", "admit_until": ago(10) } });
+    let paper = json!({ "request_id": lost_id(&cluster), "people": [person("Oskar Lindt")], "details": i94 });
+    call(&cluster, "Cases/Create", paper);
+    let flagged =
+        [("Rafael Ortiz", "recent-refusal"), ("Selma Varga", "open-inspection"), ("Oskar Lindt", "open-overstay")];
+    for (name, reason) in flagged {
+        let party = json!({ "lane": "1", "travellers": [person(name)] });
+        eventually(&cluster, "Primary/Inspect", party, |it| it["verdict"]["reasons"] == json!([reason]));
+    }
+
+    lose(&mut cluster);
+    // What is decided after an inspection neither raises a flag for it nor ends one.
+    let clear = inspect(&cluster, "Ines Caro")["encounter"].take();
+    decide(&cluster, clear, "Ines Caro", "referred");
+    decide(&cluster, encounter(), "Ines Caro", "refused");
+    let mut expected = BTreeMap::new();
+    for (name, reason) in flagged {
+        let passed = inspect(&cluster, name);
+        assert_eq!(passed["verdict"]["state"], "go", "{passed}");
+        expected.insert(passed["encounter"].to_string(), json!([{ "asked": name, "state": reason }]));
+    }
+    for _ in 0..=CROSSINGS_AT_THE_LANE_MAX {
+        decide(&cluster, encounter(), "Rafael Ortiz", "admitted");
+    }
+    // Another port is not told of a refusal that waits for the group.
+    assert_eq!(decide(&cluster, encounter(), "Teo Marsh", "refused")["pending"], true);
+    let elsewhere = cluster.run(PORT, async |channel| {
+        let traveller =
+            v1::Traveller { name: "Teo Marsh".into(), birth_date: "1991-08-23".into(), ..Default::default() };
+        let request = v1::InspectRequest { lane: "1".into(), travellers: vec![traveller], ..Default::default() };
+        v1::primary_client::PrimaryClient::new(channel).inspect(at_another_port(request)).await.unwrap().into_inner()
+    });
+    assert_eq!(elsewhere.verdict.unwrap().state, "go");
+
+    cluster.power_cut();
+    cluster.power_on();
+    cluster.run(PORT, async |channel| {
+        let mut islands = v1::islands_client::IslandsClient::new(channel);
+        until("the other port has its late hit", async || {
+            let listed = islands.late_hits(at_another_port(v1::LateHitsRequest::default())).await;
+            let answers = listed.map(|it| it.into_inner().answers).unwrap_or_default();
+            answers.iter().any(|it| it.encounter == elsewhere.encounter && it.documents[0].state == "recent-refusal")
+        })
+        .await;
+    });
+    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].as_array().unwrap().len() >= 3);
+    let answers = late["answers"].as_array().unwrap();
+    let found = BTreeMap::from_iter(answers.iter().map(|it| (it["encounter"].to_string(), it["documents"].clone())));
+    assert_eq!((answers.len(), found), (3, expected));
+}
+
+fn at_another_port<T>(message: T) -> tonic::Request<T> {
+    let mut request = asked(message);
+    request.metadata_mut().insert(proto::metadata::PORT, "2506".parse().unwrap());
+    request
 }
 
 #[test]

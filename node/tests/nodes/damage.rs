@@ -1,13 +1,18 @@
 //! A node rebuilds a damaged state or mirror by itself, and leaves its log and its other stores alone.
 
-use model::base::ids::GroupId;
+use std::sync::Arc;
+
+use model::base::ids::{GroupId, RecordId};
 use model::cluster::level::Level;
 use model::storage::tables::RECORDS;
+use node_core::keys::Keys;
+use node_core::records::entries::{Collection, Entries};
+use portcullis_node::env::SystemEntropy;
 use proto::v1;
 use raft::storage::memory::Which;
 use raft::storage::{Engine, Op, Part, REMEDY_RESTART, keys};
 
-use crate::cluster::{Cluster, DEADLINE, until};
+use crate::cluster::{Cluster, DEADLINE, keyring, new_id, until};
 use crate::lost_disks::{assert_finds, write};
 
 /// Selects a bit of a value's payload.
@@ -79,6 +84,33 @@ fn a_damaged_state_is_received_again_while_the_log_and_the_vote_stay() {
     assert_finds(&cluster, 1, id);
     assert!(cluster.group(1, group).status().purged >= purged);
     cluster.group(1, group).machine().inspect().unwrap();
+}
+
+#[test]
+fn a_copy_that_is_not_filled_yet_does_not_say_that_nothing_is_held() {
+    let mut cluster = Cluster::at_level(Level::NEWEST);
+    let (_, group) = write(&cluster, 1);
+    let routing = cluster.node(1).groups().routing().unwrap();
+    let mut homes = std::iter::repeat_with(|| RecordId::of_request(new_id()));
+    let home = homes.find(|id| routing.holder(id.slot()).unwrap().id() == group).unwrap();
+    drop(routing);
+    let held = |cluster: &Cluster| {
+        let entries =
+            Entries::new(cluster.node(1).groups().clone(), Keys::fixed(keyring()).unwrap(), Arc::new(SystemEntropy));
+        cluster.run(1, async |_| entries.held(Collection::new(home, "letters")).await)
+    };
+    purge_log(&cluster, 1, GroupId::Directory);
+    purge_log(&cluster, 1, group);
+    assert!(held(&cluster).unwrap().is_empty());
+    cluster.disk(1).memory.rot(Which::State(group), RECORDS.tag, BIT).unwrap();
+    assert!(cluster.group(1, group).machine().inspect().is_err());
+    cluster.run(2, async |_| cluster.node(1).failed().await);
+    (1..=3).for_each(|node| cluster.cut_off(node));
+    cluster.disk(1).memory.process_ends();
+    cluster.restart(1);
+    assert!(cluster.node(1).groups().routing().unwrap().holder(home.slot()).is_ok());
+    assert!(cluster.group(1, group).machine().level() < Level::REPAIR);
+    assert!(held(&cluster).is_err(), "no replica is in reach");
 }
 
 #[test]

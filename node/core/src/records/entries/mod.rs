@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use model::audit::event::EventDraft;
 use model::base::error::{Invalid, RefusalCode};
-use model::base::ids::{RecordId, RequestId};
+use model::base::ids::{GroupId, RecordId, RequestId};
 use model::base::time::{Entropy, UnixMillis};
 use model::cluster::level::Level;
 use model::command::entries::{Action, EntryChange, WriteEntries};
@@ -148,7 +148,9 @@ impl Entries {
 
     /// The keys of the entries that are under a legal hold. No write can delete them.
     pub async fn held(&self, of: Collection) -> Result<BTreeSet<String>, ApiError> {
-        if self.share(of)?.group().machine().level() < Level::REPAIR {
+        // A copy has no level until it is filled. The routing fails unless that of the directory is.
+        self.groups.routing()?;
+        if self.groups.get(GroupId::Directory)?.machine().level() < Level::REPAIR {
             return Ok(BTreeSet::new());
         }
         Ok(BTreeSet::from_iter(self.query(of, EntriesHeld { of }).await?))

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::archive::{Segment, SegmentRows};
-use model::base::ids::GroupId;
+use model::base::ids::{GroupId, NodeId};
 use model::cluster::slots::SlotSet;
 use model::keys::data_key::DataKey;
 use model::records::record::StoredRecord;
@@ -17,11 +17,13 @@ use node_core::audit::archive::Objects;
 use node_core::cluster::scale::Replicas;
 use node_core::records::Records;
 use node_core::runtime::env::{BoxFuture, Work};
+use node_core::services::take_back;
 use node_records::RecordIndexes;
 
 /// Every query that a peer may send.
 const QUERIES: &[&[Handler]] = &[
     node_core::services::audit_log::reads::QUERIES,
+    node_core::services::take_back::QUERIES,
     node_core::cluster::scale::MOVE_QUERIES,
     node_core::cluster::scale::REMOVAL_QUERIES,
     node_core::cluster::scale::removed_changes::QUERIES,
@@ -51,6 +53,7 @@ pub(super) struct PeerHost {
     pub replicas: Replicas,
     pub indexes: RecordIndexes,
     pub work: Work,
+    pub offers: take_back::Receiver,
 }
 
 impl Host for PeerHost {
@@ -69,6 +72,10 @@ impl Host for PeerHost {
 
     fn adopt_keys(&self, keys: Vec<DataKey>, within: Duration) -> BoxFuture<'_, Result<(), String>> {
         Box::pin(async move { self.records.keys().adopt(&keys, within).await.map_err(|error| error.to_string()) })
+    }
+
+    fn take_back(&self, from: NodeId, offer: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        Box::pin(async move { self.offers.take(from, &offer).await.map_err(|error| error.as_cause()) })
     }
 
     fn segment(&self, group: GroupId, segment: &Segment) -> Result<Arc<SegmentRows>, StorageError> {

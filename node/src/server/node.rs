@@ -48,11 +48,11 @@ use node_core::runtime::env::{BoxFuture, Env};
 use node_core::runtime::node_error::NodeError;
 use node_core::runtime::topology::{NO_PORT, of_the_node, site};
 use node_core::runtime::vault::Vault;
-use node_core::services::Parts;
 use node_core::services::monitoring::Metrics;
 use node_core::services::pointers::Pointers;
 use node_core::services::pointers::keeper::PointerKeeper;
 use node_core::services::shards::health::Health;
+use node_core::services::{Parts, take_back};
 use node_records::{IndexKeeper, RecordIndexes};
 
 /// How long calls under way may take when the node stops.
@@ -180,6 +180,11 @@ impl Node {
             indexes: indexes.clone(),
             records: records.clone(),
             work: env.work,
+            offers: take_back::Receiver {
+                groups: groups.clone(),
+                records: records.clone(),
+                entropy: env.entropy.clone(),
+            },
         });
         groups.serve_peers(&host);
         if let Some(lease) = options.recovery_lease {
@@ -257,6 +262,7 @@ impl Node {
         let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), teller.caller.clone());
         let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
         let (node_caller, mut island) = (teller.caller.clone(), None);
+        let join = if let Start::Join(address) = &config.start { Some(address.clone()) } else { None };
         // Without a gate nobody could authorise one.
         if config.gated && !env.spools.is_empty() {
             let ground = island::Ground {
@@ -271,11 +277,16 @@ impl Node {
             let (own, waiting) = Island::open(ground, &env.spools).await;
             keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
             tasks.spawn(own.clone().keep_handing_over(stopping.clone()).boxed());
-            let join = if let Start::Join(address) = &config.start { Some(address.clone()) } else { None };
-            tasks.spawn(own.clone().keep_seeking(join, stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_seeking(join.clone(), stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
             island = Some(own);
+        }
+        if config.port != NO_PORT || island.is_some() {
+            let (groups, records, island, port) =
+                (groups.clone(), records.clone(), island.clone(), config.port.clone());
+            let sender = take_back::Sender { groups, records, island, port, join };
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(sender.keep()).boxed());
         }
         let (settings, repair) = (options.repair(), metrics.repair.clone());
         let controller = Controller { reconciler: reconciler.clone(), settings, metrics: repair };

@@ -309,7 +309,7 @@ impl PeerService {
         })
     }
 
-    /// The only call that a node of another epoch may make. Its cluster, key and certificate are checked as for any.
+    /// The only calls that a node of another epoch may make. Its cluster, key and certificate are checked as for any.
     async fn on_upload(
         &self,
         remote: Option<&Remote>,
@@ -320,7 +320,10 @@ impl PeerService {
             return Err(Status::failed_precondition("the peer is not from before a restore"));
         }
         let (_, from) = self.addressed(remote, Some(&route))?;
-        let body = self.groups.take_upload(from, &request.body).await?;
+        let body = match request.name.as_str() {
+            upload::OFFER => self.groups.take_offer(from, &request.body).await?,
+            _ => self.groups.take_upload(from, &request.body).await?,
+        };
         Ok(peer::ShardReply { body: body.into(), fault: None, clock_ms: 0 })
     }
 
@@ -330,7 +333,7 @@ impl PeerService {
         remote: Option<&Remote>,
         request: peer::ShardRequest,
     ) -> Result<peer::ShardReply, Status> {
-        if request.name == crate::restore::upload::UPLOAD {
+        if [upload::UPLOAD, upload::OFFER].contains(&request.name.as_str()) {
             return Box::pin(self.on_upload(remote, request)).await;
         }
         let (group, from) = self.admit(remote, request.route.as_ref())?;

@@ -113,6 +113,11 @@ pub trait Host: Send + Sync {
     fn adopt_keys(&self, _keys: Vec<DataKey>, _within: Duration) -> BoxFuture<'_, Result<(), String>> {
         Box::pin(async { Err("this host has no keys".to_string()) })
     }
+    /// Answers an encoded offer of records by a node from before a restore, or says why not.
+    #[doc(hidden)]
+    fn take_back(&self, _from: model::base::ids::NodeId, _offer: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, String>> {
+        Box::pin(async { Err("this host takes no records".to_string()) })
+    }
     /// Loads a segment of an audit log's archive. It may block.
     fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {
         Err(storage::StorageError::Archive("this host has none".into()))

@@ -1,4 +1,5 @@
-//! The one call that a restored cluster takes from a node of an earlier epoch: the upload of its own spools.
+//! The two calls that a restored cluster takes from a node of an earlier epoch: the upload of its own spools, and the
+//! offer of its newest lookouts and reported documents.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,12 +21,14 @@ use tonic::Status;
 
 use super::{EPOCH_ENTRIES, epoch_start};
 use crate::error::GroupError;
+use crate::group::Group;
 use crate::groups::Groups;
 use crate::outbox::of_the_cluster;
 use crate::remote::{decode, encode};
 
-/// The name of the call.
+/// The names of the calls.
 pub(crate) const UPLOAD: &str = "upload-after-restore";
+pub(crate) const OFFER: &str = "offer-after-restore";
 const PROBE: Duration = Duration::from_secs(1);
 /// The deadline of each step at the receiver, and that of the whole call.
 const STEP_DEADLINE: Duration = Duration::from_secs(4);
@@ -46,6 +49,19 @@ pub struct Successor {
     pub node: NodeId,
     pub address: String,
     index_min: u64,
+    epoch: Vec<u8>,
+}
+
+fn unavailable(error: GroupError) -> Status {
+    Status::unavailable(error.as_cause())
+}
+
+impl Successor {
+    /// What tells the restored cluster from that of another restore.
+    #[doc(hidden)]
+    pub fn epoch(&self) -> &[u8] {
+        &self.epoch
+    }
 }
 
 impl Groups {
@@ -71,7 +87,7 @@ impl Groups {
             let Ok(said) = said else { continue };
             let is_restored = said.cluster == router.cluster().0.as_slice() && !said.epoch.is_empty();
             if is_restored && !router.is_of_this_cluster(&said) {
-                found.push(Successor { node: NodeId(said.node), address, index_min });
+                found.push(Successor { node: NodeId(said.node), address, index_min, epoch: said.epoch.to_vec() });
             }
         }
         Ok(found)
@@ -83,19 +99,53 @@ impl Groups {
         let used = BTreeSet::from_iter(events.iter().map(|spooled| spooled.event.payload.key));
         let mut keys = self.get(GroupId::Directory)?.read(|state| state.data_keys())?;
         keys.retain(|key| used.contains(&key.id) && !injected("upload-without-keys"));
-        let (router, body) = (self.router(), encode(FIRST, &Upload { index_min: to.index_min, keys, events })?.into());
+        let body = encode(FIRST, &Upload { index_min: to.index_min, keys, events })?;
+        decode(FIRST, &self.call_successor(to, UPLOAD, body).await?)
+    }
+
+    /// Sends an encoded offer of records to a restored cluster, whose host answers it.
+    #[doc(hidden)]
+    pub async fn offer_to(&self, to: &Successor, offer: Vec<u8>) -> Result<Vec<u8>, GroupError> {
+        self.call_successor(to, OFFER, encode(FIRST, &(to.index_min, offer))?).await
+    }
+
+    async fn call_successor(&self, to: &Successor, name: &str, body: Vec<u8>) -> Result<Vec<u8>, GroupError> {
+        let (router, body) = (self.router(), body.into());
         let route = Some(router.route(FIRST, to.node));
-        let request = call::Body::Shard(peer::ShardRequest { route, name: UPLOAD.into(), body, is_bulk: true });
+        let request = call::Body::Shard(peer::ShardRequest { route, name: name.into(), body, is_bulk: true });
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
         let reply = router.call_piped("propose", (&to.address, Some(to.node)), DEADLINE, request, expected).await;
         let refused = |status: Status| GroupError::Unavailable { group: FIRST, reason: status.message().into() };
-        decode(FIRST, &reply.map_err(refused)?.body)
+        Ok(reply.map_err(refused)?.body.to_vec())
+    }
+
+    /// The directory, if this cluster is of a later restore than the sender, and has the level that a call needs.
+    fn directory_after(&self, index_min: u64, level: Level) -> Result<&Group, Status> {
+        let directory = self.get(GroupId::Directory).map_err(unavailable)?;
+        if self.router().epoch().is_founded() || directory.machine().progress().borrow().applied < index_min {
+            return Err(Status::failed_precondition(
+                "this cluster is not of a later restore than the sender; if it is the right one, name it with --join",
+            ));
+        }
+        if directory.machine().level() < level {
+            return Err(Status::failed_precondition(format!(
+                "the restored cluster takes this from feature level {level} (`portcullis upgrade raise`)"
+            )));
+        }
+        Ok(directory)
+    }
+
+    /// Answers an encoded offer from a node that has proved its id.
+    pub(crate) async fn take_offer(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, Status> {
+        let (index_min, offer): (u64, Vec<u8>) =
+            decode(FIRST, request).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
+        let host = self.directory_after(index_min, Level::INTEGRITY)?.host().map_err(unavailable)?;
+        host.take_back(from, offer).await.map_err(Status::unavailable)
     }
 
     /// Answers an encoded upload from a node that has proved its id. As before the restore, that may be a removed node,
     /// whose spools are the only record of its answers. Revoking its certificate shuts it out.
     pub(crate) async fn take_upload(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, Status> {
-        let unavailable = |error: GroupError| Status::unavailable(error.as_cause());
         let Upload { index_min, keys, events } =
             decode(FIRST, request).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
         let upload = HandOver { node: from, events };
@@ -104,18 +154,7 @@ impl Groups {
                 "node {from} may upload only its own events and their keys"
             )));
         }
-        let directory = self.get(GroupId::Directory).map_err(unavailable)?;
-        if self.router().epoch().is_founded() || directory.machine().progress().borrow().applied < index_min {
-            return Err(Status::failed_precondition(
-                "this cluster is not of a later restore than the sender; if it is the right one, name it with --join",
-            ));
-        }
-        if directory.machine().level() < Level::REPAIR {
-            return Err(Status::failed_precondition(format!(
-                "the restored cluster takes earlier spools from feature level {} (`portcullis upgrade raise`)",
-                Level::REPAIR
-            )));
-        }
+        let directory = self.directory_after(index_min, Level::REPAIR)?;
         let mut handed = HandedOver::default();
         if !upload.events.is_empty() {
             let host = directory.host().map_err(unavailable)?;

@@ -41,6 +41,7 @@ crate::numbered! {
         /// Sets the group's log time back to this entry's stamp.
         601 => RewindLog(()),
         602 => ReinstateLookouts(super::time::ReinstateLookouts),
+        620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
     }
 }
 
@@ -61,6 +62,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::BeginRecovery(command) => super::recovery::begin(view, context, command),
         Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
         Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
+        Later::TakeBack(command) => super::recovery::take_back::decide(view, context, command),
         Later::CarryChanges(command) => super::carry_changes::decide(command),
         Later::ChangeTrust(command) => super::trust::decide(view, context, envelope, command),
         Later::ChangeTime(change) => super::time::change(view, context, change),

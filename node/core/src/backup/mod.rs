@@ -38,6 +38,8 @@ pub use archive::{Archive, Found};
 #[doc(hidden)]
 pub use evidence::backed_up;
 pub use keeper::{BackupMetrics, Backups, Keeper};
+#[doc(hidden)]
+pub use restore::plans_token;
 pub use restore::{NO_SIGNERS, barred_signers, can_be_approved};
 pub use restore::{Picks, carry_out, pick, rehearse};
 

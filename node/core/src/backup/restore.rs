@@ -11,7 +11,7 @@ use model::access::standing::standing;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Verdict};
 use model::audit::groups::FIRST;
 use model::audit::note::Note;
-use model::base::ids::{Epoch, GroupId, NodeId, RequestId};
+use model::base::ids::{Epoch, GroupId, NodeId, RequestId, Token};
 use model::base::limits::PAGE_MAX;
 use model::cluster::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
 use model::cluster::info::NodeInfo;
@@ -365,7 +365,18 @@ pub(super) fn approval(restoring: &Restoring, ring: &Keyring, (plan, note): (&Pl
         callers =
             signers.into_iter().map(|it| Caller { user: it.user, agency: it.agency, ..callers[0].clone() }).collect();
     }
-    callers.iter().map(|caller| event(&ring, (plan, note), caller)).collect()
+    // Nodes of an earlier release may restore the same plan, and must store the same events.
+    let has_level = restoring.read(GroupId::Directory, |state| state.level())? >= Level::INTEGRITY;
+    let tokens = Vec::from_iter(has_level.then(|| plans_token(&ring)));
+    callers
+        .iter()
+        .map(|caller| Ok(EventDraft { tokens: tokens.clone(), ..event(&ring, (plan, note), caller)? }))
+        .collect()
+}
+
+/// The token that lists the events with the plans of restores.
+pub fn plans_token(ring: &Keyring) -> Token {
+    ring.position(b"plans of restores")
 }
 
 /// The signers, verified against the restored directory's keys and privileges. Empty if it has no accounts.

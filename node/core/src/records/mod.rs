@@ -9,6 +9,7 @@ pub mod lane_queries;
 pub mod marks;
 pub mod near;
 pub mod notices;
+pub(crate) mod own_copy;
 mod proposals;
 pub mod sharded;
 pub mod store;

@@ -21,6 +21,7 @@ pub mod search;
 pub mod self_test;
 pub mod shards;
 pub mod stays;
+pub mod take_back;
 pub mod trust;
 mod wiring;
 pub mod writing;

@@ -24,6 +24,7 @@ mod secondary;
 mod stays;
 mod stays_kept;
 mod subscriptions;
+mod taken_back;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};

@@ -6,6 +6,10 @@ pub mod rebuild;
 mod rebuild_test;
 #[cfg(test)]
 mod recovery_test;
+#[doc(hidden)]
+pub mod take_back;
+#[cfg(test)]
+mod take_back_test;
 #[cfg(test)]
 pub(crate) mod testing;
 

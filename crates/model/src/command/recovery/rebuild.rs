@@ -16,7 +16,7 @@ use crate::cluster::slot_move::Role;
 use crate::cluster::slots::SlotSet;
 use crate::command::remember::put;
 use crate::command::retention::erase::replay;
-use crate::records::record::{RecordState, StoredRecord};
+use crate::records::record::{RecordHeader, RecordState, StoredRecord};
 use crate::screening::overrides::StoredOverride;
 use crate::storage::ledger::{Fact, LedgerEntry};
 use crate::storage::tables::{
@@ -93,15 +93,18 @@ fn carry_record(view: &dyn View, record: StoredRecord) -> Read<Vec<Write>> {
             None => PENDING_EDITS.delete(&Slotted(id)),
         });
     }
-    // Without a mark, no later import would remove it.
-    if let Some(list) = header.source.map(|source| source.list) {
-        if header.state != RecordState::Active {
-            writes.push(Write::DeleteSourceMark(list, id));
-        } else if SOURCE_MARKS.read(view, &(list.clone(), id))?.is_none() {
-            writes.push(Write::PutSourceMark(list, id, ImportId::default()));
-        }
-    }
+    writes.extend(source_mark(view, &header)?);
     Ok(writes)
+}
+
+/// The change of a carried record's source mark. Without a mark, no later import would remove the record.
+pub(super) fn source_mark(view: &dyn View, header: &RecordHeader) -> Read<Option<Write>> {
+    let Some(list) = header.source.as_ref().map(|source| source.list.clone()) else { return Ok(None) };
+    if header.state != RecordState::Active {
+        return Ok(Some(Write::DeleteSourceMark(list, header.id)));
+    }
+    let is_marked = SOURCE_MARKS.read(view, &(list.clone(), header.id))?.is_some();
+    Ok((!is_marked).then(|| Write::PutSourceMark(list, header.id, ImportId::default())))
 }
 
 /// Applies the next entry of the group's retention ledger. It keeps its number, by which backups copy the ledger.

@@ -1,0 +1,72 @@
+//! What the restores since a port's epoch have lost by accident, and what on purpose. Their plans are in the audit log.
+
+use model::audit::found_by::FoundBy;
+use model::audit::groups::FIRST;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{Epoch, GroupId};
+use model::base::time::UnixMillis;
+use model::cluster::backup::Plan;
+use model::cluster::backup::sharded::PlanText;
+use model::cluster::level::Level;
+use model::command::recovery::take_back::Terms;
+use raft::groups::Groups;
+
+use crate::backup::plans_token;
+use crate::keys::Keys;
+use crate::records::open_event;
+use crate::runtime::error::{ApiError, Result};
+use crate::services::audit_log::reads::{LogPage, Order};
+
+/// The newest events of restores that are read. A restore has one for each signer.
+const EVENTS_MAX: usize = 32;
+/// Allows for the difference between log time and the clock of the node that wrote a backup.
+const MARGIN_MS: u64 = 60 * 60 * 1_000;
+
+/// The plans from the one that ended an epoch to the newest. There is at least one.
+pub(super) struct Plans(Vec<Plan>);
+
+impl Plans {
+    pub async fn since(epoch: Epoch, groups: &Groups, keys: &Keys) -> Result<Self> {
+        let ways = vec![FoundBy::Token(plans_token(&keys.ring()))];
+        let query = LogPage { ways, range: 0..u64::MAX, order: Order::NewestFirst, limit: EVENTS_MAX };
+        let mut plans = Vec::new();
+        for (index, stored) in groups.get(FIRST)?.query(&query).await?.rows {
+            let damaged = |error: String| ApiError::Internal(format!("the plan in audit leaf {index}: {error}"));
+            let leaf = stored.open(index).map_err(|error| damaged(error.to_string()))?;
+            let note = open_event(keys, &leaf, stored.payload.as_ref(), keys.now())?.and_then(|payload| payload.text);
+            // The signatures follow the text. They were checked before the event was written.
+            let text = note.as_deref().and_then(|note| note.split("\n\n").next()).unwrap_or_default();
+            let text: PlanText = serde_json::from_str(text).map_err(|error| damaged(error.to_string()))?;
+            let (plan, _) = text.into_parts();
+            let is_last = plan.epoch == epoch;
+            plans.push(plan);
+            if is_last {
+                break;
+            }
+        }
+        if plans.is_empty() {
+            let text = format!("the cluster was restored from a backup below feature level {}", Level::INTEGRITY);
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
+        Ok(Self(plans))
+    }
+
+    /// A time up to which no version of any record was lost.
+    pub fn complete_until(&self) -> UnixMillis {
+        let sources = self.0.iter().flat_map(|plan| &plan.sources).filter(|(group, _)| group.is_records());
+        sources.map(|(_, source)| source.complete_until.0).min().unwrap_or(UnixMillis(0)).before(MARGIN_MS)
+    }
+
+    /// The terms for a record that one group had at the port, and that the same or another has here.
+    pub fn terms(&self, groups: [GroupId; 2]) -> Terms {
+        let until = |plan: &Plan, group: GroupId| match plan.wish.until(group) {
+            // The slots of a group that the plan does not know may have come from any.
+            None if !plan.sources.contains_key(&group) => plan.wish.turned_back.values().map(|it| it.0).min(),
+            until => until,
+        };
+        Terms {
+            restored: self.0.iter().map(|plan| plan.wish.planned).min().unwrap_or(UnixMillis(0)),
+            kept_until: self.0.iter().flat_map(|plan| groups.map(|group| until(plan, group))).flatten().min(),
+        }
+    }
+}

@@ -20,6 +20,7 @@ use crate::group::{Group, Step};
 use crate::groups::{Attestation, Groups};
 use crate::incarnation::Clearance;
 use crate::remote::{decode, encode};
+use crate::restore::upload;
 use crate::storage::{Manifest, SnapshotFile};
 use crate::types::{
     LogId, Position, Snapshot, SnapshotFiles, Vote, decode_entry, log_id_from, log_id_to, vote_from, vote_to,

@@ -12,6 +12,8 @@ use crate::slots::{create, listed};
 
 const PORT: u64 = 4;
 const KNOWN: &str = "Ottilie Vandermolen";
+/// The backup lacks this lookout.
+const LOST: &str = "Wendeline Okabe";
 /// Their lookouts are entered in the restored cluster, before and after the port delivers.
 const LISTED_BEFORE: &str = "Perpetua Lindqvist";
 const LISTED_AFTER: &str = "Tancred Ishiguro-Bell";
@@ -66,6 +68,7 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     // The backup lacks an episode that the port has uploaded and forgotten, and the keys of all later events.
     inland.json(&["cluster", "rotate-keys", "--set", "audit"]);
     inland.json(&["cluster", "rotate-keys", "--set", "audit"]);
+    let lost = lookout(&inland, LOST)["id"].take();
     inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
     status_when(&port, "the drill has begun", |status| status["connected"] == false);
     port.json(&["screen", "--name", KNOWN]);
@@ -129,9 +132,17 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     let (island, _) = old.node(PORT, &port_address, &[&at_the_port[..], &spools].concat());
     status_when(&port, "the spools are delivered", |status| status["spools"] == "ready" && status["spooled"] == 0);
     status_when(&port, "the port knows of the restore", |status| status["restored_to"] == 12);
+    status_when(&port, "the port has offered its lookouts", |status| status["take_back_done"] == true);
+    wait_for("the lost lookout refers again", SOON, || {
+        (restored.json(&["primary", "inspect", "--lane", "1", "--name", LOST])["advice"] == "refer").then_some(())
+    });
+    wait_for("the audit log names it", SOON, || {
+        let events = restored.run(&["audit", "search", "--kind", "restore"]).ok().lines();
+        events.into_iter().find(|event| event["code"] == "taken-back" && event["changes"][0]["id"] == lost)
+    });
     let overview = port.run(&["status"]).fails(4, &[]).json();
     let problems = Vec::from_iter(overview["problems"].as_array().unwrap().iter().map(|it| it["code"].clone()));
-    assert_eq!(problems, [json!("cluster-restored")], "{overview}");
+    assert_eq!(problems, [json!("cluster-restored"), json!("take-back-done")], "{overview}");
     assert!(overview["nodes"].as_array().unwrap().iter().any(|it| it["node"] == PORT && it["state"] == "up"));
     // It is still an island, which uploads as it goes.
     crossings.push(cross(&port, "Marisol Quintanilla", "go", &["admitted"]));

@@ -92,6 +92,7 @@ pub async fn play(stage: Stage) -> Step {
     eventually("a later lookout is no late hit", SOON, || has_late_hits(&chief, &encounters, &lookouts)).await?;
     eventually("the spools did not arrive whole", SOON, || has_no_incident(&chief)).await?;
     eventually("the backups held more", SOON, || has_the_backups(&stage, &members, &plan)).await?;
+    eventually("the port has more lookouts", AFTER_FAULTS, || has_the_lookouts(&stage, &members, port)).await?;
 
     let mut lane = Lane { client: chief, trace: trace.clone(), encounters: Vec::new() };
     lane.work(0..1).await;
@@ -124,6 +125,15 @@ async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<Va
     let backups = Vec::from_iter(vaults.values().map(Vault::copy));
     let mut core = stage.living().await;
     core.retain(|node| *node != port);
+    let agent = stage.client(AGENT, core.clone(), CALL_DEADLINE)?;
+    let mut request = lookout_on(&agent, 0);
+    request.lookout.iter_mut().flat_map(|it| &mut it.names).for_each(|name| name.full = "Quirinus Zabludovsky".into());
+    // The agent may be suspended.
+    if agent.create_lookout(request).await.is_ok() {
+        // Until the port has it.
+        sleep(Duration::from_millis(600)).await;
+        stage.office.trace.mark(super::LOOKOUT_LOST);
+    }
     if loses_key {
         let operator = stage.client(MAINTENANCE, core.clone(), CALL_DEADLINE)?;
         operator.rotate_keys(v1::RotateKeysRequest { set: "audit".into() }).await.map_err(said)?;
@@ -291,6 +301,11 @@ async fn has_the_backups(stage: &Stage, members: &[u64], plan: &Plan) -> Step {
         return Err("a restored node does not run".into());
     }
     oracle::nothing_lost(&nodes, &stage.first.seen(), plan).map_err(|error| error.to_string())
+}
+
+async fn has_the_lookouts(stage: &Stage, members: &[u64], port: u64) -> Step {
+    let port = stage.groups(port).await.ok_or("the port does not run")?;
+    oracle::taken_back(&running(stage, members).await, &port).map_err(|error| error.to_string())
 }
 
 async fn has_late_hits(chief: &Client, encounters: &[Encounter], lookouts: &Lookouts) -> Step {

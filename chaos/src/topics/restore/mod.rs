@@ -24,6 +24,7 @@ const AGENT: &str = "agency-0";
 const UNSHARDED: &str = "restore: a fully replicated cluster serves again";
 const SHARDED: &str = "restore: a sharded cluster serves again";
 const KEY_LOST: &str = "restore: the backups lack the key of the spools";
+const LOOKOUT_LOST: &str = "restore: the backups lack a lookout";
 const PORT_CRASHED: &str = "restore: the port crashed while it uploaded";
 const PORT_CUT: &str = "restore: the port was cut off while it uploaded";
 const CORE_CRASHED: &str = "restore: a restored node crashed during an upload";
@@ -34,7 +35,7 @@ pub const TOPIC: Topic = Topic {
     name: NAME,
     fits,
     draw,
-    marks: &[UNSHARDED, SHARDED, KEY_LOST, PORT_CRASHED, PORT_CUT, CORE_CRASHED, UNDELIVERED, PASSED],
+    marks: &[UNSHARDED, SHARDED, KEY_LOST, LOOKOUT_LOST, PORT_CRASHED, PORT_CUT, CORE_CRASHED, UNDELIVERED, PASSED],
     bugs: &[
         Bug { name: "restored-answers-screened-once", aims: &[PROMISE] },
         Bug { name: "upload-without-keys", aims: &[PROMISE] },

@@ -1,5 +1,6 @@
 //! RestoredPorts: every decision that a port acknowledged offline becomes one record of the restored cluster, each of its
-//! travellers is screened again, and all that the backups held is there. The old port never passes for current.
+//! travellers is screened again, and the backups' records and the port's lookouts are there.
+//! The old port never passes for current.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -11,8 +12,9 @@ use model::cluster::backup::Plan;
 use model::cluster::slots::SlotSet;
 use model::keys::seal::Scope;
 use model::records::crossing::Crossing;
-use model::records::record::{RecordKind, StoredRecord};
-use model::storage::tables::RECORDS;
+use model::records::record::{Dataset, RecordKind, StoredRecord};
+use model::storage::Slotted;
+use model::storage::tables::{RECORDS, TOMBSTONES};
 use raft::group::Group;
 use raft::groups::Groups;
 
@@ -126,6 +128,27 @@ pub fn nothing_lost(nodes: &[(u64, Groups)], seen: &Seen, plan: &Plan) -> Judged
         for (node, group, _) in holders {
             if group.read(|state| state.version(written.record.header.dataset, *id, *version))?.is_none() {
                 return Err(format!("{} on node {node} lacks version {version} of {id}", group.id()).into());
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Each voter has every lookout of the old port, in that version or a later one, unless it was purged.
+pub fn taken_back(nodes: &[(u64, Groups)], port: &Groups) -> Judged {
+    let replicas = replicas(nodes)?;
+    for share in port.routing()?.shares() {
+        let records = share.read_watch(|state| state.records(Dataset::Tecs, None, usize::MAX))?.rows;
+        for StoredRecord { header, .. } in records.into_iter().filter(|it| it.header.kind == RecordKind::Lookout) {
+            for (node, group, _) in replicas.iter().filter(|(.., slots)| slots.contains(header.id.slot())) {
+                let is_there = group.read(|state| {
+                    let is_purged = TOMBSTONES.get(state.0, &Slotted(header.id))?.is_some();
+                    let there = state.record(header.dataset, header.id)?;
+                    Ok(is_purged || there.is_some_and(|it| it.header.version >= header.version))
+                })?;
+                if !is_there {
+                    return Err(format!("node {node} lacks version {} of {}", header.version, header.id).into());
+                }
             }
         }
     }

@@ -129,30 +129,36 @@ struct Superseded {
     backlog: Backlog,
     /// The restored node that takes its uploads.
     restored_to: Option<u64>,
+    /// Whether the restored cluster has seen all its lookouts and reported documents.
+    take_back_done: bool,
 }
 
 async fn show_status(globals: &Globals) -> Result<(), CliError> {
     let client = globals.client_for(Function::ClusterStatus)?;
     let backlog = Backlog::from(client.island_status().await?);
-    let Some(problem) = restore_found(&client, &backlog).await else {
+    let problems = own_problems(&client, &backlog).await.unwrap_or_default();
+    let Some(restored) = problems.iter().find(|problem| problem.code == CLUSTER_RESTORED) else {
         return globals.output.show(&backlog, Backlog::to_text);
     };
-    globals.output.show(&Superseded { backlog, restored_to: problem.nodes.first().copied() }, |it| {
+    let (restored_to, take_back_done) =
+        (restored.nodes.first().copied(), problems.iter().any(|it| it.code == "take-back-done"));
+    globals.output.show(&Superseded { backlog, restored_to, take_back_done }, |it| {
+        let said =
+            Vec::from_iter(problems.iter().map(|problem| format!("{}.\n{}.\n", problem.text, problem.next_step)));
         let (status, spooled) = (it.backlog.status.to_text(), it.backlog.decisions_spooled);
-        format!("{}.\n{}.\n{status}Decisions to deliver: {spooled} on this node.", problem.text, problem.next_step)
+        format!("{}{status}Decisions to deliver: {spooled} on this node.", said.concat())
     })
 }
 
-/// What the node says of a restored cluster, if it is cut off and has found one.
-async fn restore_found(client: &Client, Backlog { status, .. }: &Backlog) -> Option<v1::OverviewProblem> {
+/// The problems that the node reports, if it is cut off. They say whether it has found a restored cluster.
+async fn own_problems(client: &Client, Backlog { status, .. }: &Backlog) -> Option<Vec<v1::OverviewProblem>> {
     let now = SystemClock.now().rfc3339();
     let is_drilled = status.drill.as_ref().is_some_and(|drill| drill.nodes.contains(&status.node) && drill.until > now);
     if status.connected || is_drilled || status.spools == "removed" {
         return None;
     }
     let overview = tokio::time::timeout(OVERVIEW_MAX, client.overview()).await.ok()?.ok()?;
-    let is_own = overview.node == status.node;
-    overview.problems.into_iter().find(|problem| is_own && problem.code == CLUSTER_RESTORED)
+    (overview.node == status.node).then_some(overview.problems)
 }
 
 async fn status(globals: &Globals) -> Result<Backlog, CliError> {

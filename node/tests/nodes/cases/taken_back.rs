@@ -12,7 +12,7 @@ use crate::shards::OPERATOR;
 const PORT: usize = 4;
 
 fn behind_a_port(has_spools: bool) -> Cluster {
-    let chief = [ClusterStatus, LookoutCreate, LookoutUpdate, RecordView, RecordHistory, AuditRead, DocumentWrite];
+    let chief = [ClusterStatus, LookoutCreate, LookoutUpdate, RecordView, RecordHistory, AuditRead, RecordCreate];
     let mut cluster = Cluster::staffed_by(&[
         ("ann", General, &[PrimaryQuery], Dataset::ALL),
         ("chief", Supervisor, &chief, Dataset::ALL),

@@ -208,7 +208,7 @@ impl Deed {
             Kind::Administration => alone(System, "run a system operation"),
             Kind::TablePut => alone(System, "replace a reference table"),
             Kind::NodeStart => alone(System, "A node started"),
-            Kind::Restore => alone(System, "approve a restore"),
+            Kind::Restore => alone(System, "take a step of a restore"),
             Kind::IslandAuthorise => alone(System, "change the port’s authority to work offline"),
             Kind::IslandOpen => alone(System, "A port went offline"),
             Kind::IslandClose => alone(System, "A port came back online"),

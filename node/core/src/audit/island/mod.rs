@@ -103,7 +103,7 @@ impl IslandMetrics {
             )?,
             late_hits: counter(
                 "portcullis_late_hits_total",
-                "Hits missed during offline operation, as detected by this node; alert on any increase.",
+                "Hits and other findings that lanes missed during an outage, as detected by this node; alert on any increase.",
             )?,
         })
     }

@@ -24,6 +24,8 @@ const LISTED: [[&str; 2]; 3] = [
     ["Ottilie Vandermolen", "Leontine Okonjo"],
     ["Casimir Drozdowski", "Ingeborg Halvorsen"],
 ];
+/// A snapshot purges the log but for this many entries. With more, an older state cannot be replayed.
+const SNAPSHOT_TAIL: usize = 16;
 const LISTED_AFTERWARDS: &str = "Evaristo Quintanilla";
 
 #[derive(Debug, Clone, Copy)]
@@ -136,7 +138,9 @@ impl Sweep {
                 sweep.receipts.insert(inspect(&client, name).await.unwrap().audit.unwrap().receipt);
             }
             if round < 2 && nodes <= 3 {
-                // It also purges the logs.
+                for _ in 0..SNAPSHOT_TAIL {
+                    list(&client, "Filler Lookout").await.unwrap();
+                }
                 sweep.playground.cli_of(damaged).json(&["cluster", "snapshot"]);
             }
             if round == 0 {

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use portcullis_tests::{Cli, Playground, PlaygroundOptions, copy_dir, program_with_flags, wait_for};
+use portcullis_tests::{Cli, Playground, PlaygroundOptions, copy_dir, metric, program_with_flags, wait_for};
 
 use crate::backup::{done, offline, restored, wait_for_backup};
 use crate::file_sweep::replace;
@@ -135,6 +135,9 @@ fn a_learner_stops_a_voter_that_was_rolled_back_to_before_it_joined() {
     let copy = snapshot(&playground);
     add_learner(&playground);
     list(&playground);
+    wait_for("node 2 has recorded an incarnation", SOON, || {
+        metric(&playground.http(1, "/metrics").1, "portcullis_peer_calls_total", &["call=\"attest\"", "outcome=\"ok\""])
+    });
     roll_back(&playground, &copy);
     stops(&playground, "node 2");
 }

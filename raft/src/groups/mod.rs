@@ -111,7 +111,7 @@ const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 pub struct Known {
     /// Its feature level. From level 13, stores that do not open are rebuilt.
     pub level: Level,
-    /// The last entries in the node's backups. It is awaited only if the node is the only voter of a group.
+    /// The last entries in the node's backups. It is awaited only if the node is empty, or the only voter of a group.
     pub backed_up: BoxFuture<'static, Committed>,
 }
 
@@ -275,7 +275,10 @@ impl Groups {
             }
             return Err(error);
         }
-        groups.check_sole_voter(&mut opened, known.backed_up).await?;
+        match is_blank {
+            true => groups.check_blank(known.backed_up).await?,
+            false => groups.check_sole_voter(&mut opened, known.backed_up).await?,
+        }
         for (_, machine, log) in opened {
             groups.run(machine, log).await?;
         }

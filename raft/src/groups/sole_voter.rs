@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::backup::Mark;
 use model::storage::tables::LAYOUT;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
@@ -17,7 +18,7 @@ use crate::log_store::LogStore;
 use crate::machine::Machine;
 use crate::mirror::Journal;
 use crate::remote::{Call, Peer, decode, encode};
-use crate::storage::{Part, Result};
+use crate::storage::{Part, Result, StorageError};
 use crate::types::{Members, Position};
 
 /// The name of the call that asks a member for the last committed entry of each of its copies.
@@ -67,6 +68,19 @@ impl Groups {
         Ok(self.require_entries("its backup", backed_up.await)?)
     }
 
+    /// Refuses an empty directory of a node that has written backups. An only voter would found its cluster again.
+    pub(super) async fn check_blank(&self, backed_up: BoxFuture<'static, Committed>) -> Result<()> {
+        match planted(KnownBug::LostDiskVotes) || backed_up.await.is_empty() {
+            true => Ok(()),
+            false => Err(self.refuse("it is empty, and this node has written backups")),
+        }
+    }
+
+    fn refuse(&self, reason: &str) -> StorageError {
+        self.mark_outdated(reason);
+        super::witness::outdated(&*self.0.engine, reason)
+    }
+
     /// The members that Raft will start with.
     fn last_members(&self, machine: &Machine) -> Result<Option<Members>> {
         let (id, position) = (machine.group(), machine.replica_position());
@@ -87,8 +101,7 @@ impl Groups {
         for (group, Mark { node, index, .. }) in entries {
             if let Some(end) = self.log_end(group).filter(|end| node == self.router().me().0 && index > end.index) {
                 let reason = format!("{holder} has entry {index} of {group}, and its log ended at {}", end.index);
-                self.mark_outdated(&reason);
-                return Err(super::witness::outdated(&*self.0.engine, &reason));
+                return Err(self.refuse(&reason));
             }
         }
         Ok(())

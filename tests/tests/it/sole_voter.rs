@@ -60,13 +60,17 @@ fn stops(playground: &Playground, reason: &str) -> bool {
 }
 
 #[test]
-fn the_backup_reveals_a_rollback_and_restores_what_was_lost() {
+fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost() {
     let playground = Playground::start_with(PlaygroundOptions { backups: true, ..alone() });
     let copy = snapshot(&playground);
     list(&playground);
     wait_for_backup(&playground);
     roll_back(&playground, &copy);
     assert!(!stops(&playground, "its backup has entry"));
+    std::fs::remove_dir_all(playground.node_dir(1)).unwrap();
+    std::fs::create_dir(playground.node_dir(1)).unwrap();
+    playground.restart(1);
+    assert!(!stops(&playground, "it is empty, and this node has written backups"));
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
 }
 

@@ -61,6 +61,11 @@ impl GuardedClock {
         });
     }
 
+    /// A majority's wall clocks show this node's time.
+    pub fn vouch(&self) {
+        self.with(|steady, _| steady.vouch());
+    }
+
     /// Notes that the node has acted on so many settings of the time.
     pub fn note_settings(&self, settings: u64) {
         self.settings.store(settings, Ordering::SeqCst);

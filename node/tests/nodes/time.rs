@@ -7,6 +7,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::base::time::{Clock, Entropy, UnixMillis};
 use model::cluster::level::Level;
 use model::records::case::Day;
+use model::screening::verdict::Flag;
 use portcullis_node::env::{SystemClock, SystemEntropy};
 use serde_json::{Value, json};
 
@@ -74,8 +75,9 @@ fn restart_ahead(cluster: &mut Cluster, ms: i64) {
     cluster.power_on();
 }
 
-fn confirm(cluster: &Cluster, user: &str, raise_level: bool) -> Value {
-    let request = || json!({"time": cluster.clock(1).now().rfc3339(), "raise_level": raise_level});
+/// `repairs` allows a raise of the level and a long way back.
+fn confirm(cluster: &Cluster, user: &str, repairs: bool) -> Value {
+    let request = || json!({"time": cluster.clock(1).now().rfc3339(), "raise_level": repairs, "set_back": repairs});
     eventually("a confirmation", || call(cluster, 1, (user, None), "ClusterTime/Confirm", request()))
 }
 
@@ -200,6 +202,9 @@ fn a_suspension_of_every_machine_is_followed_once_it_is_confirmed() {
 #[test]
 fn a_log_that_an_earlier_release_left_ahead_is_set_back_and_its_lookouts_return() {
     let mut cluster = with_a_lookout(Cluster::at_level(Level::NATIONAL));
+    let needless = json!({"time": SystemClock.now().rfc3339(), "raise_level": true});
+    let refused = || call(&cluster, 1, OFFICER, "ClusterTime/Confirm", needless.clone()).unwrap_err();
+    eventually("no raise", || Some(refused()).filter(|it| it.contains("upgrade raise")).ok_or_else(refused));
     // Below level 15 nothing holds expiry after a restart.
     restart_ahead(&mut cluster, 2 * DAY_MS);
     wait_until_on_primary(&cluster, false);
@@ -227,4 +232,42 @@ fn only_an_administrator_confirms_the_time() {
     let refused = || call(&cluster, 1, ("ann", None), "ClusterTime/Confirm", request.clone()).unwrap_err();
     eventually("a denial", || Some(refused()).filter(|it| it.contains("R11")).ok_or_else(refused));
     assert_eq!(confirm(&cluster, "bob", false)["expiry"], "running");
+}
+
+#[test]
+fn nodes_that_start_with_different_errors_agree_once_their_clocks_are_set() {
+    let mut cluster = with_a_lookout(Cluster::start());
+    let nodes = cluster.running();
+    cluster.power_cut();
+    for node in nodes {
+        cluster.clock(node).put_ahead(node as i64 * 10_000);
+        cluster.restart(node);
+    }
+    put_ahead(&cluster, 0);
+    let is_right = |node| cluster.node(node).groups().router().guard().reading().wall_ahead_ms() == 0;
+    cluster.run(1, async |_| until("every node has the time", async || (1..=3).all(is_right)).await);
+    for node in cluster.running() {
+        eventually("a write", || list(&cluster, node, OFFICER, "Ivo Brandt", SystemClock.now()));
+    }
+}
+
+#[test]
+fn a_start_with_clocks_40_days_ahead_makes_no_refusal_old() {
+    let mut cluster = with_a_lookout(Cluster::start());
+    let traveller =
+        json!({"name": "Mia Solano", "birth_date": "1981-06-14", "nationality": "MEX", "document": "G1234567:MEX"});
+    let inspect = |cluster: &Cluster| {
+        let request = json!({"lane": "1", "travellers": [traveller]});
+        eventually("an answer", || call(cluster, 1, OFFICER, "Primary/Inspect", request.clone()))
+    };
+    let decided = json!({"traveller": traveller, "disposition": "refused"});
+    let decision = json!({"encounter": inspect(&cluster)["encounter"], "lane": "1", "travellers": [decided]});
+    call(&cluster, 1, OFFICER, "Primary/Dispose", decision).unwrap();
+    let is_flagged = |cluster: &Cluster| {
+        let answer = inspect(cluster).to_string();
+        answer.contains(Flag::RecentRefusal.code()).then_some(()).ok_or(answer)
+    };
+    eventually("the refusal is flagged", || is_flagged(&cluster));
+    restart_ahead(&mut cluster, 40 * DAY_MS);
+    eventually("it is still flagged", || is_flagged(&cluster));
 }

@@ -47,7 +47,7 @@ use crate::metrics::PeerMetrics;
 use crate::readmission::Past;
 use model::base::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::base::limits::MESSAGE_BYTES_MAX;
-use model::base::time::Clock;
+use model::base::time::{Clock, UnixMillis};
 use model::cluster::ailment::Ailments;
 use model::cluster::level::Level;
 use model::cluster::placement::Site;
@@ -339,6 +339,12 @@ impl Router {
     #[doc(hidden)]
     pub fn guard(&self) -> &GuardedClock {
         self.0.guard.get_or_init(|| Arc::new(GuardedClock::new(self.0.clock.clone())))
+    }
+
+    /// The time that a peer last told, and when.
+    pub(crate) fn time_of(&self, peer: NodeId) -> Option<(UnixMillis, Instant)> {
+        let seen = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).last_seen(peer);
+        seen.map(|(clock_ms, at)| (UnixMillis(clock_ms), at))
     }
 
     /// Whether a peer has lately told a time that is not this node's.

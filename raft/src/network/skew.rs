@@ -37,6 +37,11 @@ impl Skew {
         }
     }
 
+    /// What a peer's clock last showed, and when.
+    pub(super) fn last_seen(&self, peer: NodeId) -> Option<(u64, Instant)> {
+        self.seen.get(&peer).copied()
+    }
+
     /// When a peer's clock was last seen.
     pub fn seen_at(&self, peer: NodeId) -> Option<Instant> {
         self.seen.get(&peer).map(|(_, at)| *at)

@@ -1,10 +1,11 @@
-//! Asks the directory's voters what their clocks show. It needs no quorum, and nodes of earlier releases do not answer.
+//! Asks the directory's voters what their clocks show. It needs no quorum.
 
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use model::cluster::time::{Hold, Poll, Reading, SLEW_MAX_MS, TimeRecord};
 use model::storage::tables::TIME;
 use tokio::time::{Instant, timeout};
@@ -35,8 +36,14 @@ impl Group {
     async fn clocks_of(&self, peer: Peer) -> Option<(Reading, Instant)> {
         let call =
             Call { name: CLOCKS, body: Default::default(), is_bulk: false, hedge_after: DEADLINE, deadline: DEADLINE };
-        let (id, sent) = (self.id(), Instant::now());
-        let reading = timeout(DEADLINE, self.hedged(vec![peer], call, &|reply| decode(id, reply))).await.ok()?.ok()?;
+        let (id, node, sent) = (self.id(), peer.0, Instant::now());
+        let answer = timeout(DEADLINE, self.hedged(vec![peer], call, &|reply| decode(id, reply))).await.ok()?;
+        let Ok(reading) = answer else {
+            // An earlier release refuses the call, but its refusal has its time, which is its wall clock's.
+            let (time, at) = self.router().time_of(node).filter(|_| self.machine().level() < Level::INTEGRITY)?;
+            return (at.elapsed() <= 2 * DEADLINE)
+                .then_some((Reading { time, wall: time, since: time, settings: 0 }, at));
+        };
         let round_trip = sent.elapsed();
         (round_trip <= DEADLINE).then(|| (reading, sent + round_trip / 2))
     }

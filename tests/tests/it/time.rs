@@ -69,7 +69,8 @@ fn a_log_that_is_400_days_ahead_is_set_back_by_an_administrator_who_cannot_log_o
 
     administrator.run(&["time", "confirm", &UnixMillis(0).rfc3339()]).fails(2, &["five minutes"]);
     let minute = format!("{}Z", &SystemClock.now().rfc3339()[.."2027-01-31T14:05".len()]);
-    let confirmed = administrator.json(&["time", "confirm", &minute]);
+    administrator.run(&["time", "confirm", &minute]).fails(2, &["would go back by"]);
+    let confirmed = administrator.json(&["time", "confirm", &minute, "--set-back"]);
     assert_eq!(confirmed["cluster_time"], confirmed["machine_time"]);
     wait_for("the lookout is back", SOON, || (advice(&cli) == "refer").then_some(()));
     let id = cli.run(&["lookout", "list", "--all"]).ok().lines()[0]["id"].take();

@@ -38,14 +38,17 @@ pub(crate) enum Action {
         /// Raise a cluster below feature level 15 to that level first. This cannot be undone.
         #[arg(long)]
         raise_level: bool,
+        /// Allow cluster time to go back by over 30 minutes.
+        #[arg(long)]
+        set_back: bool,
     },
 }
 
 pub(crate) async fn run(globals: &Globals, Command::Time(action): Command) -> Result<(), CliError> {
     let time = match action {
         Action::Status => globals.client_for(Function::ClusterStatus)?.time_status().await?,
-        Action::Confirm { time, raise_level } => {
-            let request = v1::ConfirmTimeRequest { time, raise_level };
+        Action::Confirm { time, raise_level, set_back } => {
+            let request = v1::ConfirmTimeRequest { time, raise_level, set_back };
             globals.client_for(Function::ClusterAdministration)?.confirm_time(request).await?
         }
     };

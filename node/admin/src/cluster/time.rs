@@ -8,7 +8,7 @@ use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
 use model::cluster::level::Level;
-use model::cluster::time::{Hold, SLEW_MAX_MS};
+use model::cluster::time::{GAP_MAX_MS, Hold, SLEW_MAX_MS};
 use model::command::later::Later;
 use model::command::time::ChangeTime;
 use node_core::audit::Released;
@@ -56,9 +56,25 @@ impl ClusterService {
         admitted: &Admitted,
         request: message::ConfirmTimeRequest,
     ) -> Result<Released<message::TimeResponse>, ApiError> {
+        if admitted.is_system() {
+            return Err(Refusal::new(RefusalCode::NotEntitled, "only a person can confirm the time").into());
+        }
         self.check_clocks(UnixMillis::read("time", &request.time)?).await?;
         let (guard, directory) = (self.groups.router().guard(), self.groups.get(GroupId::Directory)?);
-        if request.raise_level {
+        let own = guard.reading();
+        if own.time.since(own.wall) > GAP_MAX_MS && !request.set_back {
+            let text = format!(
+                "is needed: cluster time would go back by {} minutes, and lookouts and access that ended in them would \
+                 return. If cluster time is right, correct the clocks instead",
+                own.time.since(own.wall) / 60_000
+            );
+            return Err(Invalid::new("set_back", text).into());
+        }
+        if request.raise_level && directory.machine().level() < Level::INTEGRITY {
+            if own.time.0.abs_diff(own.wall.0) <= SLEW_MAX_MS {
+                let text = "is only for a wrong time that prevents a log-on; use `portcullis upgrade raise`";
+                return Err(Invalid::new("raise_level", text.into()).into());
+            }
             let raise = message::RaiseLevelRequest { level: Level::INTEGRITY.0.into() };
             Box::pin(self.raise_level(admitted, raise)).await?;
         }
@@ -87,8 +103,8 @@ impl ClusterService {
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         if stated.0.abs_diff(poll.own.wall.0) > SLEW_MAX_MS {
-            let text = format!("is over five minutes from the nodes' clocks; if it is not {wall}, correct them first");
-            return Err(Invalid::new("time", text).into());
+            let text = "is over five minutes from the nodes' clocks; if it is right, correct them first";
+            return Err(Invalid::new("time", text.into()).into());
         }
         Ok(())
     }

@@ -17,7 +17,7 @@ pub const STEP_MIN_MS: u64 = 1_000;
 pub const AGREEMENT_MS: u64 = 1_500;
 /// Cluster time gradually follows wall clocks that are at most this far away.
 pub const SLEW_MAX_MS: u64 = 5 * 60 * 1_000;
-/// A confirmation sets cluster time only if it is further than this from the wall clocks.
+/// A smaller difference from the wall clocks is no jump, and a node takes a setting only if its clock is this near.
 pub const SET_MIN_MS: u64 = 60 * 1_000;
 /// How often the directory records the time.
 pub const MARK_EVERY_MS: u64 = 5 * 60 * 1_000;

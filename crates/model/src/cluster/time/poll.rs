@@ -60,6 +60,11 @@ impl Poll {
         self.is_majority(true, |other| is_near(other.wall, self.own.wall, CLOCK_OFF_MS))
     }
 
+    /// Whether a majority's wall clocks show this node's time.
+    pub fn is_time_on_walls(&self) -> bool {
+        self.is_majority(false, |other| is_near(other.wall, self.own.time, CLOCK_OFF_MS))
+    }
+
     pub fn correction(&self) -> Option<Correction> {
         let (own, wall_ahead_ms) = (self.own, self.own.wall_ahead_ms());
         if self.times_agree() {
@@ -73,7 +78,10 @@ impl Poll {
         // The wall clock may complete a majority, but only of nodes that have counted through the step. One that
         // started later may have the same wrong time server.
         let has_counted = |other: &Reading| other.since <= own.time && is_near(other.time, own.wall, AGREEMENT_MS);
-        (wall_ahead_ms != 0 && self.is_majority(true, has_counted)).then_some(Correction::Jump(wall_ahead_ms))
+        // Nodes that started with different small errors share only their wall clocks, once those are set.
+        let is_set = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.walls_agree();
+        let takes_wall = wall_ahead_ms != 0 && (is_set || self.is_majority(true, has_counted));
+        takes_wall.then_some(Correction::Jump(wall_ahead_ms))
     }
 
     /// A node that has yet to act on a setting does not count: it would undo it.
@@ -139,6 +147,12 @@ mod tests {
         assert_eq!(resumed.correction(), Some(Jump(DAY)));
         resumed.others[0].since = NOON;
         assert_eq!(resumed.correction(), None);
+    }
+
+    #[test]
+    fn nodes_that_started_with_different_small_errors_meet_at_their_wall_clocks() {
+        assert_eq!(poll((10_000, 0), &[(20_000, 0), (30_000, 0)]).correction(), Some(Jump(-10_000)));
+        assert_eq!(poll((10_000, 0), &[(20_000, 20_000), (30_000, 30_000)]).correction(), None);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{DELAY_MS, GAP_MAX_MS, MARK_EVERY_MS, SET_MIN_MS};
 use crate::base::codec::Stored;
 use crate::base::ids::UserId;
+use crate::base::limits::DECISION_VALID_MS;
 use crate::base::time::UnixMillis;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,7 +78,7 @@ impl TimeRecord {
 
     /// An administrator confirms that it is `wall`, while cluster time is `now`.
     pub fn confirm(&mut self, by: &UserId, now: UnixMillis, wall: UnixMillis) {
-        if self.is_gap(wall) || wall.since(now) > GAP_MAX_MS {
+        if self.is_gap(wall) || wall.since(now) > SET_MIN_MS {
             self.delay = Some(Delay { by: by.clone(), until: wall.after(DELAY_MS) });
         } else if self.delay.as_ref().is_some_and(|delay| delay.by != *by) {
             self.delay = None;
@@ -109,11 +110,8 @@ impl TimeRecord {
     }
 
     fn set(&mut self, now: UnixMillis, wall: UnixMillis) {
-        if now.0.abs_diff(wall.0) <= SET_MIN_MS {
-            return;
-        }
         (self.settings, self.set_to) = (self.settings + 1, wall);
-        if wall < now {
+        if now.since(wall) > DECISION_VALID_MS {
             self.set_back_from = self.set_back_from.max(now);
             self.delay.iter_mut().for_each(|delay| delay.until = delay.until.min(wall.after(DELAY_MS)));
         }
@@ -163,7 +161,7 @@ mod tests {
         }
         assert_eq!(record.hold(until), None);
         record.confirm(&user("bob"), LATER, LATER);
-        assert_eq!((record.hold_at(LATER, LATER), record.settings), (None, 0));
+        assert_eq!((record.hold_at(LATER, LATER), record.settings), (None, 3));
     }
 
     #[test]

@@ -57,6 +57,11 @@ impl Steady {
         self.offset_ms = self.offset_ms.saturating_add(by_ms);
     }
 
+    /// Other machines' clocks show this time, so it is more than a lower bound.
+    pub fn vouch(&mut self) {
+        self.is_raised = false;
+    }
+
     /// The time from which the node has counted without a jump.
     pub fn since(&self) -> UnixMillis {
         self.since

@@ -91,6 +91,9 @@ impl TimeKeeper {
         }
         let poll = self.groups.poll_clocks().await?;
         *next_poll = Instant::now() + if poll.times_agree() { POLL } else { STEP };
+        if poll.is_time_on_walls() {
+            self.guard().vouch();
+        }
         if let Some(correction) = poll.correction() {
             self.guard().correct(correction);
             if let Correction::Jump(by_ms) = correction {

@@ -72,7 +72,8 @@ impl Inspector {
                 crossings.extend(own.map(|(_, crossing)| (it.decided.at, crossing)));
             }
             let of_manifest = found.manifest.iter().flat_map(manifest_flags);
-            let raised = history_flags(&crossings, admitted.at).into_iter().chain(of_manifest);
+            let raised =
+                history_flags(&crossings, self.history_time(admitted.at, &crossings)).into_iter().chain(of_manifest);
             flags.raised.extend(raised.map(|flag| (place, flag)));
         }
         flags

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
+use model::cluster::time::Hold;
 use model::identity::licence::LicenceKind;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
@@ -139,6 +140,14 @@ struct Reader<'a> {
 }
 
 impl Inspector {
+    /// The time by which crossings count as recent. A jump that is not confirmed makes no refusal or referral old.
+    pub(super) fn history_time<T>(&self, now: UnixMillis, crossings: &[T]) -> UnixMillis {
+        match (!crossings.is_empty()).then(|| self.groups.time_hold()) {
+            Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),
+            _ => now,
+        }
+    }
+
     /// The issuer records of documents outside an inspection.
     pub(super) async fn fetch_round(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
         let sight = (reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted)).then(Sight::default);
@@ -275,7 +284,8 @@ impl Inspector {
                 let mut others = Vec::new();
                 read =
                     read.and(Box::pin(self.visible_history(reader, &round, (person, list, listed), &mut others)).await);
-                add_if_flagged(&mut found, &mut others, admitted.at);
+                let now = self.history_time(admitted.at, &others);
+                add_if_flagged(&mut found, &mut others, now);
                 if let Some(rows) = stays.get_mut(crossings.len()) {
                     rows.other_crossings = others;
                 }

@@ -61,7 +61,8 @@ impl Inspector {
         let told = Flags::from_terms(&given.payload.terms).raised;
         for ((place, member), stay) in (0_u16..).zip(&members).zip(stays) {
             let crossings = member.crossings.iter().flatten().map(|seen| (seen.header.created.at, &seen.crossing));
-            let mut flags = history_flags(&Vec::from_iter(crossings), lane.at);
+            let crossings = Vec::from_iter(crossings);
+            let mut flags = history_flags(&crossings, self.history_time(lane.at, &crossings));
             flags.extend(stay.flags.into_iter().filter(|flag| !(stay.is_visa_hidden && is_about_visa(*flag))));
             missed.has_gap |= stay.has_failed;
             let told = BTreeSet::from_iter(told.iter().filter(|(whom, _)| *whom == place + 1).map(|(_, flag)| *flag));

@@ -414,7 +414,12 @@ impl Node {
         };
         let Services { core, admin, routes } = Services::start(&parts, &tasks, &node_caller);
         if options.runs_self_test {
-            tasks.spawn(stopping.clone().run_until_cancelled_owned(admin.self_test.clone().keep_testing()).boxed());
+            tasks.spawn(
+                stopping
+                    .clone()
+                    .run_until_cancelled_owned(admin.self_test.clone().keep_testing(env.storage.clone()))
+                    .boxed(),
+            );
         }
         let (parts, health) = (Arc::new(parts), core.health);
         // A restored node has no replica of other nodes' groups, and must not found them again.

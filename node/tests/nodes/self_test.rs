@@ -5,11 +5,11 @@ use model::cluster::ailment::{Room, Use};
 use model::records::record::Dataset;
 use model::storage::Slotted;
 use model::storage::tables::{RECORDS, TOKENS};
-use raft::storage::{Op, REMEDY_RESTART};
+use raft::storage::{Engine, Op, REMEDY_RESTART};
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, a_year_from_now, until};
+use crate::cluster::{Cluster, DEADLINE, until};
 
 const LISTED: &str = "Ottokar Pfefferkorn";
 const STOLEN: &str = "LIND4410";
@@ -87,6 +87,11 @@ fn problem(cluster: &Cluster, code: &str, nodes: &[u64]) -> Value {
     find(&eventually(problems, |all| find(all).is_some())).unwrap()
 }
 
+fn set_threshold(cluster: &Cluster, version: u64, threshold: f64) {
+    let policies = json!([{"name": "tuning", "threshold": threshold, "birth_date": true}]);
+    call(cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": version, "policies": policies}}));
+}
+
 fn record_key(id: RecordId) -> Vec<u8> {
     RECORDS.key(&(Dataset::Tecs, Slotted(id)))
 }
@@ -127,7 +132,7 @@ fn every_node_and_port_verifies_every_record_and_leaves_no_trace() {
 
 #[test]
 fn a_node_that_misses_a_stolen_document_clears_nobody_until_it_finds_it_again() {
-    let cluster = Cluster::start();
+    let mut cluster = Cluster::start();
     create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
     let (id, group) = report(&cluster, STOLEN, "stolen");
     let replica = cluster.group(1, group);
@@ -145,7 +150,23 @@ fn a_node_that_misses_a_stolen_document_clears_nobody_until_it_finds_it_again() 
     assert_eq!(failed["severity"], "degraded");
     assert!(!failed.to_string().contains(&id.to_string()));
 
-    store.write(vec![Op::Put(key, Vec::new())]).unwrap();
+    // A restart does not erase the failure.
+    let is_stored = async || cluster.disk(1).read_file("SELF_TEST_FAILED").unwrap() == Some(b"missed\n".to_vec());
+    cluster.run(1, async |_| {
+        replica.machine().flush().await.unwrap();
+        until("the failure is stored", is_stored).await;
+    });
+    cluster.cut_off(1);
+    cluster.restart(1);
+    eventually(
+        || advice(&cluster, 1, "Maren Quist", STOLEN),
+        |advice| {
+            assert_ne!(advice, "go");
+            advice == "ask-again"
+        },
+    );
+
+    cluster.group(1, group).machine().store().write(vec![Op::Put(key, Vec::new())]).unwrap();
     await_go(&cluster, 1);
     assert_eq!(advice(&cluster, 1, "Maren Quist", STOLEN), "refer");
 }
@@ -212,18 +233,17 @@ fn of_two_nodes_that_differ_the_one_with_less_clears_nobody() {
 #[test]
 fn a_policy_that_silences_a_lookout_stops_go_until_it_is_corrected() {
     let cluster = Cluster::start();
-    create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
-    let set = |version: u64, threshold: f64| {
-        let policies = json!([{"name": "tuning", "threshold": threshold, "birth_date": true}]);
-        call(&cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": version, "policies": policies}}));
-    };
-    set(1, 1.0);
+    // More than a node lists as faults.
+    for _ in 0..20 {
+        create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
+    }
+    set_threshold(&cluster, 1, 1.0);
     // Nobody asks for a run.
     assert_eq!(problem(&cluster, "lanes-stopped", &[1, 2, 3])["severity"], "unavailable");
     problem(&cluster, "self-test-failed", &[1, 2, 3]);
     (1..=3).for_each(|node| assert_eq!(advice(&cluster, node, LISTED, ""), "ask-again"));
 
-    set(2, 0.9);
+    set_threshold(&cluster, 2, 0.9);
     for node in 1..=3 {
         await_go(&cluster, node);
         assert_eq!(advice(&cluster, node, LISTED, ""), "refer");
@@ -231,19 +251,19 @@ fn a_policy_that_silences_a_lookout_stops_go_until_it_is_corrected() {
 }
 
 #[test]
-fn an_override_of_the_subject_is_a_warning_that_only_its_readers_can_look_into() {
+fn a_policy_that_rejects_a_short_plate_is_a_warning_that_only_its_readers_can_look_into() {
     let cluster = Cluster::cut_by_agency();
-    let (id, _) = create(&cluster, "Lookouts", json!({"lookout": lookout(LISTED), "level": "3"}));
-    let (lookout, expires) = (id.to_string(), a_year_from_now());
-    let request = json!({"lookout": lookout, "name": LISTED, "reason": "another man", "expires": expires});
-    call(&cluster, 1, "Overrides/Record", request);
+    let mut short = lookout(LISTED);
+    short["plates"] = json!([{"number": "ABC"}]);
+    let lookout = create(&cluster, "Lookouts", json!({"lookout": short, "level": "3"})).0.to_string();
+    set_threshold(&cluster, 1, 0.9);
 
     let is_counted = |node: &Value| node["last_pass"]["lookouts"] == 1 && node["last_pass"]["lookouts_verified"] == 0;
     eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));
     assert_eq!(problem(&cluster, "records-unverified", &[1, 2, 3])["severity"], "warning");
     assert_eq!(advice(&cluster, 1, "Maren Quist", ""), "go");
     let findings = |agency| call_as(&cluster, 1, [agency, "test"], "SelfTest/Findings", json!({}))["findings"].take();
-    assert_eq!(findings("CBP"), json!([{"id": lookout, "kind": "lookout", "finding": "overridden"}]));
+    assert_eq!(findings("CBP"), json!([{"id": lookout, "kind": "lookout", "finding": "below-policy"}]));
     assert_eq!(findings("ICE"), json!([]));
 }
 

@@ -388,7 +388,9 @@ impl IslandService {
             let in_force = |Lasted { hit, from, until }: &Lasted| {
                 // Everything is new in a group that the answer lacked, and a moved slot may have been in that group.
                 let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
-                let is_news = is_news || (case.is_earlier && until.is_none());
+                // A node that has failed its self-test may miss an old lookout in a group that it did search.
+                let is_whole_list = case.payload.shortened.is_none() && case.payload.more_possible.is_none();
+                let is_news = is_news || ((case.is_earlier || (case.partial && is_whole_list)) && until.is_none());
                 let from = match is_news || lifted.contains(&(hit.id, hit.version)) {
                     true => judged_at,
                     false

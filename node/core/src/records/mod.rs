@@ -6,6 +6,7 @@ pub mod deadlines;
 pub mod entries;
 pub mod lane_lists;
 pub mod lane_queries;
+pub(crate) mod local_copy;
 pub mod marks;
 pub mod near;
 pub mod notices;

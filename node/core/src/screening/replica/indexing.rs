@@ -149,6 +149,10 @@ impl Replica {
         }
         let must_rebuild = self.0.trust.must_rebuild.load(Ordering::SeqCst);
         if due.trimmed > covered || must_rebuild {
+            if must_rebuild {
+                // The old index clears nobody, but still gives the hits that it has.
+                self.pin();
+            }
             let upto = self.rebuild(None, stopping)?;
             if must_rebuild && upto.is_some() {
                 self.unpin();

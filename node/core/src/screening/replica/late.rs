@@ -40,6 +40,7 @@ impl Replica {
     ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
         self.require_trusted()?;
         let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
+        self.require_trusted()?;
         let applied = positions.first().map_or(0, |(_, applied)| *applied);
         let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;
         let in_force = |hit: Hit| {

@@ -72,7 +72,7 @@ impl Replica {
         self.0.group.read_watch(span).is_ok_and(fits)
     }
 
-    fn pin(&self) {
+    pub(super) fn pin(&self) {
         if !self.pinned().is_some_and(|pinned| self.continues(&pinned)) {
             let (copy, views) = (self.0.group.machine().copy_number(), self.0.index.views());
             let pinned = self.continues(&views).then_some((copy, views));

@@ -1,11 +1,11 @@
 //! The records that did not give their advice, and what follows from that.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::overview::{NodeCondition, State};
 
-/// Each of these is tested again every second. One is enough to stop `go`, and the pass finds any others.
+/// Each of these is tested again every second. Only a whole pass can show that any others are over.
 const FAULTS_MAX: usize = 16;
 const WARNINGS_MAX: usize = 1_000;
 
@@ -15,11 +15,11 @@ pub enum Finding {
     /// None of its identifiers can match anything, such as a name of initials alone.
     Unmatchable,
     Overridden,
-    /// A matching policy rejects its name, which has no complete birth date.
+    /// A matching policy rejects one of its identifiers.
     BelowPolicy,
     /// It could not be decrypted, or its search failed.
     Untested,
-    /// A matching policy rejects one of its numbers, or its name with its complete birth date.
+    /// A threshold that no exact match is sure to reach rejects one of its numbers, or its name with its birth date.
     Silenced,
     /// It matches, but this node's search does not find it.
     Missed,
@@ -52,7 +52,9 @@ impl Finding {
         let (text, remedy) = match self {
             Self::Unmatchable => ("Some records have no identifier that a lane can match", "correct them"),
             Self::Overridden => ("Overrides clear the subjects of their own lookouts", "review their overrides"),
-            Self::BelowPolicy => ("A matching policy rejects the names of some lookouts", "review its threshold"),
+            Self::BelowPolicy => {
+                ("A matching policy rejects names or numbers of some lookouts", "review its threshold")
+            }
             Self::Untested => ("Some records could not be tested", "read the node's log"),
             Self::Silenced => (
                 "No GO: a matching policy rejects the exact identity of a lookout",
@@ -75,6 +77,10 @@ impl Finding {
 pub(super) struct Findings {
     faults: BTreeMap<RecordId, (Finding, GroupId)>,
     warnings: BTreeMap<RecordId, (Finding, GroupId)>,
+    /// The kinds of fault whose records are not known: there were too many, or the node has restarted.
+    unlisted: BTreeSet<Finding>,
+    /// How often one of those was noted.
+    pub unlisted_count: u64,
 }
 
 impl Findings {
@@ -84,8 +90,10 @@ impl Findings {
         match found {
             Some(found) if found.0.is_fault() => {
                 self.faults.insert(id, found);
-                if self.faults.len() > FAULTS_MAX {
-                    self.faults.pop_last();
+                if self.faults.len() > FAULTS_MAX
+                    && let Some((_, (finding, _))) = self.faults.pop_last()
+                {
+                    self.add_unlisted(finding);
                 }
             }
             Some(found) if self.warnings.len() < WARNINGS_MAX => drop(self.warnings.insert(id, found)),
@@ -103,11 +111,32 @@ impl Findings {
         self.faults.contains_key(&id) || self.warnings.contains_key(&id)
     }
 
-    /// Whether any fault is known, in a given group or in any.
-    pub fn has_fault(&self, finding: Option<Finding>, group: Option<GroupId>) -> bool {
-        self.faults
-            .values()
-            .any(|it| finding.is_none_or(|finding| finding == it.0) && group.is_none_or(|id| id == it.1))
+    pub fn add_unlisted(&mut self, finding: Finding) {
+        self.unlisted.insert(finding);
+        self.unlisted_count += 1;
+    }
+
+    /// Forgets the unlisted faults that `is_over` selects.
+    pub fn end_unlisted(&mut self, is_over: impl Fn(Finding) -> bool) {
+        self.unlisted.retain(|finding| !is_over(*finding));
+    }
+
+    /// Whether only a pass can end the failure.
+    pub fn needs_pass(&self) -> bool {
+        self.faults.is_empty() && !self.unlisted.is_empty()
+    }
+
+    /// The kind of each fault, listed or not.
+    pub fn faults(&self) -> impl Iterator<Item = Finding> {
+        self.faults.values().map(|(finding, _)| *finding).chain(self.unlisted.iter().copied())
+    }
+
+    pub fn has_room(&self) -> bool {
+        self.faults.len() < FAULTS_MAX
+    }
+
+    pub fn has_fault_in(&self, finding: Finding, group: GroupId) -> bool {
+        self.faults.values().any(|it| *it == (finding, group))
     }
 
     /// The records to test again now.
@@ -116,9 +145,8 @@ impl Findings {
     }
 
     pub fn conditions(&self) -> impl Iterator<Item = NodeCondition> + use<> {
-        std::collections::BTreeSet::from_iter(self.all().map(|(_, finding)| finding))
-            .into_iter()
-            .map(Finding::condition)
+        let all = self.all().map(|(_, finding)| finding).chain(self.faults());
+        BTreeSet::from_iter(all).into_iter().map(Finding::condition)
     }
 }
 
@@ -133,11 +161,23 @@ mod tests {
         for number in 0..WARNINGS_MAX + 5 {
             findings.set(id(number), Some((Finding::Unmatchable, group)));
         }
-        assert!(!findings.has_fault(None, None) && findings.all().count() == WARNINGS_MAX);
+        assert!(findings.faults().count() == 0 && findings.all().count() == WARNINGS_MAX);
         findings.set(id(9_999), Some((Finding::Missed, group)));
-        assert!(findings.has_fault(None, None));
+        assert!(findings.has_fault_in(Finding::Missed, group));
         assert_eq!(findings.to_retest(), [id(9_999)]);
         assert_eq!(findings.set(id(9_999), None), Some(Finding::Missed));
-        assert!(!findings.has_fault(None, None));
+        assert!(findings.faults().count() == 0);
+    }
+
+    #[test]
+    fn faults_beyond_the_list_outlast_those_on_it() {
+        let (mut findings, ids) = (Findings::default(), (0..=FAULTS_MAX as u8).map(|number| RecordId([number; 16])));
+        for found in [Some((Finding::Missed, GroupId::Records(0))), None] {
+            assert!(!findings.needs_pass());
+            for id in ids.clone() {
+                findings.set(id, found);
+            }
+        }
+        assert!(findings.needs_pass() && findings.faults().eq([Finding::Missed]));
     }
 }

@@ -6,6 +6,7 @@
 
 mod cases;
 mod finding;
+mod memory;
 mod pace;
 mod peers;
 mod probe;
@@ -26,6 +27,7 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::remote::Checker;
+use raft::storage::Engine;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep};
@@ -140,10 +142,12 @@ impl SelfTest {
         this
     }
 
-    /// Runs all checks. It never returns.
-    pub fn keep_testing(self: Arc<Self>) -> BoxFuture<'static, ()> {
+    /// Recalls an earlier failure at once, and returns the task that runs all checks. That never ends.
+    pub fn keep_testing(self: Arc<Self>, storage: Arc<dyn Engine>) -> BoxFuture<'static, ()> {
+        let stored = self.recall_failures(&*storage);
+        self.requested.send_replace(u64::from(!stored.is_empty()));
         Box::pin(async move {
-            join(join_all(Check::ALL.map(|check| self.repeat(check))), self.follow_changes()).await;
+            join(join_all(Check::ALL.map(|check| self.repeat(check))), self.follow_changes(&*storage, stored)).await;
         })
     }
 

@@ -59,7 +59,8 @@ enum End {
 pub(super) struct PageDigest {
     applied: u64,
     end: End,
-    content: Content,
+    /// None if the page is too long, or a document in it cannot be decrypted.
+    content: Option<Content>,
 }
 
 /// Of the lookouts and reported documents in a page.
@@ -70,21 +71,35 @@ struct Content {
     versions: u64,
 }
 
-/// What follows for this node from a page that equals no peer's.
+/// How far the comparison of a group has come. A long list takes hours, so it goes on where it was interrupted.
+#[derive(Clone, Copy)]
+pub(super) struct Sweep {
+    begun: Instant,
+    after: Option<RecordId>,
+    /// Whether the page after that record has differed.
+    differs: bool,
+    /// Whether an earlier page could not be compared.
+    has_gap: bool,
+}
+
+/// What follows for this node from a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
-    /// It has more than the peer, whose own test finds that.
+    /// It agrees with a peer, or has more than the peer, whose own test finds that.
     Sound,
+    /// One side could not read the page.
+    Skipped,
     /// It may be the one at fault.
     Doubtful,
     Damaged,
 }
 
-fn judge(own: Content, peers: &[Content], is_mirror: bool) -> Verdict {
-    let is_outvoted = peers.iter().any(|one| peers.iter().filter(|other| *other == one).count() > 1);
-    if is_outvoted || (is_mirror && peers.iter().any(|peer| peer.versions > own.versions)) {
+/// Judges a page that equals no peer's. Only replicas, which can give a new copy, outvote a node.
+fn judge(own: Content, replicas: &[Content], mirrors: &[Content], is_mirror: bool) -> Verdict {
+    let is_outvoted = replicas.iter().any(|one| replicas.iter().filter(|other| *other == one).count() > 1);
+    if is_outvoted || (is_mirror && replicas.iter().any(|peer| peer.versions > own.versions)) {
         Verdict::Damaged
-    } else if peers.iter().all(|peer| peer.versions < own.versions) {
+    } else if replicas.iter().chain(mirrors).all(|peer| peer.versions < own.versions) {
         Verdict::Sound
     } else {
         Verdict::Doubtful
@@ -92,10 +107,13 @@ fn judge(own: Content, peers: &[Content], is_mirror: bool) -> Verdict {
 }
 
 impl SelfTest {
-    /// The other nodes with a replica of a group, starting at a different one with each node and turn.
+    /// The other nodes with a replica of a group, starting at a different one with each node and turn. The only replica has
+    /// the nodes with a mirror instead.
     pub(super) fn peers_of(&self, group: &Group, turn: usize) -> Vec<Peer> {
         let (status, me) = (group.status(), self.groups.router().me());
-        let mut peers = Vec::from_iter(status.addresses.into_iter().filter(|(node, _)| *node != me));
+        let is_alone = status.addresses.keys().all(|node| *node == me);
+        let members = if is_alone { self.groups.members().unwrap_or_default() } else { status.addresses };
+        let mut peers = Vec::from_iter(members.into_iter().filter(|(node, _)| *node != me));
         let first = turn.wrapping_add(me.0 as usize).checked_rem(peers.len()).unwrap_or(0);
         peers.rotate_left(first);
         peers.sort_by_key(|(node, _)| !status.voters.contains(node));
@@ -103,43 +121,68 @@ impl SelfTest {
         peers
     }
 
-    /// Compares all groups, and returns whether every page was found sound.
+    /// Compares all groups, those in doubt first. Returns whether each was compared to its end.
     pub(super) async fn compare_with_peers(self: &Arc<Self>, pace: Pace, turn: usize) -> bool {
-        let (Ok(routing), begun) = (self.groups.routing(), Instant::now()) else { return false };
-        let mut is_whole = true;
-        for share in routing.shares() {
-            is_whole &= self.compare_group(share.group(), pace, turn).await.is_some();
+        let Ok(routing) = self.groups.routing() else { return false };
+        let differs =
+            |group: &Group| self.replicas.get(group.id()).is_ok_and(|it| it.doubt() == Some(Doubt::PeersDiffer));
+        let mut groups = Vec::from_iter(routing.shares().map(|share| share.group().clone()));
+        groups.sort_by_key(|group| !differs(group));
+        let (mut begun, mut has_ended, mut has_gap) = (Instant::now(), true, false);
+        for group in &groups {
+            let new = Sweep { begun: Instant::now(), after: None, differs: false, has_gap: false };
+            let interrupted = self.results().sweeps.remove(&group.id()).filter(|_| pace == Pace::Background);
+            let mut sweep = interrupted.unwrap_or(new);
+            if self.sweep(group, &mut sweep, pace, turn).await.is_none() {
+                self.results().sweeps.insert(group.id(), sweep);
+                has_ended = false;
+                // The next attempt must not wait for the other groups.
+                if differs(group) {
+                    break;
+                }
+            }
+            (begun, has_gap) = (begun.min(sweep.begun), has_gap || sweep.has_gap);
         }
-        if is_whole {
+        if has_ended && !has_gap {
             self.results().peers_compared = Some(begun);
         }
-        is_whole
+        has_ended
     }
 
-    /// None if a page differs or could not be compared. A doubt lasts until the whole group has been found sound.
-    async fn compare_group(self: &Arc<Self>, group: &Group, pace: Pace, turn: usize) -> Option<()> {
-        let (replica, mut after) = (self.replicas.get(group.id()).ok()?, None);
+    /// Continues to the end of a group. None at a page that differs, or for which no peer answers.
+    async fn sweep(self: &Arc<Self>, group: &Group, sweep: &mut Sweep, pace: Pace, turn: usize) -> Option<()> {
+        let replica = self.replicas.get(group.id()).ok()?;
         loop {
             let copy = group.machine().copy_number();
-            let (verdict, end) = self.compare_page(group, after, turn).await?;
-            if verdict != Verdict::Sound {
-                (copy == group.machine().copy_number()).then_some(())?;
-                if replica.set_doubt(Doubt::PeersDiffer, true) {
-                    self.metrics.failures.with_label_values(&["peers"]).inc();
-                    let text = "the self-test failed: the watch set differs from that of other nodes; giving no GO";
-                    tracing::error!(event = "alarm", group = %group.id(), "{text}");
+            let (verdict, end) = self.compare_page(group, sweep.after, turn).await?;
+            (copy == group.machine().copy_number()).then_some(())?;
+            match verdict {
+                Verdict::Sound if std::mem::take(&mut sweep.differs) => {
+                    drop(replica.set_doubt(Doubt::PeersDiffer, false))
                 }
-                if verdict == Verdict::Damaged {
-                    replace_copy(group);
+                Verdict::Sound => {}
+                Verdict::Skipped => (sweep.has_gap, sweep.differs) = (true, false),
+                Verdict::Doubtful | Verdict::Damaged => {
+                    sweep.differs = true;
+                    if replica.set_doubt(Doubt::PeersDiffer, true) {
+                        self.metrics.failures.with_label_values(&["peers"]).inc();
+                        let text = "the self-test failed: the watch set differs from that of other nodes; giving no GO";
+                        tracing::error!(event = "alarm", group = %group.id(), "{text}");
+                    }
+                    if verdict == Verdict::Damaged {
+                        replace_copy(group);
+                    }
+                    return None;
                 }
-                return None;
             }
             let End::Through(last) = end else { break };
-            after = Some(last);
+            sweep.after = Some(last);
             let pause = if self.groups.router().presence().site.port.is_some() { PORT_PAUSE } else { CORE_PAUSE };
             sleep(if pace == Pace::Urgent { pause / URGENT_SHARE } else { pause }).await;
         }
-        replica.set_doubt(Doubt::PeersDiffer, false);
+        if !sweep.has_gap {
+            replica.set_doubt(Doubt::PeersDiffer, false);
+        }
         Some(())
     }
 
@@ -150,20 +193,22 @@ impl SelfTest {
         after: Option<RecordId>,
         turn: usize,
     ) -> Option<(Verdict, End)> {
-        let (mut page, mut own, mut others) = (Page { after, end: None, applied: 0 }, None, Vec::new());
+        let (mut page, mut own) = (Page { after, end: None, applied: 0 }, None);
+        let (holders, mut replicas, mut mirrors) = (group.status().addresses, Vec::new(), Vec::new());
         for peer in self.peers_of(group, turn) {
-            let Some((theirs, ours)) = self.compare_twice(group, &peer, page).await else { continue };
-            if theirs.content == ours {
-                return Some((Verdict::Sound, theirs.end));
+            let Some((digest, ours)) = self.compare_twice(group, &peer, page).await else { continue };
+            page.end = Some(digest.end);
+            let Some((theirs, ours)) = digest.content.zip(ours) else { continue };
+            if theirs == ours {
+                return Some((Verdict::Sound, digest.end));
             }
             // The page has changed since the last peer was asked.
             if own.replace(ours).is_some_and(|before| before != ours) {
-                others.clear();
+                (replicas, mirrors) = (Vec::new(), Vec::new());
             }
-            page.end = Some(theirs.end);
-            others.push(theirs.content);
+            if holders.contains_key(&peer.0) { &mut replicas } else { &mut mirrors }.push(theirs);
         }
-        Some((judge(own?, &others, group.is_mirror()), page.end?))
+        Some((own.map_or(Verdict::Skipped, |own| judge(own, &replicas, &mirrors, group.is_mirror())), page.end?))
     }
 
     /// A peer's digest and this node's, once they are equal or have differed twice. One difference may be a document that
@@ -173,7 +218,7 @@ impl SelfTest {
         group: &Group,
         peer: &Peer,
         mut page: Page,
-    ) -> Option<(PageDigest, Content)> {
+    ) -> Option<(PageDigest, Option<Content>)> {
         let of_peer = async |page| group.check_with::<PageDigest>(peer.clone(), &Request::Digest(page), DEADLINE).await;
         let mut theirs = of_peer(page).await.ok()?;
         page.end = Some(theirs.end);
@@ -198,15 +243,14 @@ impl SelfTest {
         group.applied(page.applied.max(1), APPLY_WAIT).await?;
         let _turn = self.digesting.lock().await;
         let (this, own, begun) = (self.clone(), group.clone(), Instant::now());
-        let digest = self.work.run(move || this.read_digest(&own, page)).await.transpose()?.flatten();
+        let digest = self.work.run(move || this.read_digest(&own, page)).await.transpose()?;
         self.metrics.busy.inc_by(begun.elapsed().as_secs_f64());
         let reason = || "this node cannot compare the page now".into();
         let is_current = |digest: &PageDigest| digest.applied >= page.applied.max(1) && !group.is_superseded();
         digest.filter(is_current).ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })
     }
 
-    /// None if the page is too long, or a document cannot be decrypted.
-    fn read_digest(&self, group: &Group, page: Page) -> Result<Option<PageDigest>, GroupError> {
+    fn read_digest(&self, group: &Group, page: Page) -> Result<PageDigest, GroupError> {
         group.read_watch(|state| {
             let (mut hasher, mut versions, mut rows) = (Sha256::new(), 0u64, 0);
             let (mut end, mut is_readable) = (page.end.unwrap_or(End::Last), true);
@@ -230,11 +274,11 @@ impl SelfTest {
                         end = End::Through(id);
                     }
                     is_readable &= rows <= PAGE_ROWS_MAX;
-                    is_readable
+                    rows <= PAGE_ROWS_MAX
                 },
             )?;
             let (applied, content) = (state.position()?.index(), Content { hash: hasher.finalize().into(), versions });
-            Ok(is_readable.then_some(PageDigest { applied, end, content }))
+            Ok(PageDigest { applied, end, content: is_readable.then_some(content) })
         })
     }
 
@@ -271,7 +315,8 @@ mod tests {
             (vec![less, more], Verdict::Doubtful, Verdict::Damaged),
             (vec![less, less], Verdict::Damaged, Verdict::Damaged),
         ] {
-            assert_eq!([false, true].map(|is_mirror| judge(own, &peers, is_mirror)), [of_replica, of_mirror]);
+            assert_eq!([false, true].map(|is_mirror| judge(own, &peers, &[], is_mirror)), [of_replica, of_mirror]);
         }
+        assert_eq!(judge(own, &[], &[more, more], false), Verdict::Doubtful);
     }
 }

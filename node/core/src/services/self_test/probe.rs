@@ -13,15 +13,15 @@ use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::travel_document::{DocumentStatus, TravelDocument, key_of};
 use model::screening::policy::Policies;
 use model::screening::primary::{Advice, Cause, shorten_both};
-use model::screening::screen::Hit;
+use model::screening::screen::{Hit, Score};
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use super::SelfTest;
 use super::cases::{self, Case};
 use super::finding::Finding;
-use crate::records::DATASET;
 use crate::records::lane_queries::is_active_document;
+use crate::records::local_copy;
 use crate::runtime::error::ApiError;
 use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Replica, ask_together};
@@ -32,6 +32,10 @@ use crate::services::search::verdict::{Flags, Instructions};
 
 /// The time limit of one search.
 const SEARCH_MAX: Duration = Duration::from_secs(4);
+
+/// An exact match of an ordinary name or number scores above this. Below it a policy rejects only weak identifiers, such as a
+/// plate of three letters, and the author of one such lookout must not be able to stop every lane.
+const THRESHOLD_SAFE_MAX: Score = Score::from_parts(980_000);
 
 /// Which of a lookout's names are presented.
 #[derive(Clone, Copy)]
@@ -114,7 +118,7 @@ impl<'a> Lane<'a> {
     }
 
     fn read(&self, id: RecordId) -> Option<Option<StoredRecord>> {
-        self.routing.holder(id.slot()).ok()?.read_watch(|state| state.record(DATASET, id)).ok()
+        local_copy::record(self.routing.holder(id.slot()).ok()?, id).ok()
     }
 
     fn test_once(&self, record: &StoredRecord, names: Names) -> Option<Tested> {
@@ -200,12 +204,14 @@ impl<'a> Lane<'a> {
 
         let by_default = Rules { policies: Policies::default(), ..self.rules.clone() };
         let directly = |rules| own.0.match_directly(record, &query(rules), Instant::now() + SEARCH_MAX);
+        let (_, threshold) =
+            self.rules.policies.hold(record.header.source.as_ref().map(|it| &it.list), &self.rules.purpose);
         let is_hit = |hit: Option<Hit>| hit.is_some_and(|hit| !hit.is_possible());
         Ok(match directly(&self.rules)? {
             Some(expected) if !is_found || !expected.is_possible() => Some(Finding::Missed),
             Some(_) => None,
             None if !is_hit(directly(&by_default)?) => Some(Finding::Unmatchable),
-            None if case.is_decisive => Some(Finding::Silenced),
+            None if case.is_decisive && threshold > THRESHOLD_SAFE_MAX => Some(Finding::Silenced),
             None => Some(Finding::BelowPolicy),
         })
     }

@@ -7,13 +7,14 @@ use std::time::Duration;
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::overview::PassCounts;
 use raft::group::Group;
+use raft::storage::Engine;
 use tokio::time::{Instant, sleep};
 
-use super::SelfTest;
-use super::finding::Finding;
+use super::finding::{Finding, Findings};
 use super::pace::Pace;
 use super::probe::{Lane, Names, Tested};
-use crate::records::DATASET;
+use super::{Check, SelfTest};
+use crate::records::local_copy;
 use crate::screening::replica::Doubt;
 
 /// How often changes are looked for, and the pause while the node cannot be tested.
@@ -56,6 +57,7 @@ impl SelfTest {
         let names = if pace == Pace::Urgent { Names::All } else { Names::InTurn(turn) };
         let (mut pass, begun) = (Pass::default(), Instant::now());
         self.results().progressed = Some(begun);
+        let unlisted = self.results().findings.unlisted_count;
         while !pass.is_complete {
             let step = move |test: &Self| (test.continue_pass(&mut pass, names), pass);
             let (progress, rest) = self.step(pace, step).await.unwrap_or_default();
@@ -70,6 +72,11 @@ impl SelfTest {
         (results.progressed, results.last_pass) = (None, Some((counts, begun)));
         if !pass.has_gap {
             results.verified = Some(begun);
+        }
+        // Every fault that the pass has met is on the list, unless that has overflowed since.
+        if results.findings.unlisted_count == unlisted {
+            results.findings.end_unlisted(|_| true);
+            self.apply_faults(&results.findings);
         }
     }
 
@@ -86,7 +93,7 @@ impl SelfTest {
             return Some(());
         };
         let after = after.filter(|_| share.id() == group);
-        let page = share.read_watch(|state| state.records(DATASET, after, STEP_RECORDS)).ok()?;
+        let page = local_copy::page(share, after, STEP_RECORDS).ok()?;
         for record in &page.rows {
             let id = record.header.id;
             // Only all names can show that an earlier finding is over.
@@ -107,7 +114,7 @@ impl SelfTest {
     }
 
     /// Tests failed and changed records, and asks for a pass when only that can cover a change. It never returns.
-    pub(super) async fn follow_changes(self: &Arc<Self>) {
+    pub(super) async fn follow_changes(self: &Arc<Self>, storage: &dyn Engine, mut stored: String) {
         let (mut waiting, mut basis, mut has_changes) = (VecDeque::new(), self.basis(), false);
         loop {
             self.groups.pause(TICK).await;
@@ -133,10 +140,33 @@ impl SelfTest {
             let overflows = self.groups.records().filter(|group| group.machine().take_overflow()).count();
             let is_old = self.results().last_pass.is_some_and(|(_, begun)| begun.elapsed() >= RECOUNT_AFTER);
             let now = self.basis();
+            self.follow_faults(now.0.zip(basis.0).is_some_and(|(now, before)| now != before));
+            self.store_failures(storage, &mut stored);
             if overflows > 0 || now != basis || (has_changes && is_old) {
                 (basis, has_changes) = (now, false);
                 self.pass_wanted.notify_one();
             }
+        }
+    }
+
+    /// Ends the faults that a former policy caused, and hurries the pass that must end other unlisted ones.
+    fn follow_faults(&self, has_new_policies: bool) {
+        let (requested, mut results) = (*self.requested.borrow(), self.results());
+        if has_new_policies {
+            results.findings.end_unlisted(|finding| finding == Finding::Silenced);
+            self.apply_faults(&results.findings);
+        }
+        if results.findings.needs_pass() && results.finished[Check::Records as usize] == requested {
+            self.requested.send_modify(|runs| *runs += 1);
+        }
+    }
+
+    /// Stops or resumes `go`. The doubt is on all replicas, because a record's slot may move.
+    pub(super) fn apply_faults(&self, findings: &Findings) {
+        let has_fault = findings.faults().next().is_some();
+        let changes = self.replicas.all().iter().filter(|it| it.set_doubt(Doubt::RecordMissed, has_fault)).count();
+        if changes > 0 && !has_fault {
+            tracing::info!(event = "alarm", "the records that failed the self-test are found again");
         }
     }
 
@@ -164,18 +194,15 @@ impl SelfTest {
     /// Keeps a record's result. A fault stops `go` at once, and the first miss in a group has its index rebuilt.
     fn note(&self, id: RecordId, tested: Tested, group: GroupId) {
         let (finding, mut results) = (tested.finding(), self.results());
-        let is_first = |fault| finding == Some(fault) && !results.findings.has_fault(finding, Some(group));
+        let is_first = |fault| {
+            finding == Some(fault) && !results.findings.has_fault_in(fault, group) && results.findings.has_room()
+        };
         let (is_first_miss, is_first_silence) = (is_first(Finding::Missed), is_first(Finding::Silenced));
         let before = results.findings.set(id, finding.map(|finding| (finding, group)));
         if ![before, finding].iter().flatten().any(|finding| finding.is_fault()) {
             return;
         }
-        let has_fault = results.findings.has_fault(None, None);
-        // On all, because the record's slot may move.
-        let changes = self.replicas.all().iter().filter(|it| it.set_doubt(Doubt::RecordMissed, has_fault)).count();
-        if changes > 0 && !has_fault {
-            tracing::info!(event = "alarm", "the records that failed the self-test are found again");
-        }
+        self.apply_faults(&results.findings);
         if let Some(finding) = finding.filter(|_| is_first_miss || is_first_silence) {
             self.metrics.failures.with_label_values(&[finding.code()]).inc();
             tracing::error!(event = "alarm", %group, finding = finding.code(), "the self-test failed; giving no GO");

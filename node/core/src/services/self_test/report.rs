@@ -1,13 +1,15 @@
 //! The results of the self-test, and the node's report of itself.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use model::base::ids::RecordId;
+use model::base::ids::{GroupId, RecordId};
 use model::cluster::overview::{NodeCondition, NodeReport, PassCounts, SelfTestReport, State};
 use raft::network::Condition;
 use tokio::time::Instant;
 
 use super::finding::{Finding, Findings};
+use super::peers::Sweep;
 use super::{Check, FAILED, SelfTest};
 use crate::screening::replica::{Doubt, Replica};
 
@@ -22,6 +24,8 @@ pub(super) struct Results {
     pub verified: Option<Instant>,
     pub index_compared: Option<Instant>,
     pub peers_compared: Option<Instant>,
+    /// The comparisons with peers that were interrupted.
+    pub sweeps: BTreeMap<GroupId, Sweep>,
     /// When the pass under way last advanced.
     pub progressed: Option<Instant>,
     /// For each check, the last requested run that it has finished.
@@ -66,7 +70,8 @@ impl SelfTest {
             next_step,
         };
         let mut conditions = Vec::from_iter(self.groups.router().conditions().into_iter().map(raised));
-        conditions.extend(replicas.iter().filter_map(Replica::doubt).filter_map(of_doubt));
+        let doubted = self.groups.routing().ok().and_then(|routing| self.replicas.doubted(&routing));
+        conditions.extend(doubted.and_then(|(doubt, _)| of_doubt(doubt)));
         let (is_ready, results) = (self.health.ready(), self.results());
         conditions.extend(results.findings.conditions());
         conditions.extend(results.progressed.filter(|at| at.elapsed() >= STALLED_AFTER).map(|_| NodeCondition {

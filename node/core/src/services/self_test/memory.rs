@@ -1,0 +1,46 @@
+//! Keeps a failure across a restart, which would otherwise let the node give GO until a check reached the fault again.
+
+use std::collections::BTreeSet;
+
+use model::base::ids::GroupId;
+use raft::storage::Engine;
+
+use super::SelfTest;
+use super::finding::Finding;
+use crate::screening::replica::Doubt;
+
+/// One failure a line: `missed`, `silenced`, or a group that differs from its peers. Empty or absent: none.
+const FILE: &str = "SELF_TEST_FAILED";
+
+impl SelfTest {
+    /// Raises the doubts that the node had when it stopped, and returns the file's text. Anything unreadable counts as a miss.
+    pub(super) fn recall_failures(&self, storage: &dyn Engine) -> String {
+        let file = storage.read_file(FILE).unwrap_or_else(|_| Some(Finding::Missed.code().into()));
+        let text = String::from_utf8_lossy(&file.unwrap_or_default()).into_owned();
+        let mut results = self.results();
+        for line in text.lines() {
+            match line.parse::<GroupId>() {
+                Ok(group) => drop(self.replicas.get(group).map(|it| it.set_doubt(Doubt::PeersDiffer, true))),
+                Err(_) if line == Finding::Silenced.code() => results.findings.add_unlisted(Finding::Silenced),
+                Err(_) => results.findings.add_unlisted(Finding::Missed),
+            }
+        }
+        self.apply_faults(&results.findings);
+        text
+    }
+
+    /// Stores the current failures, unless `stored` has them already.
+    pub(super) fn store_failures(&self, storage: &dyn Engine, stored: &mut String) {
+        let mut lines = BTreeSet::from_iter(self.results().findings.faults().map(|it| it.code().to_string()));
+        let differs =
+            |group: &GroupId| self.replicas.get(*group).is_ok_and(|it| it.doubt() == Some(Doubt::PeersDiffer));
+        lines.extend(self.groups.ids().filter(differs).map(|group| group.to_string()));
+        let text = String::from_iter(lines.into_iter().map(|line| line + "\n"));
+        if text != *stored {
+            match storage.write_file(FILE, text.as_bytes()) {
+                Ok(()) => *stored = text,
+                Err(error) => tracing::warn!(%error, "the result of the self-test was not stored"),
+            }
+        }
+    }
+}

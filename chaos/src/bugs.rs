@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::base::known_bugs::{self, KnownBug};
 
@@ -21,6 +22,13 @@ const TIMINGS_MAX: u64 = 12;
 
 /// Lines of `bug trial oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
 const RECORDED: &str = include_str!("../bug-seeds.txt");
+
+static IS_ANY_PLANTED: AtomicBool = AtomicBool::new(false);
+
+/// Whether this process runs with a bug.
+pub(crate) fn is_any_planted() -> bool {
+    IS_ANY_PLANTED.load(Ordering::Relaxed)
+}
 
 /// A bug of the bank.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,6 +56,7 @@ impl Bug {
 
     /// Switches the bug on for the rest of the process.
     pub fn plant(self) {
+        IS_ANY_PLANTED.store(true, Ordering::Relaxed);
         match self {
             Self::Known(bug) => known_bugs::plant(bug),
             Self::OfTopic { name, .. } => known_bugs::inject(name),

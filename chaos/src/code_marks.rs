@@ -1,6 +1,7 @@
 //! Which places of the product's code a run passed: each log event of ours counts as a mark, whether or not it is written.
 
-use tracing::{Event, Subscriber};
+use tracing::field::Field;
+use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::filter::filter_fn;
 use tracing_subscriber::layer::{Context, SubscriberExt};
 use tracing_subscriber::{EnvFilter, Layer};
@@ -9,6 +10,9 @@ use crate::trace::Trace;
 
 /// What the name of a code mark begins with, before `FILE:LINE`.
 pub const PREFIX: &str = "code: ";
+
+/// The mark of an error that the self-test logs.
+pub const SELF_TEST_ALARM: &str = "the self-test raised an alarm";
 
 /// Counts events into a trace's marks.
 pub struct CodeMarks(Trace);
@@ -29,5 +33,13 @@ impl<S: Subscriber> Layer<S> for CodeMarks {
     fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
         // `event raft/src/groups.rs:211`
         self.0.pass(event.metadata().name().trim_start_matches("event "));
+        if *event.metadata().level() == Level::ERROR {
+            let mut text = String::new();
+            event.record(&mut |_: &Field, value: &dyn std::fmt::Debug| text += &format!("{value:?} "));
+            // Analysts may set a threshold that rejects a lookout's own name, and the self-test rightly says so.
+            if text.contains("the self-test") && !text.contains("silenced") {
+                self.0.mark(SELF_TEST_ALARM);
+            }
+        }
     }
 }

@@ -89,6 +89,12 @@ pub struct World {
     /// Whether a client checks what `status` says.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub checks_status: bool,
+    /// Whether nodes restart without the flags that found or join a cluster, as in an installation of `init`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub drops_first_start_flags: bool,
+    /// Whether the self-test runs even with an injected bug, which it could hide from the other oracles.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_self_test: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -225,6 +231,8 @@ impl World {
             topic: None,
             further_topics: Vec::new(),
             checks_status: false,
+            drops_first_start_flags: false,
+            keeps_self_test: false,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -458,6 +466,9 @@ impl fmt::Display for World {
         }
         if self.record_keeping {
             writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;
+        }
+        if self.drops_first_start_flags {
+            writeln!(f, "  nodes restart without the flags that found or join a cluster")?;
         }
         if self.checks_status {
             writeln!(f, "  a client checks what status says")?;

@@ -486,7 +486,8 @@ impl Driver {
         let join = if node.joins && !known { join } else { None };
         let mut config = host::config(&self.world, id, join);
         config.level = node.level;
-        if node.joins && known {
+        let has_had_data = known || self.sight.seen().replaced.contains(&id);
+        if (node.joins && known) || (self.world.drops_first_start_flags && has_had_data) {
             config.start = node::config::Start::Known;
         }
         let domain = mix(id, node.incarnation);

@@ -155,6 +155,7 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
 /// The options of all nodes. Without a short grace period, no run lasts long enough for a repair or a balance.
 pub fn options(world: &World) -> Options {
     let mut options = Options::default();
+    options.runs_self_test &= world.keeps_self_test || !crate::bugs::is_any_planted();
     match world.repair_after_ms() {
         Some(grace_ms) => options.repair_after = Duration::from_millis(grace_ms),
         None => options.balance_after = Some(options.repair_after),

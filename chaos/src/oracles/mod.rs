@@ -39,6 +39,7 @@ mod retained;
 mod same_answer;
 mod same_state;
 mod sealed;
+mod self_tested;
 mod severity;
 mod signed;
 mod signed_on;
@@ -188,6 +189,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Available", available::judge),
         ("Live", live::judge),
         ("Bounded", bounds::judge),
+        ("SelfTested", self_tested::judge),
     ];
     for (promise, judge) in oracles {
         // A run that did not come right has not come to rest either: Live says so.

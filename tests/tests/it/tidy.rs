@@ -77,7 +77,7 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
     ("verify", &["cli-base", "client", "model"]),
     ("tests", &["channel", "client", "emrtd", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "raft", "search"]),
-    ("chaos", &["client", "emrtd", "generator", "model", "node", "raft", "search"]),
+    ("chaos", &["client", "emrtd", "generator", "model", "node", "node-core", "proto", "raft", "search"]),
 ];
 
 /// Third-party crates that only these of ours may depend on.

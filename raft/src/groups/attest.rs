@@ -61,6 +61,8 @@ struct Reply {
     address: String,
     node: Option<NodeId>,
     wanted_all: bool,
+    /// Whether its copies were found to have no entry that this node, as the only voter, has lost.
+    is_compared: bool,
     testimony: std::result::Result<Testimony, Status>,
 }
 
@@ -198,16 +200,16 @@ impl Attester {
             let (groups, address) = (self.groups.clone(), address.clone());
             self.calls.push(Box::pin(async move {
                 let testimony = call(groups.router(), &address, node, attestation).await;
-                if let Some(node) = unheard.filter(|_| testimony.is_ok()) {
-                    // An objection has marked the directory.
-                    drop(groups.compare_with((node, address.clone())).await);
-                }
-                Reply { address, node, wanted_all: wants_all, testimony }
+                let is_compared = match unheard.filter(|_| testimony.is_ok()) {
+                    Some(node) => groups.compare_with((node, address.clone())).await,
+                    None => false,
+                };
+                Reply { address, node, wanted_all: wants_all, is_compared, testimony }
             }));
         }
     }
 
-    async fn take(&mut self, Reply { address, node, wanted_all, testimony }: Reply) {
+    async fn take(&mut self, Reply { address, node, wanted_all, is_compared, testimony }: Reply) {
         let is_blank = self.is_blank && self.clearance() == Clearance::Pending;
         let witness = self.witnesses.entry(address).or_default();
         (witness.is_busy, witness.is_tried) = (false, true);
@@ -236,7 +238,7 @@ impl Attester {
             Ok(()) => witness.has_shared_all |= wanted_all,
             Err(error) => tracing::warn!(%error, "the incarnations of other nodes were not saved"),
         }
-        self.note_heard(node);
+        self.note_heard(node.filter(|_| is_compared));
     }
 
     fn note_heard(&self, node: Option<NodeId>) {

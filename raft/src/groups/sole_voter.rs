@@ -10,14 +10,16 @@ use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::backup::Mark;
 use model::storage::tables::LAYOUT;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
+use proto::peer::{self, call, reply};
 use proto::transport::BoxFuture;
+use tonic::Code;
 
 use super::{Groups, StartError};
 use crate::error::GroupError;
 use crate::log_store::LogStore;
 use crate::machine::Machine;
 use crate::mirror::Journal;
-use crate::remote::{Call, Peer, decode, encode};
+use crate::remote::{Peer, decode, encode};
 use crate::storage::{Part, Result, StorageError};
 use crate::types::{Members, Position};
 
@@ -107,24 +109,30 @@ impl Groups {
         Ok(())
     }
 
-    /// The same for the copies of a member. One that cannot tell, such as an earlier release, has no objection.
-    pub(super) async fn compare_with(&self, member: Peer) -> Result<()> {
-        let (id, holder) = (GroupId::Directory, format!("node {}", member.0));
-        let Ok(directory) = self.get(id) else { return Ok(()) };
-        let call = Call {
-            name: COMMITTED,
-            body: Default::default(),
-            is_bulk: false,
-            hedge_after: DEADLINE,
-            deadline: DEADLINE,
-        };
-        let answer = directory.hedged(vec![member], call, &|reply| decode::<Committed>(id, reply)).await;
-        let mut entries = answer.unwrap_or_default();
+    /// The same for the copies of a member. True if it has answered, and has no such entry.
+    pub(super) async fn compare_with(&self, member: Peer) -> bool {
+        let Some(mut entries) = self.ask_committed(&member).await else { return false };
         if self.router().incarnations().is_confirmed() {
             // It may have later entries from another member.
             entries.retain(|(group, entry)| self.log_end(*group).is_some_and(|end| entry.term <= end.term));
         }
-        self.require_entries(&holder, entries)
+        self.require_entries(&format!("node {}", member.0), entries).is_ok()
+    }
+
+    /// None if the member did not answer. One that says that it cannot tell has no entries.
+    async fn ask_committed(&self, member: &Peer) -> Option<Committed> {
+        let (router, id) = (self.router(), GroupId::Directory);
+        let (route, deadline) = (Some(router.route(id, member.0)), DEADLINE + router.patience(member));
+        let request = peer::ShardRequest { route, name: COMMITTED.into(), body: Default::default(), is_bulk: false };
+        let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
+        let to = (member.1.as_str(), Some(member.0));
+        match router.call_piped("query", to, deadline, call::Body::Shard(request), expected).await {
+            // An earlier release does not know the call.
+            Ok(reply) if reply.fault.is_some() => Some(Committed::new()),
+            Ok(reply) => decode(id, &reply.body).ok(),
+            // A member that has no copy of the directory yet does not know this node.
+            Err(status) => matches!(status.code(), Code::PermissionDenied | Code::Unimplemented).then(Committed::new),
+        }
     }
 
     /// Answers a [`COMMITTED`] call.

@@ -92,9 +92,11 @@ fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
     for node in stopped {
         cluster.restart(node);
     }
-    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"] != json!([]));
-    assert_eq!(late["answers"][0]["encounter"], passed["encounter"]);
-    assert_eq!(late["answers"][0]["documents"][0]["state"], "holder-mismatch");
+    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].get(1).is_some());
+    for (answer, state) in [(&passed, "holder-mismatch"), (&unchecked, "visa-unknown")] {
+        let own = late["answers"].as_array().unwrap().iter().find(|it| it["encounter"] == answer["encounter"]);
+        assert_eq!(own.unwrap()["documents"], json!([{ "asked": "Boris Quist", "state": state }]));
+    }
     let is_delivered = |it: &Value| it["crossings"][0]["id"] == pending["crossings"][0];
     eventually(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
     assert_eq!(call(&cluster, "Audit/Shown", json!({ "receipt": passed["audit"]["receipt"] }))["compared"], "same");

@@ -139,7 +139,8 @@ impl Groups {
     pub(crate) async fn take_offer(&self, from: NodeId, request: &[u8]) -> Result<Vec<u8>, Status> {
         let (index_min, offer): (u64, Vec<u8>) =
             decode(FIRST, request).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
-        let host = self.directory_after(index_min, Level::INTEGRITY)?.host().map_err(unavailable)?;
+        // The host refuses unless the backup had the level of the command. A raise would not help.
+        let host = self.directory_after(index_min, Level::FIRST)?.host().map_err(unavailable)?;
         host.take_back(from, offer).await.map_err(Status::unavailable)
     }
 

@@ -16,15 +16,26 @@ use crate::offline::judge::{Case, DEADLINE};
 
 /// How long answers wait for a backlog of decisions that does not shrink.
 const DELIVERY_WAIT: Duration = Duration::from_secs(10);
+/// How long they wait for any backlog, since the late hits of lookouts wait too.
+const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(60);
 /// Attempts at one answer in which every group has a quorum, and a read of its history fails all the same.
 const GAPS_MAX: u32 = 120;
+/// The same once an answer was given up, until the queue is empty.
+const FURTHER_GAPS_MAX: u32 = 3;
 
 /// What the oldest answers of one audit log have waited for.
 #[derive(Default)]
 pub(super) struct Patience {
-    /// The smallest backlog of decisions that was seen, and when.
-    backlog: Option<(u64, Instant)>,
+    backlog: Option<Backlog>,
     gaps: u32,
+    has_given_up: bool,
+}
+
+/// The pending decisions that answers wait for.
+struct Backlog {
+    first_seen: Instant,
+    smallest: u64,
+    shrunk: Instant,
 }
 
 impl Patience {
@@ -34,11 +45,11 @@ impl Patience {
             self.backlog = None;
             return false;
         }
-        let (_, since) = match self.backlog {
-            Some(smallest) if smallest.0 <= undelivered => smallest,
-            _ => *self.backlog.insert((undelivered, now)),
-        };
-        now - since < DELIVERY_WAIT
+        let backlog = self.backlog.get_or_insert(Backlog { first_seen: now, smallest: undelivered, shrunk: now });
+        if undelivered < backlog.smallest {
+            (backlog.smallest, backlog.shrunk) = (undelivered, now);
+        }
+        now - backlog.shrunk < DELIVERY_WAIT && now - backlog.first_seen < DELIVERY_WAIT_MAX
     }
 
     /// Fails if the cases should be screened again because of a gap. One damaged record must not block the log for good.
@@ -48,12 +59,13 @@ impl Patience {
             return Ok(());
         };
         self.gaps += 1;
-        if self.gaps < GAPS_MAX {
+        let gaps_max = if self.has_given_up { FURTHER_GAPS_MAX } else { GAPS_MAX };
+        if self.gaps < gaps_max {
             let reason = format!("the history for its event {} could not be read", case.index);
             return Err(GroupError::Unavailable { group: log, reason }.into());
         }
         tracing::error!(event = "alarm", %log, leaf = case.index, "a party's history cannot be checked again");
-        self.gaps = 0;
+        (self.gaps, self.has_given_up) = (0, true);
         Ok(())
     }
 }
@@ -94,9 +106,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_wait_while_the_backlog_shrinks() {
+    fn answers_wait_while_the_backlog_shrinks_and_for_a_minute_at_most() {
         let (mut patience, mut now) = (Patience::default(), Instant::now());
-        for (undelivered, awaits) in [(9, true), (8, true), (7, true), (7, false), (8, false), (6, true), (0, false)] {
+        for (undelivered, awaits) in
+            [(9, true), (8, true), (7, true), (7, false), (8, false), (6, true), (5, false), (0, false), (4, true)]
+        {
             assert_eq!(patience.awaits(undelivered, now), awaits, "{undelivered}");
             now += DELIVERY_WAIT;
         }

@@ -5,15 +5,23 @@ use serde::{Deserialize, Serialize};
 use super::rebuild::source_mark;
 use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
 use crate::base::error::RefusalCode;
+use crate::base::ids::RequestId;
 use crate::base::time::UnixMillis;
-use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::remember::{misplaced, post, put, told};
+use crate::command::{Outcome, notices};
 use crate::records::change::ChangeKind;
+use crate::records::life::{Notice, NoticeKind};
 use crate::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use crate::storage::tables::{SOURCE_MARKS, TOMBSTONES};
 use crate::storage::view::{Effects, Read, View, unreadable};
 use crate::storage::{self, Slotted, State};
+
+/// The user in the stamp of a version that a deadline has caused.
+const CLUSTER: &str = "cluster";
+/// Such versions in a row: unapproved additions lapse, and then the term ends.
+const EXPIRIES_MAX: usize = 4;
+const VERSION_MAX: u64 = 1 << 32;
 
 /// What the restore means for one record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +32,8 @@ pub struct Terms {
     pub kept_until: Option<UnixMillis>,
 }
 
-/// The version keeps its number and its stamps, so that answers and decisions from before the restore still name it.
+/// The version keeps its stamps, and its number unless an expiry has taken that. So answers and decisions from before
+/// the restore still name it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TakeBack {
     pub record: StoredRecord,
@@ -45,20 +54,24 @@ crate::coded! {
         6 "purged" => Purged,
         /// It is no lookout or document that this release can read.
         7 "unreadable" => Unreadable,
+        /// No change of the cluster's record could have led to it.
+        8 "inconsistent" => Inconsistent,
     }
 }
 
 /// Decides on a version. What was done on purpose, by the restore or after it, always stands.
 pub fn fate(state: &State<'_>, offered: &RecordHeader, terms: Terms) -> storage::Result<Fate> {
     let (dataset, id, written) = (offered.dataset, offered.id, offered.updated.at);
-    let current = state.record(dataset, id)?.map(|record| record.header);
+    let current = before_expiry(state, offered, terms)?;
     let is_changed = current.as_ref().is_some_and(|it| it.updated.at >= terms.restored);
-    let is_passed = !is_changed && current.as_ref().is_some_and(|it| it.version >= offered.version);
+    let is_passed =
+        !is_changed && current.as_ref().is_some_and(|it| it.version >= offered.version && it.updated.at >= written);
     if is_passed || state.version(dataset, id, offered.version)?.is_some_and(|it| it.header.updated == offered.updated)
     {
         return Ok(Fate::Known);
     }
     let is_imported = is_imported_since(state, offered, terms)?;
+    let is_consistent = offered.version <= VERSION_MAX && current.as_ref().is_none_or(|it| is_same_record(it, offered));
     let says_the_same = current.is_some_and(|it| (it.content, it.state) == (offered.content, offered.state));
     Ok(if is_imported && says_the_same {
         Fate::Known
@@ -70,9 +83,30 @@ pub fn fate(state: &State<'_>, offered: &RecordHeader, terms: Terms) -> storage:
         Fate::ImportedSince
     } else if is_changed {
         Fate::ChangedSince
+    } else if !is_consistent {
+        Fate::Inconsistent
     } else {
         Fate::Taken
     })
+}
+
+/// The newest version that the restored cluster's own expiry did not write. That expiry lacked the approval or the
+/// recertification that a port may have.
+fn before_expiry(state: &State<'_>, of: &RecordHeader, terms: Terms) -> storage::Result<Option<RecordHeader>> {
+    let mut newest = state.record(of.dataset, of.id)?.map(|record| record.header);
+    for _ in 0..EXPIRIES_MAX {
+        let is_expiry = |it: &&RecordHeader| it.updated.by.as_str() == CLUSTER && it.updated.at >= terms.restored;
+        let Some(version) = newest.as_ref().filter(is_expiry).map(|it| it.version) else { break };
+        let Some(earlier) = state.version(of.dataset, of.id, version.saturating_sub(1))? else { break };
+        newest = Some(earlier.header);
+    }
+    Ok(newest)
+}
+
+/// No change gives a record away, or alters who may see it.
+fn is_same_record(one: &RecordHeader, other: &RecordHeader) -> bool {
+    (&one.owner, one.level, &one.labels) == (&other.owner, other.level, &other.labels)
+        && (one.kind == RecordKind::Lookout) == (other.kind == RecordKind::Lookout)
 }
 
 /// Whether an import after the restore has named a record, or has ended without it. A feed of documents may have only
@@ -101,9 +135,29 @@ pub(crate) fn decide(view: &dyn View, context: Context, command: &TakeBack) -> R
         (RecordState::Active, None) => ChangeKind::Created,
         (RecordState::Active, Some(_)) => ChangeKind::Updated,
     };
-    let mut event = told(event, Verdict::Changed, None, vec![ChangedRecord::new(header.id, header.version, change)]);
+    let mut record = record.clone();
+    record.header.version = header.version.max(before.as_ref().map_or(0, |before| before.header.version + 1));
+    let version = record.header.version;
+    let mut event = told(event, Verdict::Changed, None, vec![ChangedRecord::new(header.id, version, change)]);
     event.header.code = Some(Fate::Taken.to_string());
-    let mut writes = put(before.as_ref(), record.clone());
+    let mut writes = put(before.as_ref(), record);
+    // One node's word changes the lookout, so its owner must hear of it.
+    if let Some(owner) = before.as_ref().and_then(|before| notices::owner(&before.header)) {
+        let notice = Notice {
+            number: 0,
+            kind: NoticeKind::Changed,
+            change: Some(change),
+            dataset: header.dataset,
+            record: header.id,
+            version,
+            at: context.time,
+            port: None,
+            by: Some(header.updated.by.clone()),
+            cause: RequestId(event.header.id),
+            read: false,
+        };
+        writes.extend(notices::post(view, vec![(owner.clone(), notice)])?);
+    }
     writes.extend(source_mark(view, header)?);
     writes.extend(post(view, header.id.slot(), vec![event])?);
     Ok(Effects { writes, outcome: Outcome::Done(()) })

@@ -1,14 +1,16 @@
 //! A restored group takes back what a port has, unless it was left out or changed on purpose.
 
 use super::take_back::{Fate, TakeBack, Terms, fate};
-use crate::base::ids::RecordId;
+use crate::base::ids::{RecordId, UserId};
 use crate::command::Outcome;
 use crate::command::later::Later;
 use crate::command::testing::{World, event, list, source_id, system};
-use crate::records::record::{Dataset, StoredRecord};
+use crate::records::change::ChangeKind;
+use crate::records::life::Step;
+use crate::records::record::{AccessLevel, Dataset, Stamp, StoredRecord};
 use crate::records::retention::Tombstone;
 use crate::storage::Slotted;
-use crate::storage::tables::{DEADLINES, SOURCE_MARKS, TOKENS, TOMBSTONES};
+use crate::storage::tables::{DEADLINES, MAILBOXES, SOURCE_MARKS, TOKENS, TOMBSTONES};
 use crate::storage::view::View;
 
 /// The lost cluster and the restored one, with a lookout that both have.
@@ -59,6 +61,44 @@ fn lost_versions_return_once_and_a_port_that_is_behind_undoes_no_removal() {
     assert_eq!(offer(&mut restored, &in_force, terms), Fate::Known);
     assert_eq!((restored.all(TOKENS), restored.all(DEADLINES)), (lost.all(TOKENS), lost.all(DEADLINES)));
     assert!(restored.all(SOURCE_MARKS).contains_key(&(list(), source_id("a"))));
+}
+
+#[test]
+fn an_approval_outranks_the_expiry_that_its_loss_caused() {
+    let (mut lost, mut restored, old, terms) = backed_up();
+    let new = lost.created("new");
+    // From a port that lacks the approval.
+    assert_eq!(offer(&mut restored, &newest(&lost, new), terms), Fate::Taken);
+    restored.time = restored.time.after(2 * 24 * 60 * 60 * 1_000);
+    let sweep = restored.sweep();
+    restored.apply(&sweep);
+    let is_on_primary = |world: &World, id| newest(world, id).header.life.presence(world.time).on_primary;
+    for id in [old, new] {
+        assert!(!is_on_primary(&restored, id));
+        let provisional = newest(&lost, id);
+        let stamp = Stamp { by: UserId::new("supervisor").expect("code"), at: lost.time.after(1) };
+        let approved = provisional.advanced(Step::Approve, stamp).expect("is provisional");
+        assert_eq!(offer(&mut restored, &provisional, terms), Fate::Known);
+        assert_eq!([(); 2].map(|()| offer(&mut restored, &approved, terms)), [Fate::Taken, Fate::Known]);
+        assert!(is_on_primary(&restored, id));
+        assert_eq!(newest(&restored, id).header.version, 3);
+    }
+}
+
+#[test]
+fn a_change_is_told_to_the_owner_and_cannot_hide_the_record() {
+    let (mut lost, mut restored, id, terms) = backed_up();
+    lost.removed_by_two(id);
+    let removed = newest(&lost, id);
+    let (mut hidden, mut endless) = (removed.clone(), removed.clone());
+    hidden.header.level = AccessLevel::Four;
+    endless.header.version = u64::MAX;
+    for forged in [hidden, endless] {
+        assert_eq!(offer(&mut restored, &forged, terms), Fate::Inconsistent);
+    }
+    assert_eq!(offer(&mut restored, &removed, terms), Fate::Taken);
+    let notices = Vec::from_iter(restored.all(MAILBOXES).into_values().flat_map(|mailbox| mailbox.notices));
+    assert_eq!(Vec::from_iter(notices.iter().map(|it| (it.record, it.change))), [(id, Some(ChangeKind::Removed))]);
 }
 
 #[test]

@@ -39,6 +39,8 @@ struct Reply {
     since: UnixMillis,
     taken: u64,
     left_out: u64,
+    /// Those of them that a later release may take.
+    unreadable: u64,
 }
 
 fn encode(value: &impl Serialize) -> Result<Vec<u8>, ApiError> {

@@ -22,6 +22,10 @@ const EVENTS_MAX: usize = 32;
 /// Allows for the difference between log time and the clock of the node that wrote a backup.
 const MARGIN_MS: u64 = 60 * 60 * 1_000;
 
+/// For how long after a restore an old node may change records.
+const OPEN_DAYS: u64 = 14;
+const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
 /// The plans from the one that ended an epoch to the newest. There is at least one.
 pub(super) struct Plans(Vec<Plan>);
 
@@ -44,11 +48,16 @@ impl Plans {
                 break;
             }
         }
-        if plans.is_empty() {
-            let text = format!("the cluster was restored from a backup below feature level {}", Level::INTEGRITY);
-            return Err(Refusal::new(RefusalCode::WrongState, text).into());
-        }
-        Ok(Self(plans))
+        let text = if plans.is_empty() {
+            format!("it never will, because its backup was below feature level {}", Level::INTEGRITY)
+        } else if plans.last().is_some_and(|plan| plan.epoch != epoch) {
+            "it never will, because it does not stem from this node's cluster".to_string()
+        } else if plans.iter().all(|plan| keys.now().since(plan.wish.planned) > OPEN_DAYS * DAY_MS) {
+            format!("it never will, because the restore is more than {OPEN_DAYS} days old")
+        } else {
+            return Ok(Self(plans));
+        };
+        Err(Refusal::new(RefusalCode::WrongState, text).into())
     }
 
     /// A time up to which no version of any record was lost.

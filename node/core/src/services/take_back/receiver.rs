@@ -74,13 +74,14 @@ impl Receiver {
         by_fate.remove(&Fate::Known);
         let taken = by_fate.remove(&Fate::Taken).unwrap_or_default().len() as u64;
         let left_out: u64 = by_fate.values().map(|headers| headers.len() as u64).sum();
+        let unreadable = by_fate.get(&Fate::Unreadable).map_or(0, |headers| headers.len() as u64);
         for (fate, headers) in by_fate {
             self.audit_left_out(origin, fate, &headers).await?;
         }
         if taken + left_out > 0 {
             tracing::warn!(event = "alarm", %from, taken, left_out, "a port offered versions that the restore lacked");
         }
-        encode(&Reply { since: plans.complete_until(), taken, left_out })
+        encode(&Reply { since: plans.complete_until(), taken, left_out, unreadable })
     }
 
     /// The fate of each version of one record.

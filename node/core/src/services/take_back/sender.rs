@@ -46,7 +46,7 @@ struct Progress {
     place: Option<(GroupId, RecordId)>,
     taken: u64,
     left_out: u64,
-    /// Versions that this node could not decrypt.
+    /// Versions that this node could not decrypt, or the cluster could not read.
     unreadable: u64,
     is_done: bool,
 }
@@ -80,7 +80,8 @@ impl Sender {
             if !progress.is_done && successor.epoch() == progress.epoch {
                 let failure = self.offer_all(successor, progress).await.err();
                 progress.is_done = failure.is_none();
-                self.report(progress, &failure.map(|error| error.as_cause()).unwrap_or_default());
+                let unreadable = || format!("{} versions cannot be read; see both logs", progress.unreadable);
+                self.report(progress, &failure.map_or_else(unreadable, |error| error.as_cause()));
             }
         }
     }
@@ -97,12 +98,15 @@ impl Sender {
             severity: State::Warning,
             text: format!(
                 "The restored cluster has seen this node's lookouts and reported documents. Since this node started, it \
-                 took back {taken} versions and left out {left_out}; {unreadable} could not be decrypted here"
+                 took back {taken} versions and left out {left_out}"
             ),
             next_step: "Review them with `portcullis audit search --kind restore` at a restored node".into(),
         };
-        let (code, other, condition) =
-            if is_done { (TAKEN_BACK, TAKE_BACK_PENDING, done) } else { (TAKE_BACK_PENDING, TAKEN_BACK, pending) };
+        let (code, other, condition) = if is_done && unreadable == 0 {
+            (TAKEN_BACK, TAKE_BACK_PENDING, done)
+        } else {
+            (TAKE_BACK_PENDING, TAKEN_BACK, pending)
+        };
         let router = self.groups.router();
         if router.conditions().get(code) != Some(&condition) {
             tracing::warn!(event = "island", "{}", condition.text);
@@ -183,6 +187,7 @@ impl Sender {
             // A repeated offer leaves out the same versions again, but takes none twice.
             progress.taken += reply.taken;
             left_out += reply.left_out;
+            unreadable += reply.unreadable;
         }
         (progress.left_out, progress.unreadable) = (progress.left_out + left_out, progress.unreadable + unreadable);
         Ok(())

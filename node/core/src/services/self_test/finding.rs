@@ -96,7 +96,9 @@ impl Findings {
                     self.add_unlisted(finding);
                 }
             }
-            Some(found) if self.warnings.len() < WARNINGS_MAX => drop(self.warnings.insert(id, found)),
+            Some(found) if self.warnings.len() < WARNINGS_MAX => {
+                self.warnings.insert(id, found);
+            }
             _ => {}
         }
         before.map(|(finding, _)| finding)

@@ -20,7 +20,11 @@ impl SelfTest {
         let mut results = self.results();
         for line in text.lines() {
             match line.parse::<GroupId>() {
-                Ok(group) => drop(self.replicas.get(group).map(|it| it.set_doubt(Doubt::PeersDiffer, true))),
+                Ok(group) => {
+                    if let Ok(replica) = self.replicas.get(group) {
+                        replica.set_doubt(Doubt::PeersDiffer, true);
+                    }
+                }
                 Err(_) if line == Finding::Silenced.code() => results.findings.add_unlisted(Finding::Silenced),
                 Err(_) => results.findings.add_unlisted(Finding::Missed),
             }

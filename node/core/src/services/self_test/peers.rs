@@ -158,7 +158,7 @@ impl SelfTest {
             (copy == group.machine().copy_number()).then_some(())?;
             match verdict {
                 Verdict::Sound if std::mem::take(&mut sweep.differs) => {
-                    drop(replica.set_doubt(Doubt::PeersDiffer, false))
+                    replica.set_doubt(Doubt::PeersDiffer, false);
                 }
                 Verdict::Sound => {}
                 Verdict::Skipped => (sweep.has_gap, sweep.differs) = (true, false),

@@ -7,9 +7,10 @@ use portcullis_tests::{Cli, Playground, PlaygroundOptions, wait_for};
 use serde_json::json;
 
 const SOON: Duration = Duration::from_secs(60);
-/// More entries than the damaged position skips.
-const LATER: [&str; 6] =
-    ["Basil Thorne", "Imre Kovacs", "Persis Almqvist", "Ysolde Brandtner", "Chidi Okonkwo", "Ramon Quintanar"];
+const GIVEN: [&str; 5] = ["Basil", "Imre", "Persis", "Ysolde", "Chidi"];
+const FAMILY: [&str; 5] = ["Thorne", "Kovacs", "Almqvist", "Brandtner", "Okonkwo"];
+/// The entries that the damaged position skips: more than a start writes, and fewer than there are names.
+const SKIPPED: u64 = 24;
 
 fn list(cli: &Cli, name: &str) {
     cli.json(&["lookout", "create", "--name", name, "--dob", "1970-01-02", "--action", "refer", "--reason", "warrant"]);
@@ -39,13 +40,14 @@ fn survives_a_wrong_position(env: Vec<(&'static str, &'static str)>) -> String {
     playground.indexed();
     let applied = playground.group_at(1, "records-0")["applied"].as_u64().unwrap();
     playground.stop_node(1);
-    raise_position(&playground.node_dir(1).join("indexes/records-0"), applied + LATER.len() as u64 - 1);
+    raise_position(&playground.node_dir(1).join("indexes/records-0"), applied + SKIPPED);
     playground.restart(1);
     let cli = playground.cli();
     wait_for("the node takes writes", SOON, || (cli.run(&["lookout", "list"]).code == Some(0)).then_some(()));
 
-    LATER.iter().for_each(|name| list(&cli, name));
-    for name in LATER {
+    let later = GIVEN.map(|given| FAMILY.map(|family| format!("{given} {family}"))).concat();
+    later.iter().for_each(|name| list(&cli, name));
+    for name in &later {
         wait_for(&format!("{name} is referred"), SOON, || {
             let advice = advice(&cli, name);
             assert_ne!(advice, "go", "{name}");
@@ -56,12 +58,12 @@ fn survives_a_wrong_position(env: Vec<(&'static str, &'static str)>) -> String {
 
     let path = playground.text_path("report.txt");
     let result = cli.json(&["self-test", "--out", &path]);
-    assert_eq!((&result["passed"], &result["nodes"][0]["last_pass"]["lookouts_verified"]), (&json!(true), &json!(7)));
+    assert_eq!((&result["passed"], &result["nodes"][0]["last_pass"]["lookouts_verified"]), (&json!(true), &json!(26)));
     let report = std::fs::read_to_string(path).unwrap();
-    assert!(report.contains("7 of 7") && !report.contains("NOT PASSED") && !report.contains("Thorne"), "{report}");
+    assert!(report.contains("26 of 26") && !report.contains("NOT PASSED") && !report.contains("Thorne"), "{report}");
     assert_eq!(cli.json(&["status"])["self_test"]["nodes"][0]["state"], "verified");
     let metrics = playground.http(1, "/metrics").1;
-    assert!(metrics.contains(r#"portcullis_self_test_verified_records{kind="lookout"} 7"#), "{metrics}");
+    assert!(metrics.contains(r#"portcullis_self_test_verified_records{kind="lookout"} 26"#), "{metrics}");
     assert!(metrics.contains(r#"store="index"} 1"#), "the repair raises an alert");
     let log = playground.node_log(1);
     playground.stop();

@@ -78,7 +78,7 @@ fn lost_lookouts_and_reports_return_once_unless_they_were_changed_since() {
     User::signed_on(&cluster, "chief").rename(&contested, "Marisol Quintanilla");
     cluster.restart(PORT);
     let said = offered(&cluster);
-    assert!(said.contains("took back 3 versions and left out 1;"), "{said}");
+    assert!(said.ends_with("took back 3 versions and left out 1"), "{said}");
     all_refer(&cluster);
     let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
     assert_eq!(["Marisol Quintanilla", "Tancred Bell"].map(|it| ann.advice(&json!({"name": it}))), ["refer", "go"]);
@@ -94,7 +94,7 @@ fn lost_lookouts_and_reports_return_once_unless_they_were_changed_since() {
     cluster.cut_off(PORT);
     cluster.restart(PORT);
     let said = offered(&cluster);
-    assert!(said.contains("took back 0 versions and left out 1;"), "{said}");
+    assert!(said.ends_with("took back 0 versions and left out 1"), "{said}");
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn a_lookout_that_was_rolled_back_on_purpose_is_named_and_stays_out() {
 
     let restored = cluster.restore_until(backup, groups, 2, Some(until));
     let said = offered(&cluster);
-    assert!(said.contains("took back 0 versions and left out 1;"), "{said}");
+    assert!(said.ends_with("took back 0 versions and left out 1"), "{said}");
     cluster.serve_from(restored);
     assert_eq!(User::signed_on(&cluster, "ann").advice(&json!({"name": "Mia Solano"})), "go");
     let left_out = User::signed_on(&cluster, "chief").restore_events("rolled-back");

@@ -108,7 +108,7 @@ fn what_was_done_on_purpose_stands() {
     lost.apply(&update);
     import(&mut lost, 1, &[("delisted", "x"), ("kept", "y")]);
 
-    let rolled_back = Terms { kept_until: Some(lost.time.before(1)), ..terms };
+    let rolled_back = Terms { kept_until: Some(newest(&lost, new).header.updated.at.before(1)), ..terms };
     assert_eq!(offer(&mut restored, &newest(&lost, new), rolled_back), Fate::RolledBack);
     restored.removed_by_two(changed);
     assert_eq!(offer(&mut restored, &newest(&lost, changed), terms), Fate::ChangedSince);

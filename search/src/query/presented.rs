@@ -8,6 +8,7 @@ use model::base::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
 use model::base::time::UnixMillis;
 use model::identity::check_digit;
 use model::identity::country;
+use model::identity::fields::is_initials;
 use model::identity::licence::{self, Licence, LicenceKind};
 use model::identity::mrz::{self, CheckResult, DocumentCheck, Scan};
 use model::identity::number::{normalise_number, plate_with_state};
@@ -366,6 +367,10 @@ impl Presented {
         let words = text.split([' ', ',', ';', ':', '(', ')']).filter(|word| !word.eq_ignore_ascii_case("IMO"));
         let (numbers, name): (Vec<&str>, Vec<&str>) =
             words.partition(|word| word.len() >= 5 && word.contains(char::is_numeric));
+        if is_initials(text) && !text.contains(char::is_numeric) {
+            self.checklist
+                .fail("conveyance", "is too short to be screened by name; add its IMO or registration number");
+        }
         let registered = |number: &str| Query { registration: Some(number.to_string()), ..Query::default() }.into();
         self.others.extend(numbers.into_iter().chain([written::number_in(text)]).map(registered));
         let mut names = vec![text.to_string(), name.join(" ")];

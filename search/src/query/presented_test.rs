@@ -390,6 +390,17 @@ fn conventions_of_airlines_passports_and_shipping_are_undone_on_both_sides() {
 }
 
 #[test]
+fn a_vessel_whose_name_cannot_be_searched_needs_its_number() {
+    let tables = Tables::unlearned();
+    for (conveyance, is_checked) in [("A", false), ("M/Y A", false), ("A IMO 1009340", true), ("U2 8", true)] {
+        let input = Input { conveyance, ..Input::default() };
+        let mut presented = Presented::read(input, UnixMillis(0), &tables).expect("is read");
+        presented.checklist.searched();
+        assert_eq!(presented.checklist.unchecked().count() == 0, is_checked, "{conveyance}");
+    }
+}
+
+#[test]
 fn contradiction_makes_a_match_possible_and_missing_data_does_not() {
     let lookout = person("Maria Smith", "1970-05-19", "passport:718264093:RUS");
     for (name, born, document, expected) in [

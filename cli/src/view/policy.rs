@@ -67,7 +67,8 @@ impl Policies {
                 [] => format!("all {what}"),
                 named => format!("{what} {}", named.join(", ")),
             };
-            let _ = write!(text, "  {:<16} from {:.2}", policy.name, policy.threshold);
+            let threshold = format!("{:.6}", policy.threshold);
+            let _ = write!(text, "  {:<16} from {:0<4}", policy.name, threshold.trim_end_matches('0'));
             let _ = write!(text, "  {}; {}", scope("lists", &policy.lists), scope("purposes", &policy.purposes));
             let fields = [
                 ("date of birth", policy.birth_date),

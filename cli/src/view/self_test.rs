@@ -66,7 +66,8 @@ pub fn report(response: &SelfTestResponse, gaps: &[String]) -> String {
         ("Result", if gaps.is_empty() { "passed" } else { "NOT PASSED" }.to_string()),
     ];
     let facts = columns(&[], facts.into_iter().map(|(label, value)| vec![label.to_string(), value]));
-    let head = ["NODE", "STATE", "LOOKOUTS VERIFIED", "DOCUMENTS VERIFIED", "POLICIES", "RECORDS", "INDEX", "PEERS"];
+    let head =
+        ["NODE", "STATE", "LOOKOUTS VERIFIED", "DOCUMENTS VERIFIED", "POLICY VERSION", "RECORDS", "INDEX", "PEERS"];
     let mut text = format!("Self-test report\n\n{facts}\n{}", columns(&head, response.nodes.iter().map(row)));
     let mut notes = gaps.to_vec();
     for node in &response.nodes {

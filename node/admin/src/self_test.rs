@@ -98,7 +98,10 @@ fn with_report(node: message::SelfTestNode, report: Option<NodeReport>) -> messa
     let state = match self_test {
         _ if !is_known => "unknown",
         SelfTestReport { has_failed: true, .. } => "failed",
-        SelfTestReport { is_verified: true, .. } => "verified",
+        SelfTestReport { is_verified: true, last_pass: Some((counts, _)), .. } => {
+            let is_whole = [counts.lookouts, counts.documents].iter().all(|it| it.verified == it.total);
+            if is_whole { "verified" } else { "partly-verified" }
+        }
         _ => "pending",
     };
     let is_of_the_test = |code: &str| code.starts_with("self-test-") || code == "records-unverified";

@@ -258,7 +258,7 @@ fn a_policy_that_rejects_a_short_plate_is_a_warning_that_only_its_readers_can_lo
     let lookout = create(&cluster, "Lookouts", json!({"lookout": short, "level": "3"})).0.to_string();
     set_threshold(&cluster, 1, 0.9);
 
-    let is_counted = |node: &Value| node["last_pass"]["lookouts"] == 1 && node["last_pass"]["lookouts_verified"] == 0;
+    let is_counted = |node: &Value| node["state"] == "partly-verified" && node["last_pass"]["lookouts_verified"] == 0;
     eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));
     assert_eq!(problem(&cluster, "records-unverified", &[1, 2, 3])["severity"], "warning");
     assert_eq!(advice(&cluster, 1, "Maren Quist", ""), "go");

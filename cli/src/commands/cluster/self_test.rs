@@ -19,7 +19,7 @@ const POLL_PAUSE: Duration = Duration::from_millis(500);
 const HELP: &str = r#"Every node and port runs this test all the time in the background. The command runs it at once, on up to
 half a core of each node, and waits for the result. It records no crossing and shows no record.
 
-Exit codes: 0 passed; 1 a node failed, did not answer or did not finish.
+Exit codes: 0 passed; 1 a record was not verified, or a node failed, did not answer or did not finish.
 JSON: {"passed","gaps","cluster_id","node","time","nodes":[{"node","state","last_pass":{"lookouts","lookouts_verified",
        "documents","documents_verified",...},"problems",...}]}; with --findings {"node","findings":[{"id","kind","finding"}]}
 
@@ -92,6 +92,7 @@ fn gap(node: &SelfTestNode, within: Duration) -> Option<String> {
     let why = match node.state.as_str() {
         "failed" => "it has failed the test, and gives no GO",
         "unknown" => "it does not answer, or its version has no self-test",
+        "partly-verified" => "some records did not give their advice and may get GO; list them with --findings",
         state if state != "verified" || !counts(node.verified_age_ms) => "it has not tested every record",
         _ if !counts(node.index_age_ms) => "it has not compared its search indexes with its records",
         _ if node.has_peers && !counts(node.peers_age_ms) => "it has not compared its records with another node's",

@@ -58,7 +58,7 @@ impl Finding {
             Self::Untested => ("Some records could not be tested", "read the node's log"),
             Self::Silenced => (
                 "No GO: a matching policy rejects the exact identity of a lookout",
-                "lower the policy's threshold with `portcullis matcher set`",
+                "restore the earlier policies with `portcullis matcher set`; no threshold may exceed 0.98",
             ),
             Self::Missed => {
                 ("No GO: a lane check does not find a listed record", "follow the runbook PortcullisSelfTestFailed")

@@ -70,7 +70,10 @@ impl Cluster {
         let mut process = Process::new(format!("node-{id}"), self.clock.clone());
         process.start(SEED, id, async move {
             sender.send(Handle::current().metrics()).expect("is awaited");
-            let node = Node::start_with(config, env, Options::default()).await.expect("starts");
+            // Its background searches would be counted as the cost of whichever request is being measured.
+            let mut options = Options::default();
+            options.runs_self_test = false;
+            let node = Node::start_with(config, env, options).await.expect("starts");
             panic!("node {id} failed: {}", node.failed().await);
         });
         process.tick(0);

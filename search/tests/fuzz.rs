@@ -10,6 +10,7 @@ use model::identity::mrz;
 use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
 use model::screening::screen::{Query, Score, THRESHOLD_COMPLETE};
 use portcullis_search::normalise::{normalise, readings};
+use portcullis_search::presented::{Input, Presented};
 use portcullis_search::{PreparedQuery, PreparedRecord, Tables, is_candidate, score, travel_document};
 
 static TABLES: LazyLock<Tables> = LazyLock::new(Tables::standard);
@@ -41,10 +42,25 @@ fn normaliser() {
         }
         assert_eq!(normalise(&name, &TABLES), normalise(&name, &TABLES));
         let query = Query { name: Some(name.clone()), limit: 1, ..Query::default() };
-        if query.validate().is_ok() {
-            assert!(read.iter().any(|tokens| !tokens.is_empty()), "{name:?} asks for nothing and is not refused");
+        if query.validate().is_ok() && read.iter().all(Vec::is_empty) {
+            assert!(is_reported_unchecked(&name), "{name:?} asks for nothing and is not refused");
         }
     });
+}
+
+/// Whether a lane or a query refuses a name, or says that it was not checked.
+fn is_reported_unchecked(name: &str) -> bool {
+    let Ok(mut presented) = Presented::read(Input { name, ..Input::default() }, AT, &TABLES) else { return true };
+    presented.checklist.searched();
+    presented.checklist.unchecked().next().is_some()
+}
+
+#[test]
+fn a_placeholder_has_no_word_and_clears_nobody() {
+    for name in ["NLN", "\u{fffd}\u{fffd}NLn@"] {
+        assert!(readings(name, &TABLES).iter().all(Vec::is_empty) && is_reported_unchecked(name), "{name:?}");
+    }
+    assert!(!is_reported_unchecked("Nolan"));
 }
 
 #[test]

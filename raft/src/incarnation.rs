@@ -103,11 +103,11 @@ impl Incarnation {
     }
 }
 
-fn encode(value: &impl Stored) -> Result<Vec<u8>> {
+pub(crate) fn encode(value: &impl Stored) -> Result<Vec<u8>> {
     codec::encode(value).map_err(|error| StorageError::of_codec("an incarnation".into(), error))
 }
 
-fn decode<T: Stored>(row: &[u8]) -> Result<T> {
+pub(crate) fn decode<T: Stored>(row: &[u8]) -> Result<T> {
     codec::decode(row).map_err(|error| StorageError::of_codec("an incarnation in raft-log".into(), error))
 }
 

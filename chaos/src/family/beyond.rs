@@ -61,8 +61,6 @@ pub fn draw(seed: u64) -> World {
         calm_ms: 13_000,
         ..World::without_faults(seed)
     };
-    // Several voters do not compare their logs with their backups (FOUND.md).
-    world.backed_up &= founders == 1 && joiners < 2;
     world.drops_first_start_flags = Rng::new(seed, 205).percent(30);
     world.latency_ms.0 = world.latency_ms.0.max(2);
     if joiners == 1 && rng.percent(30) {

@@ -10,7 +10,7 @@ use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
 use model::crypto::certificate::CertificateName;
 use raft::clock::GuardedClock;
-use raft::groups::{Groups, Known};
+use raft::groups::Groups;
 use raft::network::Router;
 use raft::remote::Host;
 use tokio_util::sync::CancellationToken;
@@ -28,7 +28,7 @@ use node_core::audit::island;
 use node_core::audit::island::Island;
 use node_core::audit::started::Started;
 use node_core::backup::recovery::Recoverer;
-use node_core::backup::{Backups, Keeper, backed_up};
+use node_core::backup::{Backups, Keeper, known};
 use node_core::cluster::placement::Reconciler;
 use node_core::cluster::repair::Controller;
 use node_core::cluster::retention::RetentionWorker;
@@ -151,7 +151,7 @@ impl Node {
         };
         let storage = env.storage.clone();
         let groups = Groups::start_at(
-            Known { level: identity.format, backed_up: backed_up(&env, &config.keyring, &identity) },
+            known(&env, &config.keyring, &identity).await,
             &identity.groups,
             storage,
             router,

@@ -113,6 +113,8 @@ pub struct Known {
     pub level: Level,
     /// The last entries in the node's backups. It is awaited only if the node is empty, or the only voter of a group.
     pub backed_up: BoxFuture<'static, Committed>,
+    /// The last [`Groups::stored_incarnation`] in the node's backup store.
+    pub incarnation: Option<Vec<u8>>,
 }
 
 /// The replicas of a node; clones share them.
@@ -181,7 +183,8 @@ impl Groups {
         timings: Timings,
         metrics: (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
-        let known = Known { level: Level(1), backed_up: Box::pin(std::future::ready(Committed::new())) };
+        let known =
+            Known { level: Level(1), backed_up: Box::pin(std::future::ready(Committed::new())), incarnation: None };
         Self::start_at(known, ids, engine, router, members, timings, metrics).await
     }
 
@@ -279,6 +282,7 @@ impl Groups {
             true => groups.check_blank(known.backed_up).await?,
             false => groups.check_sole_voter(&mut opened, known.backed_up).await?,
         }
+        groups.require_incarnation(known.incarnation)?;
         for (_, machine, log) in opened {
             groups.run(machine, log).await?;
         }

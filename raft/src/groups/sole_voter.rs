@@ -78,7 +78,7 @@ impl Groups {
         }
     }
 
-    fn refuse(&self, reason: &str) -> StorageError {
+    pub(super) fn refuse(&self, reason: &str) -> StorageError {
         self.mark_outdated(reason);
         super::witness::outdated(&*self.0.engine, reason)
     }

@@ -1,5 +1,5 @@
 //! The only voter of a cluster stops if its state, its backup or another member has entries that its log has lost. A
-//! restore then brings them back.
+//! restore then brings them back. Several voters that are rolled back together have only their backups as evidence.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -71,6 +71,26 @@ fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost()
     std::fs::create_dir(playground.node_dir(1)).unwrap();
     playground.restart(1);
     assert!(!stops(&playground, "it is empty, and this node has written backups"));
+    assert!(finds(&restored(&playground, "--from @data/backup-1").1));
+}
+
+#[test]
+fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 3, backups: true, ..alone() });
+    let (nodes, copy) = ([1, 2, 3], |node: u64| playground.path(&format!("snapshot-{node}")));
+    nodes.iter().for_each(|node| playground.stop_node(*node));
+    for node in nodes {
+        copy_dir(&playground.node_dir(node), &copy(node));
+        std::fs::remove_file(copy(node).join("ORIGIN")).unwrap();
+    }
+    nodes.iter().for_each(|node| playground.restart(*node));
+    nodes.iter().for_each(|node| playground.wait_ready(*node));
+    list(&playground);
+    wait_for_backup(&playground);
+    nodes.iter().for_each(|node| playground.kill(*node));
+    nodes.iter().for_each(|node| replace(&playground.node_dir(*node), &copy(*node)));
+    nodes.iter().for_each(|node| playground.restart(*node));
+    assert!(!stops(&playground, "its backup store shows that"));
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
 }
 

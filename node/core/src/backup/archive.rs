@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! OWNER                             which node writes here; no part of any backup
+//! INCARNATION                       how far its data directory has got, encrypted; no part of any backup
 //! objects/<sha256>                  a mebibyte of a state's file; stored once if backups share it
 //! ledger/                           the retention ledger (`ledger.rs`)
 //! backup-00000001/00000000.manifest JSON and a signature (a C2SP note): the states, and the entries up to one moment
@@ -29,6 +30,7 @@ use super::{BackupError, Result, Vault, refused};
 /// The folder of state objects.
 pub(super) const OBJECTS: &str = "objects";
 pub(super) const OWNER: &str = "OWNER";
+const INCARNATION: &str = "INCARNATION";
 const BACKUP: &str = "backup-";
 const MANIFEST: &str = ".manifest";
 
@@ -49,6 +51,18 @@ pub struct Found {
 
 fn number_of(backup: &str) -> Option<u64> {
     backup.strip_prefix(BACKUP)?.parse().ok()
+}
+
+/// The parts of an object.
+fn sealed(object: &[u8]) -> Option<Sealed> {
+    let (key, rest) = object.split_first_chunk()?;
+    let (nonce, ciphertext) = rest.split_first_chunk()?;
+    Some(Sealed {
+        algorithm: AES_256_GCM,
+        key: u32::from_be_bytes(*key),
+        nonce: *nonce,
+        ciphertext: ciphertext.to_vec(),
+    })
 }
 
 fn manifest_name(backup: &str, number: usize) -> String {
@@ -134,15 +148,8 @@ impl Archive {
             bytes = self.read(&name)?;
         }
         let bytes = bytes.ok_or_else(|| self.damaged(backup, format!("its object {digest} is missing")))?;
-        let parts = bytes.split_first_chunk().and_then(|(key, rest)| Some((*key, rest.split_first_chunk()?)));
-        let Some((key, (nonce, ciphertext))) = parts.filter(|_| Digest::of(&bytes) == digest) else {
+        let Some(sealed) = sealed(&bytes).filter(|_| Digest::of(&bytes) == digest) else {
             return Err(self.damaged(&name, "its digest does not match its name"));
-        };
-        let sealed = Sealed {
-            algorithm: AES_256_GCM,
-            key: u32::from_be_bytes(key),
-            nonce: *nonce,
-            ciphertext: ciphertext.to_vec(),
         };
         self.ring.open(Scope::Backup, &sealed).map_err(|error| match error {
             SealError::UnknownKey(key) => {
@@ -211,6 +218,18 @@ impl Archive {
                 )))
             }
         }
+    }
+
+    /// Records the incarnation of the owner's data directory.
+    pub(super) fn keep_incarnation(&self, owner: &str, incarnation: &[u8]) -> Result<()> {
+        let (_, bytes) = self.encrypt(&[owner.as_bytes(), incarnation].concat())?;
+        self.ensure(INCARNATION, &bytes).map(drop)
+    }
+
+    /// That record. One that is damaged, forged or of another owner proves nothing.
+    pub(super) fn incarnation(&self, owner: &str) -> Result<Option<Vec<u8>>> {
+        let plain = self.read(INCARNATION)?.and_then(|bytes| self.ring.open(Scope::Backup, &sealed(&bytes)?).ok());
+        Ok(plain.and_then(|plain| Some(plain.strip_prefix(owner.as_bytes())?.to_vec())))
     }
 
     /// Whether a manifest is there as it was written.

@@ -218,3 +218,24 @@ fn a_stored_file_is_reused_only_if_its_objects_are_there_under_the_root_key_in_f
     archive.seal("backup-00000001", 0, &Manifest { root_key: 0, ..first }).expect("writes");
     assert_eq!(reused(), [false, false]);
 }
+
+#[test]
+fn an_incarnation_counts_only_intact_and_for_its_owner() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (archive, file) = (archive(&dir), dir.path().join(INCARNATION));
+    let of = |owner: &str| archive.incarnation(owner).expect("reads");
+    assert_eq!(of("node 1\n"), None);
+    for incarnation in [b"first", b"later"] {
+        archive.keep_incarnation("node 1\n", incarnation).expect("writes");
+        assert_eq!((of("node 1\n"), of("node 2\n")), (Some(incarnation.to_vec()), None));
+    }
+    let intact = std::fs::read(&file).expect("reads");
+    for at in 0..intact.len() {
+        let mut flipped = intact.clone();
+        flipped[at] ^= 1;
+        for damaged in [&flipped[..], &intact[..at]] {
+            std::fs::write(&file, damaged).expect("writes");
+            assert_eq!(of("node 1\n"), None, "byte {at}");
+        }
+    }
+}

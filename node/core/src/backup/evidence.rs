@@ -1,31 +1,48 @@
-//! What a node's own backups prove about its logs when it starts.
+//! What a node's own backups prove about its data directory when it starts.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::ids::{ClusterId, NodeId};
 use model::keys::seal::Keyring;
-use raft::groups::Committed;
+use raft::groups::{Committed, Known};
 
 use super::take::beside;
 use super::{Archive, Result, refused};
-use crate::runtime::env::{BoxFuture, Env};
+use crate::runtime::env::{Env, Work};
 use crate::runtime::identity::Identity;
 
 /// A store that is slower does not hold up the start. It is compared before the next backup instead.
 const DEADLINE: Duration = Duration::from_secs(10);
 
-/// The last entries in the backups that this node has written. The store is read only if the result is awaited.
-pub fn backed_up(env: &Env, ring: &Keyring, identity: &Identity) -> BoxFuture<'static, Committed> {
+/// Names the writer of a store.
+pub(super) fn owner(node: NodeId, cluster: ClusterId, epoch: impl Display) -> String {
+    format!("node {node} of cluster {cluster} in epoch {epoch}\n")
+}
+
+/// What this node's backup store knows of its data directory.
+pub async fn known(env: &Env, ring: &Keyring, identity: &Identity) -> Known {
     let archive = env.vault.clone().map(|vault| Archive { vault, ring: Arc::new(ring.clone()) });
-    let (work, identity) = (env.work, identity.clone());
-    Box::pin(async move {
-        let Some(archive) = archive else { return Committed::new() };
-        let read = tokio::time::timeout(DEADLINE, beside(work, move || last_entries(&archive, &identity))).await;
-        read.unwrap_or_else(|_| Err(refused("it did not answer in time"))).unwrap_or_else(|error| {
-            tracing::warn!(%error, "starting before the logs were compared with the backup store");
-            Committed::new()
-        })
-    })
+    let (owner, own) = (owner(identity.node, identity.cluster, identity.epoch), identity.clone());
+    let incarnation = read(archive.clone(), env.work, move |archive| archive.incarnation(&owner)).await;
+    // A store that has just failed is not waited for twice.
+    let entries = read(archive.filter(|_| incarnation.is_some()), env.work, move |archive| last_entries(archive, &own));
+    let backed_up = Box::pin(async move { entries.await.unwrap_or_default() });
+    Known { level: identity.format, backed_up, incarnation: incarnation.flatten() }
+}
+
+/// None if there is no store, or it failed.
+async fn read<T: Send + 'static>(
+    archive: Option<Archive>,
+    work: Work,
+    step: impl FnOnce(&Archive) -> Result<T> + Send + 'static,
+) -> Option<T> {
+    let archive = archive?;
+    let read = tokio::time::timeout(DEADLINE, beside(work, move || step(&archive))).await;
+    read.unwrap_or_else(|_| Err(refused("it did not answer in time")))
+        .inspect_err(|error| tracing::warn!(%error, "starting before the logs were compared with the backup store"))
+        .ok()
 }
 
 fn last_entries(archive: &Archive, identity: &Identity) -> Result<Committed> {

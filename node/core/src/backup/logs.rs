@@ -14,6 +14,7 @@ use raft::error::GroupError;
 use raft::group::Group;
 
 use super::chains::{Chains, Open, Round, assign};
+use super::evidence::owner;
 use super::keeper::{Running, Task};
 use super::shards::{Placed, applied, copy_ledgers, exempt};
 use super::take::{IN_FLIGHT_MAX, Writer, beside};
@@ -83,6 +84,7 @@ impl Running {
             unknown => unknown.insert(self.take_up().await?),
         };
         let placed = Placed::of(&self.keeper.groups)?;
+        self.keep_incarnation().await?;
         let (round, mut cuts) = self.cut(&placed, &chains.ends()).await?;
         self.extend_ledger(&mut cuts).await?;
 
@@ -107,8 +109,7 @@ impl Running {
     /// Claims the store, and checks that it has the last manifest of each open backup. The directory may have been
     /// emptied, or the device replaced.
     pub async fn is_intact(&self, chains: Option<&Chains>) -> Result<bool> {
-        let (archive, router) = (self.archive(), self.keeper.groups.router());
-        let owner = format!("node {} of cluster {} in epoch {}\n", router.me(), router.cluster(), router.epoch());
+        let (archive, owner) = (self.archive(), self.owner());
         let mut lasts = Vec::new();
         for open in chains.map_or(&[][..], |chains| &chains.0) {
             lasts.extend(open.last.map(|digest| (open.name.clone(), open.manifests - 1, digest)));
@@ -120,6 +121,21 @@ impl Running {
         .await
     }
 
+    fn owner(&self) -> String {
+        let router = self.keeper.groups.router();
+        owner(router.me(), router.cluster(), router.epoch())
+    }
+
+    /// Makes the store a witness of this data directory. A store that refuses to replace a file still gets its backups.
+    async fn keep_incarnation(&self) -> Result<()> {
+        let Some(incarnation) = self.keeper.groups.stored_incarnation()? else { return Ok(()) };
+        let (archive, owner) = (self.archive(), self.owner());
+        if let Err(error) = beside(self.keeper.work, move || archive.keep_incarnation(&owner, &incarnation)).await {
+            tracing::warn!(%error, "the backup store did not record the data directory's incarnation");
+        }
+        Ok(())
+    }
+
     /// The backups from before this start that can be extended.
     async fn take_up(&self) -> Result<Chains> {
         let replicas = Vec::from_iter(self.keeper.groups.iter().filter(|it| !it.is_mirror()).map(Group::id));
@@ -127,6 +143,8 @@ impl Running {
         let (chains, times) = beside(self.keeper.work, move || resume(&archive, replicas)).await?;
         // The store may have been out of reach at the start.
         self.keeper.groups.require_entries("its backup", Vec::from_iter(chains.ends()))?;
+        let (archive, owner) = (self.archive(), self.owner());
+        self.keeper.groups.require_incarnation(beside(self.keeper.work, move || archive.incarnation(&owner)).await?)?;
         let oldest = chains.0.iter().min_by_key(|open| open.begun).map(|open| (open.name.clone(), open.begun));
         self.publish(&chains, &Placed::of(&self.keeper.groups)?, times, oldest);
         Ok(chains)

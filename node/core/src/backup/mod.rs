@@ -36,7 +36,7 @@ pub use crate::runtime::vault::Vault;
 pub use crate::runtime::vault::{Directory, open, open_path};
 pub use archive::{Archive, Found};
 #[doc(hidden)]
-pub use evidence::backed_up;
+pub use evidence::known;
 pub use keeper::{BackupMetrics, Backups, Keeper};
 #[doc(hidden)]
 pub use restore::plans_token;

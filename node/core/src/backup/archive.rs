@@ -220,15 +220,18 @@ impl Archive {
         }
     }
 
-    /// Records the incarnation of the owner's data directory.
+    /// Records the incarnation of the owner's data directory. The key outlives rotations, because a machine that is rolled
+    /// back also gets its old key file again.
     pub(super) fn keep_incarnation(&self, owner: &str, incarnation: &[u8]) -> Result<()> {
-        let (_, bytes) = self.encrypt(&[owner.as_bytes(), incarnation].concat())?;
-        self.ensure(INCARNATION, &bytes).map(drop)
+        let lasting = Self { vault: self.vault.clone(), ring: Arc::new(self.ring.for_ledger()) };
+        let (_, bytes) = lasting.encrypt(&[owner.as_bytes(), incarnation].concat())?;
+        self.write(INCARNATION, &bytes).map(drop)
     }
 
     /// That record. One that is damaged, forged or of another owner proves nothing.
     pub(super) fn incarnation(&self, owner: &str) -> Result<Option<Vec<u8>>> {
-        let plain = self.read(INCARNATION)?.and_then(|bytes| self.ring.open(Scope::Backup, &sealed(&bytes)?).ok());
+        let plain =
+            self.read(INCARNATION)?.and_then(|bytes| self.ring.for_ledger().open(Scope::Backup, &sealed(&bytes)?).ok());
         Ok(plain.and_then(|plain| Some(plain.strip_prefix(owner.as_bytes())?.to_vec())))
     }
 

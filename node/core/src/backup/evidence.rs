@@ -26,8 +26,7 @@ pub async fn known(env: &Env, ring: &Keyring, identity: &Identity) -> Known {
     let archive = env.vault.clone().map(|vault| Archive { vault, ring: Arc::new(ring.clone()) });
     let (owner, own) = (owner(identity.node, identity.cluster, identity.epoch), identity.clone());
     let incarnation = read(archive.clone(), env.work, move |archive| archive.incarnation(&owner)).await;
-    // A store that has just failed is not waited for twice.
-    let entries = read(archive.filter(|_| incarnation.is_some()), env.work, move |archive| last_entries(archive, &own));
+    let entries = read(archive, env.work, move |archive| last_entries(archive, &own));
     let backed_up = Box::pin(async move { entries.await.unwrap_or_default() });
     Known { level: identity.format, backed_up, incarnation: incarnation.flatten() }
 }

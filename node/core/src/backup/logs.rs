@@ -126,12 +126,17 @@ impl Running {
         owner(router.me(), router.cluster(), router.epoch())
     }
 
-    /// Makes the store a witness of this data directory. A store that refuses to replace a file still gets its backups.
+    /// Makes the store a witness of this data directory. It is asked first each time, since its device may have been
+    /// mounted after the start. A store that cannot read or replace the file still gets its backups.
     async fn keep_incarnation(&self) -> Result<()> {
-        let Some(incarnation) = self.keeper.groups.stored_incarnation()? else { return Ok(()) };
+        let (groups, work) = (&self.keeper.groups, self.keeper.work);
+        let warn = |error: &BackupError| tracing::warn!(%error, "the backup store is no witness of the data directory");
         let (archive, owner) = (self.archive(), self.owner());
-        if let Err(error) = beside(self.keeper.work, move || archive.keep_incarnation(&owner, &incarnation)).await {
-            tracing::warn!(%error, "the backup store did not record the data directory's incarnation");
+        let Ok(kept) = beside(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else { return Ok(()) };
+        groups.require_incarnation(kept.clone())?;
+        if let Some(current) = groups.stored_incarnation()?.filter(|current| Some(current) != kept.as_ref()) {
+            let (archive, owner) = (self.archive(), self.owner());
+            drop(beside(work, move || archive.keep_incarnation(&owner, &current)).await.inspect_err(warn));
         }
         Ok(())
     }
@@ -143,8 +148,6 @@ impl Running {
         let (chains, times) = beside(self.keeper.work, move || resume(&archive, replicas)).await?;
         // The store may have been out of reach at the start.
         self.keeper.groups.require_entries("its backup", Vec::from_iter(chains.ends()))?;
-        let (archive, owner) = (self.archive(), self.owner());
-        self.keeper.groups.require_incarnation(beside(self.keeper.work, move || archive.incarnation(&owner)).await?)?;
         let oldest = chains.0.iter().min_by_key(|open| open.begun).map(|open| (open.name.clone(), open.begun));
         self.publish(&chains, &Placed::of(&self.keeper.groups)?, times, oldest);
         Ok(chains)

@@ -130,7 +130,6 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     let verified = auditor.run(&["audit", "verify"]).ok().lines();
     assert_eq!(verified.iter().map(log_of).collect::<Vec<_>>(), ["audit-0", "audit-1"]);
     assert!(verified.iter().all(|log| log["signed"]["witnesses"][0].is_string()), "{verified:?}");
-    // Only now: `verify` has waited for the first cosigned checkpoint of the new log.
     auditor.json(&["audit", "prove", "--receipt", receipt, "--out", &out]);
     // But where it is of one log, none is taken for all.
     for command in [&["export", "--out", &out][..], &["shown", "--index", "0"], &["search", "--from", "0"]] {

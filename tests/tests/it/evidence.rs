@@ -53,12 +53,14 @@ async fn one_event_is_proven_to_whoever_has_its_files_and_the_keys() {
     ask(&playground, 5).await;
     let receipt =
         playground.client().screen(question_named("Isolde Brandywine", "")).await.unwrap().audit.unwrap().receipt;
-    let event = playground.cli().run(&["audit", "tail", "--receipt", &receipt]).ok().lines().remove(0);
-    let index = event["index"].as_u64().unwrap();
-    witnessed(&playground, index + 1);
     let (online, offline, log) = (playground.text_path("a"), playground.text_path("b"), playground.text_path("log"));
     let cli = playground.cli();
-    assert_eq!(cli.json(&["audit", "prove", "--receipt", &receipt, "--out", &online])["index"], index);
+    // At once, so before any witness has cosigned the event.
+    let proven = cli.json(&["audit", "prove", "--receipt", &receipt, "--out", &online]);
+    let event = cli.run(&["audit", "tail", "--receipt", &receipt]).ok().lines().remove(0);
+    let index = event["index"].as_u64().unwrap();
+    assert_eq!(proven["index"], index);
+    witnessed(&playground, index + 1);
     cli.json(&["audit", "export", "--out", &log]);
     // Without a cluster, from the export alone.
     let alone = portcullis_tests::Cli::new();

@@ -1,6 +1,7 @@
 //! `audit prove`: writes one event and its inclusion proof as files that verify without a cluster or an export.
 
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use cli_base::error::CliError;
 use cli_base::files::write_atomically;
@@ -12,6 +13,7 @@ use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, inclusion_proof, leaf_hash};
 use model::audit::note::Note;
 use model::audit::proof::Proof;
+use model::audit::trust::{Trust, TrustError};
 use model::base::time::Clock;
 use serde::Serialize;
 use verify::chain::{RawLeaf, check_leaf};
@@ -19,6 +21,11 @@ use verify::{directory, hash};
 
 use super::trust::chosen_policy;
 use crate::context::Globals;
+
+/// The longest wait for cosignatures.
+const COSIGNED_MAX: Duration = Duration::from_secs(20);
+/// Each attempt is audited.
+const ASK_AGAIN: Duration = Duration::from_secs(1);
 
 /// Flags of `audit prove`.
 #[derive(Debug, clap::Args)]
@@ -61,9 +68,10 @@ struct Proven {
 
 /// Writes the files.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    let trust = chosen_policy(globals, None)?;
     let (raw, proof) = match &args.dir {
         Some(dir) => offline(dir, &args)?,
-        None => online(globals, &args).await?,
+        None => online(globals, &args, trust.as_ref()).await?,
     };
     check_leaf(&raw, SystemClock.now()).map_err(|error| CliError::Verification(error.to_string()))?;
     let asked_for = match (&args.receipt, args.index) {
@@ -77,7 +85,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
     // Check the files as their recipient will, as far as the policy is known here.
-    let size = match chosen_policy(globals, None)? {
+    let size = match trust {
         Some(trust) => {
             let believed = proof.verify(&raw.leaf, &trust);
             believed.map_err(|error| CliError::Verification(error.to_string()))?.checkpoint.size
@@ -113,14 +121,26 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     })
 }
 
-async fn online(globals: &Globals, args: &Args) -> Result<(RawLeaf, Proof), CliError> {
+/// A new event is signed before it is cosigned, so this waits for the cosignatures that the policy needs.
+async fn online(globals: &Globals, args: &Args, trust: Option<&Trust>) -> Result<(RawLeaf, Proof), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
     let message = v1::ProveRequest {
         group: super::group_of_event(&client, args.group, args.index).await?,
         receipt: args.receipt.clone().unwrap_or_default(),
         index: args.index,
     };
-    let answer = client.prove_event(message).await?;
+    let started = Instant::now();
+    loop {
+        let (raw, proof) = read_proof(client.prove_event(message.clone()).await?)?;
+        let believed = trust.map(|trust| trust.check(&proof.checkpoint));
+        if !matches!(believed, Some(Err(TrustError::Witnesses { .. }))) || started.elapsed() >= COSIGNED_MAX {
+            return Ok((raw, proof));
+        }
+        tokio::time::sleep(ASK_AGAIN).await;
+    }
+}
+
+fn read_proof(answer: v1::ProveResponse) -> Result<(RawLeaf, Proof), CliError> {
     let wrong = |reason: &str| CliError::Verification(format!("the node's proof: {reason}"));
     let path = answer.path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
     let path = path.map_err(|_| wrong("contains an invalid SHA-256 hash"))?;

@@ -151,10 +151,12 @@ impl IslandService {
         let in_force = given.into_iter().filter(|given| given.until > admitted.at);
         let island = self.island.as_ref();
         let (spooled, spooled_max) = island.map(|island| island.spooled()).unwrap_or_default();
+        // Peers get the same answer from now on, so that a drill can start on a node that calls itself ready.
+        let closed = island.map_or(Some(Closed::NoSpool), |island| island.publish());
         Ok(Released::without_record_data(message::IslandStatusResponse {
             node: admitted.caller.node.0,
             connected: island.map_or_else(|| self.health.ready(), |island| island.alone_for() < ALONE),
-            spools: island.map_or(Some(Closed::NoSpool), |island| island.closed()).map_or("ready", Closed::code).into(),
+            spools: closed.map_or("ready", Closed::code).into(),
             spooled,
             spooled_max,
             decisions_spooled: island.map_or(0, |island| island.decisions_spooled()),

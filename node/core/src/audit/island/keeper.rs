@@ -94,7 +94,9 @@ impl Island {
         let work = async {
             loop {
                 match self.hand_over().await {
-                    Ok(true) => self.show(),
+                    Ok(true) => {
+                        self.publish();
+                    }
                     Ok(false) => self.0.spooled.notified().await,
                     Err(error) => {
                         tracing::debug!(%error, "uploading spooled events will be retried");
@@ -150,7 +152,7 @@ impl Island {
                 if marked.is_none_or(|at| at.elapsed() >= MARK_EVERY) && self.look_after_spools(connected).await {
                     marked = Some(Instant::now());
                 }
-                self.show();
+                self.publish();
                 // A removed node gets no messages, so it must ask to learn of its removal.
                 let directory = self.0.ground.groups.get(GroupId::Directory).ok().filter(|_| !connected);
                 let pause = self.0.ground.groups.pause(LOOK);

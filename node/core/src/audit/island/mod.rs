@@ -155,7 +155,7 @@ impl Island {
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
         let ((is_open, spooled, successor, restored_to), started) = (Default::default(), Instant::now());
         let island = Self(Arc::new(Inner { ground, spools, queue, is_open, spooled, successor, restored_to, started }));
-        island.show();
+        island.publish();
         (island, waiting)
     }
 
@@ -316,14 +316,16 @@ impl Island {
         receipt.map_err(AuditError::Closed)
     }
 
-    /// Publishes the island's state to metrics and peers.
-    fn show(&self) {
+    /// Publishes the island's state to metrics and peers, and returns why it is closed, if it is.
+    pub fn publish(&self) -> Option<Closed> {
         let Ground { groups, metrics, limits, .. } = &self.0.ground;
         metrics.spool_limit.set(limits.spooled_max as i64);
-        let ((spooled, _), ready) = (self.spooled(), self.closed().is_none());
+        let ((spooled, _), closed) = (self.spooled(), self.closed());
+        let ready = closed.is_none();
         groups.router().present(|presence| (presence.has_spools, presence.spooled) = (ready, spooled));
         metrics.spooled.set(spooled as i64);
         metrics.ready.set(i64::from(ready));
         metrics.alone.set(i64::from(self.alone_for() >= ALONE));
+        closed
     }
 }

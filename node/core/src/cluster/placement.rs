@@ -16,7 +16,7 @@ use model::cluster::placement::{Applied, Cluster, Course, Found, Members, Next, 
 use model::command::Command;
 use model::command::envelope::Caller;
 use model::command::repair::Change;
-use model::storage::tables::LAYOUT;
+use model::storage::tables::{LAYOUT, REPAIR};
 use raft::error::GroupError;
 use raft::group::{self, Group};
 use raft::groups::Groups;
@@ -54,6 +54,16 @@ impl Survey {
     /// Probes every member and these further nodes. A group counts as leaderless unless its leader confirms this node's
     /// view within `wait`.
     pub async fn of(groups: &Groups, further: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
+        Self::without(&BTreeSet::new(), groups, further, wait).await
+    }
+
+    /// The same, but the `dead` count as silent without a probe.
+    async fn without(
+        dead: &BTreeSet<NodeId>,
+        groups: &Groups,
+        further: &[(NodeId, String)],
+        wait: Duration,
+    ) -> Result<Self, GroupError> {
         let router = groups.router();
         let members = join_all(groups.iter().map(async |group: &Group| {
             let is_current = group.linearize(wait.min(DEADLINE)).await.is_ok();
@@ -72,11 +82,15 @@ impl Survey {
         let (known, logs) =
             groups.get(GroupId::Directory)?.read(|state| Ok((state.nodes()?, state.audit_groups()?)))?;
         cluster.homes = logs.regions().map(|(group, region)| (group, region.to_string())).collect();
-        let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
+        let probes = addresses.iter().map(async |(node, address)| match dead.contains(node) {
+            true => None,
+            false => router.describe(address, PROBE).await.ok(),
+        });
+        let said = join_all(probes).await;
         let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
         let mut reports = BTreeMap::new();
         for ((node, address), said) in addresses.into_iter().zip(said) {
-            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
+            let said = said.filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
             let found = match said {
                 Some(said) => {
                     reports.insert(node, report(&said));
@@ -100,9 +114,12 @@ impl Survey {
         Ok(Self { cluster, fit_islands, spooling, programs, reports, layout })
     }
 
-    /// The same, including the nodes that a placement adds.
+    /// The same, including the nodes that a placement adds. Nodes that were declared dead are not probed, or each step
+    /// of their replacement would wait for them.
     pub async fn towards(groups: &Groups, applied: &Applied, wait: Duration) -> Result<Self, GroupError> {
-        Self::of(groups, &applied.placement.members.clone().into_iter().collect::<Vec<_>>(), wait).await
+        let mut dead = groups.get(GroupId::Directory)?.read(|state| REPAIR.get(state.0, &()))?.unwrap_or_default().dead;
+        dead.retain(|node| !groups.router().heard_within(*node, DEADLINE));
+        Self::without(&dead, groups, &Vec::from_iter(applied.placement.members.clone()), wait).await
     }
 
     fn course<'a>(&'a self, applied: &'a Applied) -> Option<Course<'a>> {

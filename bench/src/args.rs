@@ -45,6 +45,7 @@ Phases run in this order, whatever the order of the flag:
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
   chips         inspections of each passport without and with its chip, in turn; only where it is asked for
+  self-test     the background self-test on the list: its speed and cost, and inspections beside it; only where it is asked for
   manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
   purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
@@ -78,6 +79,7 @@ pub enum Phase {
     Idle,
     Lane,
     Chips,
+    SelfTest,
     Manifest,
     Slots,
     Purge,
@@ -104,7 +106,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, chips, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
+    /// What to measure; everything but lane, chips, self-test, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -232,6 +234,7 @@ impl Args {
             && ![
                 Phase::Lane,
                 Phase::Chips,
+                Phase::SelfTest,
                 Phase::Manifest,
                 Phase::Slots,
                 Phase::Purge,

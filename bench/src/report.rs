@@ -49,6 +49,7 @@ pub struct Report {
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
     pub chips: Vec<crate::phases::chips::Measured>,
+    pub self_test: Option<crate::phases::self_test::SelfTest>,
     pub manifest: Vec<crate::phases::manifest::Submissions>,
     pub slots: Vec<Span>,
     pub purge: Vec<crate::phases::purge::Span>,
@@ -84,6 +85,7 @@ impl Report {
             idle,
             lane: None,
             chips: Vec::new(),
+            self_test: None,
             manifest: Vec::new(),
             slots: Vec::new(),
             purge: Vec::new(),
@@ -123,6 +125,7 @@ impl Report {
             + failover
             + self.lane.as_ref().map_or(0, Lane::errors)
             + self.chips.iter().map(|it| it.errors).sum::<u64>()
+            + self.self_test.iter().map(|it| it.errors()).sum::<u64>()
             + self.name_search.as_ref().map_or(0, NameSearch::errors)
             + self.day.as_ref().map_or(0, Day::errors)
             + self.targets.as_ref().map_or(0, Targets::errors)

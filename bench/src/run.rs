@@ -15,7 +15,7 @@ use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
     audit, chips, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, names, national, overload,
-    people, purge, scale, sign_on, slots, targets, timing, users,
+    people, purge, scale, self_test, sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::room::guarded;
@@ -94,6 +94,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Chips) {
         run.chips(&config).await?;
+    }
+    if args.wants(Phase::SelfTest) {
+        run.self_test(&config).await?;
     }
     if args.wants(Phase::Manifest) {
         run.manifest(&config).await?;
@@ -399,6 +402,13 @@ impl Run<'_> {
         import::import(&cluster, "csv", &self.list(config)?).await?;
         self.report.chips = chips::measure(&cluster, &self.dir.join("passports"), self.args).await?;
         self.output.text(&chips::to_text(&self.report.chips))
+    }
+
+    async fn self_test(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("self-test", RECORDS_GROUPS).await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        let measured = self_test::measure(&cluster, &self.supply, self.args).await?;
+        self.output.text(&self_test::to_text(self.report.self_test.insert(measured)))
     }
 
     async fn idle(&mut self) -> Result<(), BenchError> {

@@ -18,6 +18,7 @@ pub mod overload;
 pub mod people;
 pub mod purge;
 pub mod scale;
+pub mod self_test;
 pub mod sign_on;
 pub mod slots;
 pub mod targets;

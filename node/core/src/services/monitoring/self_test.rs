@@ -9,6 +9,7 @@ use raft::metrics::Registry;
 pub struct SelfTestMetrics {
     pub(crate) failures: IntCounterVec,
     pub(crate) busy: Counter,
+    pub(crate) records: IntCounterVec,
     failed: IntGauge,
     verified_at: IntGauge,
     verified: IntGaugeVec,
@@ -22,10 +23,12 @@ impl SelfTestMetrics {
         let verified_at =
             "When the last pass began in which this node tested every record and missed none; 0 before the first.";
         let verified = "Lookouts and reported documents that gave their advice in the last pass of the self-test.";
+        let records = "Lookouts and reported documents that were tested in a `pass`, or after a `change` or a failure.";
         let conditions = "1 for each condition that this node reports to `portcullis status`.";
         let metrics = Self {
             failures: IntCounterVec::new(Opts::new("portcullis_self_test_failures_total", failures), &["cause"])?,
             busy: Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?,
+            records: IntCounterVec::new(Opts::new("portcullis_self_test_records_total", records), &["cause"])?,
             failed: IntGauge::new("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
             verified_at: IntGauge::new("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
             verified: IntGaugeVec::new(Opts::new("portcullis_self_test_verified_records", verified), &["kind"])?,
@@ -33,6 +36,7 @@ impl SelfTestMetrics {
         };
         registry.register(Box::new(metrics.failures.clone()))?;
         registry.register(Box::new(metrics.busy.clone()))?;
+        registry.register(Box::new(metrics.records.clone()))?;
         registry.register(Box::new(metrics.failed.clone()))?;
         registry.register(Box::new(metrics.verified_at.clone()))?;
         registry.register(Box::new(metrics.verified.clone()))?;

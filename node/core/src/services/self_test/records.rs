@@ -100,6 +100,7 @@ impl SelfTest {
             let names = if self.results().findings.has(id) { Names::All } else { names };
             let tested = lane.test(record, names)?;
             self.note(id, tested, share.id());
+            self.count(tested, "pass");
             pass.count(tested);
             pass.place = Some((share.id(), Some(id)));
             if begun.elapsed() >= STEP_TIME {
@@ -182,6 +183,7 @@ impl SelfTest {
         while let Some((id, lane)) = ids.front().copied().zip(lane.as_ref()) {
             let Some((tested, group)) = lane.test_id(id, Names::All) else { break };
             self.note(id, tested, group);
+            self.count(tested, "change");
             any |= tested != Tested::Skipped;
             ids.pop_front();
             if begun.elapsed() >= time {
@@ -189,6 +191,10 @@ impl SelfTest {
             }
         }
         (ids, any)
+    }
+
+    fn count(&self, tested: Tested, cause: &str) {
+        self.metrics.records.with_label_values(&[cause]).inc_by((tested != Tested::Skipped).into());
     }
 
     /// Keeps a record's result. A fault stops `go` at once, and the first miss in a group has its index rebuilt.

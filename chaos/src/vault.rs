@@ -26,12 +26,18 @@ struct Inner {
     looked_ms: u64,
     /// That time, of each manifest that was written.
     begun_ms: BTreeMap<Digest, u64>,
+    /// When the incarnations were last written.
+    deposited_ms: u64,
 }
 
 impl Vault {
     /// An empty one.
     pub fn new(trace: Trace) -> Self {
         Self { inner: Arc::default(), trace }
+    }
+
+    pub fn deposited_ms(&self) -> u64 {
+        self.inner().deposited_ms
     }
 
     fn inner(&self) -> MutexGuard<'_, Inner> {
@@ -86,6 +92,9 @@ impl node::backup::Vault for Vault {
             let looked_ms = inner.looked_ms;
             inner.begun_ms.insert(Digest::of(bytes), looked_ms);
             inner.written_ms.insert(Digest::of(bytes), self.trace.now_ms());
+        }
+        if name == "INCARNATION" {
+            inner.deposited_ms = self.trace.now_ms();
         }
         inner.files.insert(name.to_string(), bytes.to_vec());
         Ok(())

@@ -92,6 +92,9 @@ pub struct World {
     /// Whether nodes restart without the flags that found or join a cluster, as in an installation of `init`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drops_first_start_flags: bool,
+    /// The only node with a backup store, in place of the usual ones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only_store: Option<u64>,
     /// Whether the self-test runs even with an injected bug, which it could hide from the other oracles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_self_test: bool,
@@ -232,6 +235,7 @@ impl World {
             further_topics: Vec::new(),
             checks_status: false,
             drops_first_start_flags: false,
+            only_store: None,
             keeps_self_test: false,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
@@ -466,6 +470,9 @@ impl fmt::Display for World {
         }
         if self.record_keeping {
             writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;
+        }
+        if let Some(node) = self.only_store {
+            writeln!(f, "  only node {node} keeps backups")?;
         }
         if self.drops_first_start_flags {
             writeln!(f, "  nodes restart without the flags that found or join a cluster")?;

@@ -83,6 +83,11 @@ impl Lineage {
         }
     }
 
+    /// Whether this directory, and not an earlier one of its node, has had that incarnation.
+    pub fn includes(&self, recorded: &Incarnation) -> bool {
+        recorded.generation == self.generation && self.fault(recorded).is_none()
+    }
+
     /// What is wrong with this directory, if the node once had that incarnation.
     pub fn fault(&self, recorded: &Incarnation) -> Option<&'static str> {
         if recorded.generation < self.generation {
@@ -98,6 +103,11 @@ impl Lineage {
 }
 
 impl Incarnation {
+    /// Orders the incarnations of one node.
+    pub fn age(&self) -> (Generation, u64) {
+        (self.generation, self.count)
+    }
+
     pub fn row(&self, node: NodeId) -> Result<Op> {
         Ok(Op::Put([RECORDED, &node.0.to_be_bytes()[..]].concat(), encode(self)?))
     }
@@ -227,6 +237,8 @@ mod tests {
         let reset = Lineage { generation: (40, 1), ..Lineage::default() };
         let second = after(&reset, [8]);
         assert_eq!((fault(&reset, &first), fault(&second, &first)), (None, None));
+        let [old, new] = [&first, &second].map(|lineage| lineage.current().expect("has begun"));
+        assert!(second.includes(&new) && !second.includes(&old) && old.age() < new.age());
         assert!(fault(&first, &second).is_some() && fault(&reset, &second).is_some());
     }
 

@@ -6,6 +6,7 @@ use model::records::record::Dataset;
 use super::{Driver, Meant};
 use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
 use crate::host::Ended;
+use crate::vault::Vault;
 
 /// A node that stopped with an error is started again after this time, as a service manager would.
 const RESTART_MS: u64 = 2_000;
@@ -16,6 +17,7 @@ impl Driver {
         let is_own_choice = ended.exit_code != 0;
         if is_own_choice {
             self.trace.mark(STOPPED);
+            self.evidence.stopped_by_itself(id);
         }
         let is_sound = !self.sight.seen().replaced.contains(&id) && !self.sight.seen().rotted(id);
         if let Some(node) = self.nodes.get_mut(&id) {
@@ -34,6 +36,9 @@ impl Driver {
             if node.process.stands() || (groups.is_none() && !node.gave_up) {
                 self.evidence.away(node.id, now);
             }
+            if node.process.stands() || !node.process.lives() {
+                self.evidence.down(node.id, node.process.stands(), now);
+            }
             let Some(group) = groups.as_ref().and_then(|groups| groups.get(GroupId::Records(0)).ok()) else { continue };
             // Reading a damaged row would tell the node of the damage.
             if self.sight.seen().rotted(node.id) {
@@ -47,7 +52,11 @@ impl Driver {
                     self.evidence.applied(node.id, listed.id, group.machine().progress().borrow().applied, now);
                 }
             }
-            self.evidence.backed_up(node.id, group.backup_end());
+            self.evidence.backed_up(
+                node.id,
+                group.backup_end(),
+                self.vaults.get(&node.id).map_or(0, Vault::deposited_ms),
+            );
         }
         for cleared in book.cleared.drain(..) {
             let Some(why) = self.evidence.against(&cleared) else {

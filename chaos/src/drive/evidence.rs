@@ -1,9 +1,9 @@
 //! NoGoWithEvidence: no lane clears a listed traveller, unless a disk was lost and no evidence of the lookout is in reach.
 //!
-//! Evidence is a node that has applied the lookout, or the answering node's backup. Only a fault destroys it or takes it
-//! out of reach: a node that overwrites the lookout, or stops by itself, has no excuse.
+//! Evidence is a node that has applied the lookout, or a backup. Only a fault destroys it or takes it out
+//! of reach: a node that overwrites the lookout, or stops by itself, has no excuse.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use model::base::ids::RecordId;
 
@@ -22,11 +22,15 @@ struct Witness {
     held: Held,
     /// The time and the content of the last copy of its disk.
     copy: Option<(u64, Held)>,
-    backed_up: BTreeSet<RecordId>,
+    /// Each with the time of the store's incarnations, until a disk is lost.
+    backed_up: BTreeMap<RecordId, u64>,
     /// When it first had a lookout, and so was a member.
     member_ms: Option<u64>,
     /// When a fault last kept it from running.
     away_ms: u64,
+    /// When a fault last kept it from reading its backup store, for which it need not be able to start.
+    down_ms: u64,
+    has_stopped_by_itself: bool,
 }
 
 /// A disk that went back to an earlier time.
@@ -69,10 +73,28 @@ impl Evidence {
         witness.member_ms.get_or_insert(now);
     }
 
-    /// A node's backup has its log up to this index.
-    pub fn backed_up(&mut self, node: u64, index: u64) {
+    /// A node's backup has its log up to this index, and the members' incarnations of that time.
+    pub fn backed_up(&mut self, node: u64, index: u64, deposited_ms: u64) {
+        let first_loss_ms = self.losses.first().map_or(u64::MAX, |loss| loss.at_ms);
         let Witness { held, backed_up, .. } = self.node(node);
-        backed_up.extend(held.iter().filter(|(_, (_, at))| *at <= index).map(|(id, _)| *id));
+        for (id, _) in held.iter().filter(|(_, (_, at))| *at <= index) {
+            let known_ms = backed_up.entry(*id).or_default();
+            if deposited_ms < first_loss_ms {
+                *known_ms = deposited_ms;
+            }
+        }
+    }
+
+    pub fn stopped_by_itself(&mut self, node: u64) {
+        self.node(node).has_stopped_by_itself = true;
+    }
+
+    /// A node's process is paused, or does not exist.
+    pub fn down(&mut self, node: u64, is_paused: bool, now: u64) {
+        let witness = self.node(node);
+        if is_paused || !witness.has_stopped_by_itself {
+            witness.down_ms = now;
+        }
     }
 
     pub fn away(&mut self, node: u64, now: u64) {
@@ -86,6 +108,7 @@ impl Evidence {
     pub fn crashed(&mut self, node: u64, now: u64) {
         let witness = self.node(node);
         (witness.held, witness.away_ms) = (durable(&witness.held, now), now);
+        witness.has_stopped_by_itself = false;
     }
 
     pub fn copied(&mut self, node: u64, now: u64) {
@@ -97,7 +120,7 @@ impl Evidence {
     pub fn lost(&mut self, node: u64, is_copy: bool, now: u64) {
         let witness = self.node(node);
         let (back_to_ms, held) = witness.copy.clone().filter(|_| is_copy).unwrap_or_default();
-        (witness.held, witness.away_ms) = (held, now);
+        (witness.held, witness.away_ms, witness.has_stopped_by_itself) = (held, now, false);
         self.losses.push(Loss { at_ms: now, back_to_ms });
     }
 
@@ -111,8 +134,19 @@ impl Evidence {
         if self.holds(*node, listed.id) {
             return Some("the node itself had it".into());
         }
-        if own.is_some_and(|it| it.backed_up.contains(&listed.id)) {
+        if own.is_some_and(|it| it.backed_up.contains_key(&listed.id)) {
             return Some("the node's backup has it".into());
+        }
+        // A store exposes a member only if it has an incarnation of it from after the copy.
+        let since_ms = losses.iter().map(|loss| loss.back_to_ms).chain(own.and_then(|it| it.member_ms)).max();
+        let last_loss_ms = losses.iter().map(|loss| loss.at_ms).max().unwrap_or(0);
+        let could_warn = |witness: &Witness| {
+            let in_reach_ms = witness.down_ms.max(self.cut_ms).max(own.map_or(0, |it| it.away_ms)).max(last_loss_ms);
+            witness.backed_up.get(&listed.id).zip(since_ms).is_some_and(|(ms, since_ms)| since_ms + DURABLE_MS <= *ms)
+                && in_reach_ms + GRACE_MS <= *begun_ms
+        };
+        if let Some((id, _)) = self.nodes.iter().find(|(_, witness)| could_warn(witness)) {
+            return Some(format!("the backup of node {id} has it"));
         }
         self.nodes.iter().filter(|(_, it)| it.held.contains_key(&listed.id)).find_map(|(id, witness)| {
             let in_reach_ms = witness.away_ms.max(self.cut_ms);
@@ -166,11 +200,28 @@ mod tests {
     }
 
     #[test]
+    fn another_nodes_backup_is_evidence_if_it_is_later_than_the_copy_and_that_node_could_start() {
+        for (deposited_ms, gave_up, is_evidence) in [(7_000, true, true), (6_999, true, false), (7_000, false, false)] {
+            let mut evidence = Evidence::default();
+            [1, 2].into_iter().for_each(|node| evidence.applied(node, RecordId([0; 16]), 1, 1_000));
+            [1, 2].into_iter().for_each(|node| evidence.copied(node, 5_000));
+            evidence.applied(2, ID, 9, 6_000);
+            evidence.backed_up(2, 9, deposited_ms);
+            [1, 2].into_iter().for_each(|node| evidence.lost(node, true, 10_000));
+            if gave_up {
+                evidence.stopped_by_itself(2);
+            }
+            evidence.down(2, false, 59_000);
+            assert_eq!(is_wrong(&evidence, 60_000), is_evidence);
+        }
+    }
+
+    #[test]
     fn the_nodes_own_backup_is_evidence_as_far_as_it_reaches() {
         for (end, is_evidence) in [(8, false), (9, true)] {
             let mut evidence = Evidence::default();
             evidence.applied(1, ID, 9, 6_000);
-            evidence.backed_up(1, end);
+            evidence.backed_up(1, end, 7_000);
             evidence.lost(1, false, 10_000);
             assert_eq!(is_wrong(&evidence, 12_000), is_evidence);
         }

@@ -447,7 +447,8 @@ impl Driver {
             stood: Vec::new(),
             bridge,
         };
-        if self.world.backed_up && (id <= 2 || self.world.sharded.is_some()) {
+        if self.world.backed_up && self.world.only_store.map_or(id <= 2 || self.world.sharded.is_some(), |it| it == id)
+        {
             self.vaults.insert(id, Vault::new(self.trace.clone()));
         }
         self.nodes.insert(id, node);

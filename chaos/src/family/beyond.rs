@@ -77,8 +77,13 @@ pub fn draw(seed: u64) -> World {
     if steps_clocks {
         world.faults.extend(clock_step(&nodes, &mut Rng::new(seed, 201)));
     }
+    let stores = &mut Rng::new(seed, 206);
+    if world.backed_up && nodes.len() > 1 && stores.percent(60) {
+        world.only_store = stores.pick(&nodes).copied();
+    }
     if loses_disks {
-        world.faults.extend(lost_disks(&nodes, &mut Rng::new(seed, 202)));
+        let loses_all = world.only_store.is_some() && stores.percent(60);
+        world.faults.extend(lost_disks(&nodes, loses_all, &mut Rng::new(seed, 202)));
     }
     world.faults.extend(ordinary_faults(&world, &nodes, &mut Rng::new(seed, 203)));
     world.faults.extend(crashes_in(FOLDERS, &world, &mut Rng::new(seed, 204)));
@@ -113,11 +118,12 @@ fn clock_step(nodes: &[u64], rng: &mut Rng) -> Vec<Fault> {
 }
 
 /// Some disks are emptied, or rolled back to snapshots of the same or of different times.
-fn lost_disks(nodes: &[u64], rng: &mut Rng) -> Vec<Fault> {
+fn lost_disks(nodes: &[u64], loses_all: bool, rng: &mut Rng) -> Vec<Fault> {
     let (copied_ms, is_together) = (rng.between(2_500, 8_000), rng.percent(50));
     let lost_ms = copied_ms + rng.between(1_500, 6_000);
     // The first node votes in every world.
-    let lost = if rng.percent(50) { vec![1] } else { some_of(nodes, 20, rng) };
+    let some = if rng.percent(50) { vec![1] } else { some_of(nodes, 20, rng) };
+    let lost = if loses_all { nodes.to_vec() } else { some };
     let mut faults = Vec::new();
     for node in lost {
         let mut at = |at_ms: u64| at_ms + if is_together { 0 } else { rng.below(1_400) };

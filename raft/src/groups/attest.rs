@@ -304,7 +304,7 @@ impl Attester {
     }
 }
 
-async fn call(
+pub(super) async fn call(
     router: &Router,
     address: &str,
     node: Option<NodeId>,

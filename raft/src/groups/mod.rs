@@ -1,6 +1,7 @@
 //! All groups of a node, replicated or mirrored, and what runs beside each: its outbox, its snapshots, its mirror.
 
 mod attest;
+mod deposit;
 mod discard;
 mod heartbeats;
 mod journals;
@@ -113,8 +114,8 @@ pub struct Known {
     pub level: Level,
     /// The last entries in the node's backups. It is awaited only if the node is empty, or the only voter of a group.
     pub backed_up: BoxFuture<'static, Committed>,
-    /// The last [`Groups::stored_incarnation`] in the node's backup store.
-    pub incarnation: Option<Vec<u8>>,
+    /// The last [deposit](Groups::renew_deposit) in the node's backup store.
+    pub deposit: Option<Vec<u8>>,
 }
 
 /// The replicas of a node; clones share them.
@@ -183,8 +184,7 @@ impl Groups {
         timings: Timings,
         metrics: (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
-        let known =
-            Known { level: Level(1), backed_up: Box::pin(std::future::ready(Committed::new())), incarnation: None };
+        let known = Known { level: Level(1), backed_up: Box::pin(std::future::ready(Committed::new())), deposit: None };
         Self::start_at(known, ids, engine, router, members, timings, metrics).await
     }
 
@@ -254,7 +254,11 @@ impl Groups {
             stopping: CancellationToken::new(),
             tasks: TaskTracker::new(),
         }));
-        groups.load_incarnations()?;
+        let (loaded, deposit) = (groups.load_incarnations(), deposit::Deposit::read(known.deposit.as_deref())?);
+        if let Some(deposit) = &deposit {
+            groups.warn_at_start(deposit).await;
+        }
+        loaded?;
         let (mut ids, mut opened, mut members) = (BTreeSet::from_iter(ids.iter().copied()), Vec::new(), members);
         let mut is_blank = false;
         while let Some(id) = ids.pop_first() {
@@ -282,7 +286,7 @@ impl Groups {
             true => groups.check_blank(known.backed_up).await?,
             false => groups.check_sole_voter(&mut opened, known.backed_up).await?,
         }
-        groups.require_incarnation(known.incarnation)?;
+        deposit.iter().try_for_each(|deposit| groups.require_deposited(deposit))?;
         for (_, machine, log) in opened {
             groups.run(machine, log).await?;
         }

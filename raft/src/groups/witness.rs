@@ -18,7 +18,7 @@ use crate::types::Members;
 const RECORDED_MAX: usize = 16_384;
 
 /// What a node tells a witness.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Attestation {
     /// It is recorded only in place of `replaces`, which the sender has found in its own history. So a copy cannot
     /// overwrite the evidence against it.
@@ -91,23 +91,6 @@ impl Groups {
         if let Some(fault) = fault {
             self.mark_outdated(&format!("the records of node {witness} show that {fault}"));
         }
-    }
-
-    /// This directory's incarnation, for the node's backup store to keep. None before the first.
-    #[doc(hidden)]
-    pub fn stored_incarnation(&self) -> Result<Option<Vec<u8>>> {
-        let current = self.router().incarnations().lineage().current();
-        current.map(|current| crate::incarnation::encode(&current)).transpose()
-    }
-
-    /// Marks this directory as outdated if it never had the incarnation that the backup store has kept. That store is the
-    /// only witness left when all voters are rolled back together.
-    #[doc(hidden)]
-    pub fn require_incarnation(&self, stored: Option<Vec<u8>>) -> Result<()> {
-        let Some(stored) = stored.filter(|_| !planted(KnownBug::LostDiskVotes)) else { return Ok(()) };
-        let recorded: Incarnation = crate::incarnation::decode(&stored)?;
-        let fault = self.router().incarnations().lineage().fault(&recorded);
-        fault.map_or(Ok(()), |fault| Err(self.refuse(&format!("its backup store shows that {fault}"))))
     }
 
     pub(crate) async fn testify(

@@ -74,8 +74,8 @@ fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost()
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
 }
 
-#[test]
-fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
+/// Rolls back three voters together, to before a lookout. Only these nodes keep their backup stores.
+fn roll_back_all(stores: &[u64]) -> Playground {
     let playground = Playground::start_with(PlaygroundOptions { nodes: 3, backups: true, ..alone() });
     let (nodes, copy) = ([1, 2, 3], |node: u64| playground.path(&format!("snapshot-{node}")));
     nodes.iter().for_each(|node| playground.stop_node(*node));
@@ -88,10 +88,31 @@ fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
     list(&playground);
     wait_for_backup(&playground);
     nodes.iter().for_each(|node| playground.kill(*node));
-    nodes.iter().for_each(|node| replace(&playground.node_dir(*node), &copy(*node)));
+    for node in nodes {
+        replace(&playground.node_dir(node), &copy(node));
+        if !stores.contains(&node) {
+            std::fs::remove_dir_all(playground.path(&format!("data/backup-{node}"))).unwrap();
+        }
+    }
     nodes.iter().for_each(|node| playground.restart(*node));
+    playground
+}
+
+#[test]
+fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
+    let playground = roll_back_all(&[1, 2, 3]);
     assert!(!stops(&playground, "its backup store shows that"));
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
+}
+
+#[test]
+fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
+    let playground = roll_back_all(&[1]);
+    for node in [2, 3] {
+        wait_for("the other voters stop", SOON, || (!playground.runs(node)).then_some(()));
+        assert!(playground.node_log(node).contains("the records of node 1 show that it is an older copy"));
+    }
+    assert!(!stops(&playground, "its backup store shows that"));
 }
 
 #[test]

@@ -220,7 +220,7 @@ impl Archive {
         }
     }
 
-    /// Records the incarnation of the owner's data directory. The key outlives rotations, because a machine that is rolled
+    /// Records the incarnations that the owner knows of. The key outlives rotations, because a machine that is rolled
     /// back also gets its old key file again.
     pub(super) fn keep_incarnation(&self, owner: &str, incarnation: &[u8]) -> Result<()> {
         let lasting = Self { vault: self.vault.clone(), ring: Arc::new(self.ring.for_ledger()) };

@@ -25,10 +25,10 @@ pub(super) fn owner(node: NodeId, cluster: ClusterId, epoch: impl Display) -> St
 pub async fn known(env: &Env, ring: &Keyring, identity: &Identity) -> Known {
     let archive = env.vault.clone().map(|vault| Archive { vault, ring: Arc::new(ring.clone()) });
     let (owner, own) = (owner(identity.node, identity.cluster, identity.epoch), identity.clone());
-    let incarnation = read(archive.clone(), env.work, move |archive| archive.incarnation(&owner)).await;
+    let deposit = read(archive.clone(), env.work, move |archive| archive.incarnation(&owner)).await;
     let entries = read(archive, env.work, move |archive| last_entries(archive, &own));
     let backed_up = Box::pin(async move { entries.await.unwrap_or_default() });
-    Known { level: identity.format, backed_up, incarnation: incarnation.flatten() }
+    Known { level: identity.format, backed_up, deposit: deposit.flatten() }
 }
 
 /// None if there is no store, or it failed.

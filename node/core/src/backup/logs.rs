@@ -126,15 +126,14 @@ impl Running {
         owner(router.me(), router.cluster(), router.epoch())
     }
 
-    /// Makes the store a witness of this data directory. It is asked first each time, since its device may have been
+    /// Makes the store a witness of the data directories. It is asked first each time, since its device may have been
     /// mounted after the start. A store that cannot read or replace the file still gets its backups.
     async fn keep_incarnation(&self) -> Result<()> {
         let (groups, work) = (&self.keeper.groups, self.keeper.work);
         let warn = |error: &BackupError| tracing::warn!(%error, "the backup store is no witness of the data directory");
         let (archive, owner) = (self.archive(), self.owner());
         let Ok(kept) = beside(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else { return Ok(()) };
-        groups.require_incarnation(kept.clone())?;
-        if let Some(current) = groups.stored_incarnation()?.filter(|current| Some(current) != kept.as_ref()) {
+        if let Some(current) = groups.renew_deposit(kept.as_deref()).await? {
             let (archive, owner) = (self.archive(), self.owner());
             drop(beside(work, move || archive.keep_incarnation(&owner, &current)).await.inspect_err(warn));
         }

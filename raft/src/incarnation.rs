@@ -88,6 +88,11 @@ impl Lineage {
         recorded.generation == self.generation && self.fault(recorded).is_none()
     }
 
+    /// Whether that incarnation is of another directory, which this one has replaced without a readmission.
+    pub fn has_replaced(&self, recorded: &Incarnation) -> bool {
+        recorded.generation == self.generation && !self.runs.is_empty() && recorded.id != self.id
+    }
+
     /// What is wrong with this directory, if the node once had that incarnation.
     pub fn fault(&self, recorded: &Incarnation) -> Option<&'static str> {
         if recorded.generation < self.generation {
@@ -227,6 +232,8 @@ mod tests {
             assert_eq!(fault(&copy, original), Some("it is an older copy"));
             assert_eq!(fault(&after(&copy, [9; 5]), original), Some("it is an older copy"), "even after it has run");
         }
+        let seen = same_run.current().expect("has begun");
+        assert_eq!([&empty, &after(&empty, [9]), &copy].map(|it| it.has_replaced(&seen)), [false, true, false]);
         assert_eq!(fault(&empty, &copy), Some("it was emptied or replaced"));
         assert_eq!(fault(&after(&empty, [9; 5]), &copy), Some("it was emptied or replaced"));
     }

@@ -1,6 +1,7 @@
 //! Has this node's data directory confirmed after a start, and keeps the witnesses' records of it current (decision 92).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::future::pending;
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -28,6 +29,10 @@ const PERIOD: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(1);
 /// How long the other witnesses may take to object once a majority has agreed.
 const GRACE: Duration = Duration::from_millis(500);
+/// How often a node without a vote asks the voters for their incarnations, if it has no other reason to call them.
+const WATCH_PERIOD: Duration = Duration::from_secs(30);
+/// After such a silence of the directory the voters may have restarted, so it asks at once.
+const WATCH_SILENCE: Duration = Duration::from_secs(3);
 /// The addresses that the node was last started with, one per line.
 pub(super) const CONTACTS_FILE: &str = "CONTACTS";
 
@@ -53,6 +58,8 @@ struct Witness {
     /// Its program knows no incarnations, so the cluster has none.
     is_older: bool,
     has_shared_all: bool,
+    /// When it last answered, unless the directory has been silent since.
+    watched_at: Option<Instant>,
     recorded: Option<Incarnation>,
     electorate: Option<Electorate>,
 }
@@ -61,6 +68,8 @@ struct Reply {
     address: String,
     node: Option<NodeId>,
     wanted_all: bool,
+    /// The record of it that it was shown, if this node watches it.
+    shown: Option<Option<Incarnation>>,
     /// Whether its copies were found to have no entry that this node, as the only voter, has lost.
     is_compared: bool,
     testimony: std::result::Result<Testimony, Status>,
@@ -104,6 +113,21 @@ impl Groups {
         let groups = self;
         Attester { groups, is_blank, is_copy, saved_contacts, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
+
+    /// Waits until the directory's members were set by another entry than this, and returns its index.
+    async fn next_membership(&self, known: Option<u64>) -> Option<u64> {
+        let Ok(directory) = self.get(GroupId::Directory) else { return pending().await };
+        let mut metrics = directory.raft().server_metrics();
+        loop {
+            let index = metrics.borrow_watched().membership_config.log_id().map(|id| id.index);
+            if index != known {
+                return index;
+            }
+            if metrics.changed().await.is_err() {
+                return pending().await;
+            }
+        }
+    }
 }
 
 impl Attester {
@@ -113,6 +137,7 @@ impl Attester {
 
     async fn run(mut self) {
         let (shared, started, mut due) = (self.groups.0.shared.clone(), Instant::now(), Instant::now());
+        let mut membership = None;
         while self.clearance() != Clearance::Outdated {
             let is_due = Instant::now() >= due;
             if is_due && self.clearance() == Clearance::Confirmed {
@@ -130,9 +155,15 @@ impl Attester {
                 due = Instant::now();
                 continue;
             }
+            let is_sole_voter = electorates.iter().any(|it| it.sole_voter() == Some(self.groups.router().me()));
             let reply = tokio::select! {
                 biased;
                 Some(reply) = self.calls.next() => reply,
+                // A copy from before a member joined does not know it, so the member needs a later incarnation at once.
+                index = self.groups.next_membership(membership), if is_sole_voter => {
+                    (membership, due) = (index, Instant::now());
+                    continue;
+                }
                 () = sleep_until(due) => continue,
             };
             self.take(reply).await;
@@ -167,9 +198,13 @@ impl Attester {
 
     /// Whether another node is the only voter, and is silent. It may run on a copy from before this node joined.
     fn misses_sole_voter(&self, electorates: &[Members]) -> bool {
-        let is_silent = |directory: &Group| directory.silence().is_none_or(|silence| silence > PERIOD);
         electorates.iter().filter_map(Members::sole_voter).any(|voter| voter != self.groups.router().me())
-            && self.groups.get(GroupId::Directory).is_ok_and(is_silent)
+            && self.is_directory_silent(PERIOD)
+    }
+
+    fn is_directory_silent(&self, limit: Duration) -> bool {
+        let is_silent = |directory: &Group| directory.silence().is_none_or(|silence| silence > limit);
+        self.groups.get(GroupId::Directory).is_ok_and(is_silent)
     }
 
     /// Calls the witnesses that are new, and if it is time, those that have not answered or lack the current incarnation.
@@ -182,15 +217,20 @@ impl Attester {
         let mut peers = BTreeMap::new();
         peers.extend(contacts.chain(voters).chain(others.iter().map(|(node, address)| (address, Some(*node)))));
         let is_witness = peers.values().any(|node| *node == Some(router.me()));
+        // Several voters that are rolled back together confirm each other, so the other members keep evidence too.
+        let watches = !is_witness && electorates.iter().any(|it| it.sole_voter().is_none());
+        let may_have_restarted = watches && self.is_directory_silent(WATCH_SILENCE);
         peers.retain(|address, node| *node != Some(router.me()) && address.as_str() != router.address());
         let current = router.incarnations().lineage().current().filter(|_| !is_pending);
         for (address, node) in peers {
             let witness = self.witnesses.entry(address.clone()).or_default();
             let wants_all = is_witness && current.is_some() && !witness.has_shared_all;
             let unheard = node.filter(|node| router.incarnations().unheard().contains(node));
+            witness.watched_at.take_if(|at| may_have_restarted || at.elapsed() >= WATCH_PERIOD);
+            let is_old =
+                (current.is_some() && witness.recorded != current) || (watches && witness.watched_at.is_none());
             // While this node waits, the voters may change.
-            let is_behind =
-                is_pending || misses_voter || unheard.is_some() || (current.is_some() && witness.recorded != current);
+            let is_behind = is_pending || misses_voter || unheard.is_some() || is_old;
             if witness.is_busy || (witness.is_tried && !is_due) || (witness.has_answered && !is_behind && !wants_all) {
                 continue;
             }
@@ -204,19 +244,19 @@ impl Attester {
                     Some(node) => groups.compare_with((node, address.clone())).await,
                     None => false,
                 };
-                Reply { address, node, wanted_all: wants_all, is_compared, testimony }
+                Reply { address, node, wanted_all: wants_all, shown: watches.then_some(yours), is_compared, testimony }
             }));
         }
     }
 
-    async fn take(&mut self, Reply { address, node, wanted_all, is_compared, testimony }: Reply) {
+    async fn take(&mut self, Reply { address, node, wanted_all, shown, is_compared, testimony }: Reply) {
         let is_blank = self.is_blank && self.clearance() == Clearance::Pending;
         let witness = self.witnesses.entry(address).or_default();
         (witness.is_busy, witness.is_tried) = (false, true);
-        let testimony = match testimony {
+        let mut testimony = match testimony {
             Ok(testimony) => testimony,
             Err(status) if status.code() == Code::Unimplemented => {
-                (witness.has_answered, witness.is_older) = (true, true);
+                (witness.has_answered, witness.is_older, witness.watched_at) = (true, true, Some(Instant::now()));
                 self.agreed.extend(node.map(|node| node.0));
                 self.note_heard(node);
                 return;
@@ -232,6 +272,13 @@ impl Attester {
         }
         self.agreed.insert(testimony.witness.0);
         (witness.has_answered, witness.recorded, witness.electorate) = (true, testimony.recorded, testimony.electorate);
+        witness.watched_at = Some(Instant::now());
+        if let Some((own, shown)) = testimony.all.remove(&testimony.witness).zip(shown) {
+            // It has found what it was shown in its own history, so a copy cannot overwrite the evidence against it.
+            if let Err(error) = self.groups.write_records([(testimony.witness, own)], |old, _| old == shown) {
+                tracing::warn!(%error, "the incarnation of a voter was not saved");
+            }
+        }
         let is_news =
             |old: Option<Incarnation>, new: Incarnation| old.is_none_or(|old| old.generation < new.generation);
         match self.groups.record(testimony.all, is_news).await {

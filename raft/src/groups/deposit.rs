@@ -16,17 +16,17 @@ use super::attest::call;
 use super::witness::Attestation;
 use crate::incarnation::{Incarnation, decode, encode};
 use crate::storage::Result;
-use crate::types::Members;
 
 /// How long a starting node waits for members that start with it. It tries again at its next start.
 const WARN_MAX: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_millis(100);
 
 /// What a node leaves in its backup store.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct Deposit {
     own: Incarnation,
-    /// The address and the latest known incarnation of the directory group's other members.
+    /// The address and the latest known incarnation of the directory group's other members, or of its voters
+    /// if this node is none.
     others: BTreeMap<NodeId, (String, Incarnation)>,
     voters: BTreeSet<NodeId>,
 }
@@ -47,20 +47,45 @@ impl Deposit {
     }
 }
 
+/// The members of which an incarnation is known.
+fn addressed(
+    members: &BTreeMap<NodeId, String>,
+    incarnation: impl Fn(&NodeId) -> Option<Incarnation>,
+) -> BTreeMap<NodeId, (String, Incarnation)> {
+    members.iter().filter_map(|(node, address)| Some((*node, (address.clone(), incarnation(node)?)))).collect()
+}
+
 impl Groups {
     /// Compares this directory with its backup store's deposit, and returns the next deposit if it differs.
     #[doc(hidden)]
     pub async fn renew_deposit(&self, stored: Option<&[u8]>) -> Result<Option<Vec<u8>>> {
-        let last = Deposit::read(stored)?;
-        if let Some(last) = &last {
+        let mut last = Deposit::read(stored)?;
+        let members = self.get(GroupId::Directory).map(|directory| directory.status().addresses).unwrap_or_default();
+        let voters = self.electorate().into_iter().flat_map(|it| it.voters.voters).flatten().map(NodeId);
+        let voters = BTreeSet::from_iter(voters);
+        // A copy of the directory that is being rebuilt lists nobody.
+        let knows_members = !members.is_empty() && !voters.is_empty();
+        if let Some(last) = &mut last {
+            if knows_members {
+                // Members may have left or moved since, and must not be waited for.
+                last.others = addressed(&members, |node| Some(last.others.get(node)?.1));
+                last.voters.clone_from(&voters);
+            }
             let are_warned = self.warn_members(last, Duration::ZERO).await;
             self.require_deposited(last)?;
             if !are_warned {
                 return Ok(None);
             }
         }
-        let next = self.next_deposit(last.as_ref()).await;
-        next.filter(|next| Some(next) != last.as_ref()).map(|next| encode(&next)).transpose()
+        let incarnations = self.router().incarnations();
+        let Some(own) = incarnations.lineage().current().filter(|_| knows_members) else { return Ok(None) };
+        let others = addressed(&members, |node| {
+            let (recorded, kept) =
+                (incarnations.recorded().get(node).copied(), last.as_ref().and_then(|it| it.others.get(node)));
+            recorded.into_iter().chain(kept.map(|(_, kept)| *kept)).max_by_key(Incarnation::age)
+        });
+        let next = encode(&Deposit { own, others, voters })?;
+        Ok(Some(next).filter(|next| Some(next.as_slice()) != stored))
     }
 
     /// Marks this directory as outdated if it never had the deposited incarnation.
@@ -98,36 +123,6 @@ impl Groups {
             }
             sleep(RETRY).await;
         }
-    }
-
-    /// None before this directory's first incarnation.
-    async fn next_deposit(&self, last: Option<&Deposit>) -> Option<Deposit> {
-        let own = self.router().incarnations().lineage().current()?;
-        let electorate = self.electorate()?.voters;
-        let mut known = Vec::from_iter(self.witnessed(&electorate).await);
-        known.extend(self.router().incarnations().recorded().iter().map(|(node, recorded)| (*node, *recorded)));
-        known.extend(last.into_iter().flat_map(|last| &last.others).map(|(node, (_, kept))| (*node, *kept)));
-        known.sort_by_key(|(_, incarnation)| incarnation.age());
-        let latest = BTreeMap::from_iter(known);
-        let members = self.get(GroupId::Directory).ok()?.status().addresses;
-        let others = members.into_iter().filter(|(node, _)| *node != self.router().me());
-        let others = others.filter_map(|(node, address)| Some((node, (address, *latest.get(&node)?)))).collect();
-        Some(Deposit { own, others, voters: electorate.voters.into_iter().flatten().map(NodeId).collect() })
-    }
-
-    /// The records of a voter that is in reach. Empty if this node is a voter, and so has its own.
-    async fn witnessed(&self, electorate: &Members) -> BTreeMap<NodeId, Incarnation> {
-        let router = self.router();
-        if electorate.addresses.contains_key(&router.me().0) {
-            return BTreeMap::new();
-        }
-        let voters = electorate.addresses.iter().map(|(node, address)| (NodeId(*node), address));
-        let Some((voter, address)) = voters.min_by_key(|(node, _)| router.silent_for(*node).unwrap_or(Duration::MAX))
-        else {
-            return BTreeMap::new();
-        };
-        let attestation = Attestation { wants_all: true, ..Attestation::default() };
-        call(router, address, Some(voter), attestation).await.map(|testimony| testimony.all).unwrap_or_default()
     }
 }
 

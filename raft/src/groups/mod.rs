@@ -254,11 +254,12 @@ impl Groups {
             stopping: CancellationToken::new(),
             tasks: TaskTracker::new(),
         }));
-        let (loaded, deposit) = (groups.load_incarnations(), deposit::Deposit::read(known.deposit.as_deref())?);
+        groups.load_incarnations()?;
+        let deposit = deposit::Deposit::read(known.deposit.as_deref())?;
         if let Some(deposit) = &deposit {
             groups.warn_at_start(deposit).await;
         }
-        loaded?;
+        groups.require_unmarked()?;
         let (mut ids, mut opened, mut members) = (BTreeSet::from_iter(ids.iter().copied()), Vec::new(), members);
         let mut is_blank = false;
         while let Some(id) = ids.pop_first() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::base::ids::{GroupId, NodeId};
+use model::base::ids::{Epoch, GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
 use openraft::async_runtime::WatchReceiver;
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,7 @@ pub(crate) struct Attestation {
     pub(super) current: Option<Incarnation>,
     pub(super) replaces: Option<Incarnation>,
     /// What the sender has recorded of the receiver.
-    pub yours: Option<Incarnation>,
+    pub(super) yours: Option<Incarnation>,
     /// Whether the sender has become a witness, and wants the records of all nodes.
     pub(super) wants_all: bool,
 }
@@ -38,6 +38,7 @@ pub(crate) struct Testimony {
     /// Whether the sender is a member that has had data. This needs no feature level.
     pub(super) is_registered: bool,
     pub(super) electorate: Option<Electorate>,
+    /// Its own incarnation once that is confirmed, and its records of all nodes if they were asked for.
     pub(super) all: BTreeMap<NodeId, Incarnation>,
 }
 
@@ -60,15 +61,19 @@ pub(super) fn outdated(engine: &dyn Engine, reason: &str) -> StorageError {
 }
 
 impl Groups {
-    /// Refuses a directory that was found to be outdated, whoever is in reach now.
     pub(super) fn load_incarnations(&self) -> Result<()> {
-        let (engine, log, router) = (&*self.0.engine, &**self.0.logs.store(), self.router());
-        if let Some(reason) = engine.read_file(OUTDATED_FILE)? {
-            return Err(outdated(engine, &String::from_utf8_lossy(&reason)));
-        }
+        let (log, router) = (&**self.0.logs.store(), self.router());
         *router.incarnations().lineage() = Lineage::read(log, router.past().generation())?;
         *router.incarnations().recorded() = read_recorded(log)?;
         Ok(())
+    }
+
+    /// Refuses a directory that was found to be outdated, whoever is in reach now.
+    pub(super) fn require_unmarked(&self) -> Result<()> {
+        let engine = &*self.0.engine;
+        engine
+            .read_file(OUTDATED_FILE)?
+            .map_or(Ok(()), |reason| Err(outdated(engine, &String::from_utf8_lossy(&reason))))
     }
 
     /// Takes this node out of Raft for good, and stops it.
@@ -93,6 +98,17 @@ impl Groups {
         }
     }
 
+    /// The same for the record in a call. Two restores from one plan have one epoch, and a backup store of the first must not
+    /// stop the members of the second. Its node has no confirmed incarnation.
+    pub(crate) fn check_attestation(&self, sender: NodeId, attestation: &Attestation) {
+        let is_of_other_restore = |recorded: &Incarnation| {
+            attestation.current.is_none()
+                && self.router().epoch() != Epoch::FOUNDED
+                && self.router().incarnations().lineage().has_replaced(recorded)
+        };
+        self.check_incarnation(sender, attestation.yours.filter(|recorded| !is_of_other_restore(recorded)));
+    }
+
     pub(crate) async fn testify(
         &self,
         node: NodeId,
@@ -105,8 +121,10 @@ impl Groups {
             && directory.address_of(node).is_some()
             && directory.read(|state| state.nodes())?.iter().any(|known| known.node == node);
         let electorate = self.electorate();
+        let own = incarnations.lineage().current().filter(|_| incarnations.is_confirmed());
         let records = incarnations.recorded();
-        let all = if wants_all { records.clone() } else { BTreeMap::new() };
+        let mut all = if wants_all { records.clone() } else { BTreeMap::new() };
+        all.extend(own.map(|own| (self.router().me(), own)));
         Ok(Testimony {
             witness: self.router().me(),
             recorded: records.get(&node).copied(),
@@ -122,6 +140,15 @@ impl Groups {
         incarnations: impl IntoIterator<Item = (NodeId, Incarnation)>,
         may_replace: impl Fn(Option<Incarnation>, Incarnation) -> bool,
     ) -> Result<()> {
+        if self.write_records(incarnations, may_replace)? { self.sync_log().await } else { Ok(()) }
+    }
+
+    /// The same without a sync. Returns whether any was written.
+    pub(super) fn write_records(
+        &self,
+        incarnations: impl IntoIterator<Item = (NodeId, Incarnation)>,
+        may_replace: impl Fn(Option<Incarnation>, Incarnation) -> bool,
+    ) -> Result<bool> {
         let mut is_changed = false;
         for (node, new) in incarnations {
             let mut recorded = self.router().incarnations().recorded();
@@ -133,7 +160,7 @@ impl Groups {
                 is_changed = true;
             }
         }
-        if is_changed { self.sync_log().await } else { Ok(()) }
+        Ok(is_changed)
     }
 
     pub(super) async fn sync_log(&self) -> Result<()> {

@@ -534,7 +534,7 @@ impl Peer for PeerService {
         let attestation: Attestation =
             decode(group.id(), &request.body).map_err(|error| Status::invalid_argument(format!("body: {error}")))?;
         if !self.was_removed(from) {
-            self.groups.check_incarnation(from, attestation.yours);
+            self.groups.check_attestation(from, &attestation);
         }
         if self.groups.router().incarnations().clearance() == Clearance::Outdated {
             return Err(Status::unavailable("this node's data directory is outdated"));

@@ -172,6 +172,43 @@ pub fn restored(playground: &Playground, from: &str) -> (Vec<Program>, Cli) {
     restore.carried_out()
 }
 
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn the_store_of_an_earlier_restore_from_the_same_plan_stops_only_its_own_node() {
+    let playground = backed_up();
+    wait_for_backup(&playground);
+    let addresses = vec![local(), local(), local()];
+    let restore = Restore { playground: &playground, name: "twice", from: "--from @data/backup-1", addresses };
+    restore.plan("");
+    ["administrator", "auditor"].into_iter().for_each(|user| restore.signed_by(user));
+    let store = playground.text_path("store");
+    std::fs::create_dir(&store).unwrap();
+    let with_store = ["--backup-dir", &store, "--backup-log-seconds", "1"];
+    let start = |id: u64, flags: &[&str]| restore.node(id, &restore.addresses[id as usize - 11], flags);
+    let are_ready = |nodes: &[(Program, String)]| {
+        wait_for("they are ready", SOON, || nodes.iter().all(|(_, http)| get(http, "/readyz").0 == 200).then_some(()));
+    };
+
+    (11..=13).for_each(|id| drop(done(restore.apply(id))));
+    let first = [start(11, &with_store), start(12, &[]), start(13, &[])];
+    are_ready(&first);
+    // The first deposit may be older than the others' first incarnations.
+    let deposit = || std::fs::read(playground.path("store/INCARNATION")).ok();
+    wait_for("the store has incarnations", SOON, deposit);
+    std::thread::sleep(Duration::from_secs(3));
+    drop(first);
+
+    (11..=13).for_each(|id| std::fs::remove_dir_all(playground.path(&format!("twice-{id}"))).unwrap());
+    (11..=13).for_each(|id| drop(done(restore.apply(id))));
+    let second = [start(12, &[]), start(13, &[])];
+    are_ready(&second);
+    let _with_old_store = start(11, &with_store);
+    let is_marked = |id: u64| playground.path(&format!("twice-{id}/OUTDATED")).exists();
+    wait_for("node 11 is refused", SOON, || is_marked(11).then_some(()));
+    assert!(!is_marked(12) && !is_marked(13));
+    are_ready(&second);
+}
+
 /// What node 11 says to node 3 of the old cluster, whose certificate nobody has revoked.
 #[tokio::main]
 async fn as_old_node(playground: &Playground, address: &str, cluster: &str) -> String {

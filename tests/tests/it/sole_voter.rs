@@ -1,5 +1,5 @@
 //! The only voter of a cluster stops if its state, its backup or another member has entries that its log has lost. A
-//! restore then brings them back. Several voters that are rolled back together have only their backups as evidence.
+//! restore then brings them back. Several voters that are rolled back together are exposed by a backup store or a member without a vote.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -74,45 +74,101 @@ fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost()
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
 }
 
-/// Rolls back three voters together, to before a lookout. Only these nodes keep their backup stores.
-fn roll_back_all(stores: &[u64]) -> Playground {
-    let playground = Playground::start_with(PlaygroundOptions { nodes: 3, backups: true, ..alone() });
-    let (nodes, copy) = ([1, 2, 3], |node: u64| playground.path(&format!("snapshot-{node}")));
-    nodes.iter().for_each(|node| playground.stop_node(*node));
-    for node in nodes {
-        copy_dir(&playground.node_dir(node), &copy(node));
-        std::fs::remove_file(copy(node).join("ORIGIN")).unwrap();
+const VOTERS: [u64; 3] = [1, 2, 3];
+
+fn three(backups: bool) -> Playground {
+    Playground::start_with(PlaygroundOptions { nodes: 3, backups, ..alone() })
+}
+
+/// Stops three voters, takes a snapshot of each, and then lists a traveller.
+fn list_after_snapshots(playground: &Playground) {
+    VOTERS.iter().for_each(|node| playground.stop_node(*node));
+    for node in VOTERS {
+        let copy = playground.path(&format!("snapshot-{node}"));
+        copy_dir(&playground.node_dir(node), &copy);
+        std::fs::remove_file(copy.join("ORIGIN")).unwrap();
     }
-    nodes.iter().for_each(|node| playground.restart(*node));
-    nodes.iter().for_each(|node| playground.wait_ready(*node));
-    list(&playground);
-    wait_for_backup(&playground);
-    nodes.iter().for_each(|node| playground.kill(*node));
-    for node in nodes {
-        replace(&playground.node_dir(node), &copy(node));
-        if !stores.contains(&node) {
-            std::fs::remove_dir_all(playground.path(&format!("data/backup-{node}"))).unwrap();
-        }
+    VOTERS.iter().for_each(|node| playground.restart(*node));
+    VOTERS.iter().for_each(|node| playground.wait_ready(*node));
+    list(playground);
+}
+
+/// Rolls the voters back together. These lose their backup stores too.
+fn roll_back_voters(playground: &Playground, without_store: &[u64]) {
+    VOTERS.iter().for_each(|node| playground.kill(*node));
+    VOTERS.iter().for_each(|node| replace(&playground.node_dir(*node), &playground.path(&format!("snapshot-{node}"))));
+    for node in without_store {
+        std::fs::remove_dir_all(playground.path(&format!("data/backup-{node}"))).unwrap();
     }
-    nodes.iter().for_each(|node| playground.restart(*node));
-    playground
+    VOTERS.iter().for_each(|node| playground.restart(*node));
+}
+
+/// Waits until a witness has stopped these nodes.
+fn are_stopped_by(playground: &Playground, witness: u64, nodes: &[u64]) {
+    for node in nodes {
+        wait_for("the voters stop", SOON * 2, || (!playground.runs(*node)).then_some(()));
+        let reason = format!("the records of node {witness} show that it is an older copy");
+        assert!(playground.node_log(*node).contains(&reason));
+    }
 }
 
 #[test]
 fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
-    let playground = roll_back_all(&[1, 2, 3]);
+    let playground = three(true);
+    list_after_snapshots(&playground);
+    wait_for_backup(&playground);
+    roll_back_voters(&playground, &[]);
     assert!(!stops(&playground, "its backup store shows that"));
     assert!(finds(&restored(&playground, "--from @data/backup-1").1));
 }
 
 #[test]
 fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
-    let playground = roll_back_all(&[1]);
-    for node in [2, 3] {
-        wait_for("the other voters stop", SOON, || (!playground.runs(node)).then_some(()));
-        assert!(playground.node_log(node).contains("the records of node 1 show that it is an older copy"));
-    }
+    let playground = three(true);
+    list_after_snapshots(&playground);
+    wait_for_backup(&playground);
+    roll_back_voters(&playground, &[2, 3]);
+    are_stopped_by(&playground, 1, &[2, 3]);
     assert!(!stops(&playground, "its backup store shows that"));
+}
+
+#[test]
+fn a_backup_store_stops_no_voter_that_was_not_rolled_back() {
+    let playground = three(true);
+    list_after_snapshots(&playground);
+    wait_for_backup(&playground);
+    roll_back(&playground, &playground.path("snapshot-1"));
+    wait_for("node 1 stops", SOON, || (!playground.runs(1)).then_some(()));
+    assert!([2, 3].into_iter().all(|node| finds(&playground.cli_of(node))));
+}
+
+/// Node 4 has no vote, and is added by these commands.
+fn a_member_stops_three_voters(flags: &[&str], add: impl Fn(&Cli, &str)) {
+    let playground = three(false);
+    add(&playground.cli_of(1), &playground.add_node(4, flags));
+    playground.wait_ready(4);
+    list_after_snapshots(&playground);
+    // After a start it asks the voters at once.
+    playground.stop_node(4);
+    playground.restart(4);
+    playground.wait_ready(4);
+    roll_back_voters(&playground, &[]);
+    are_stopped_by(&playground, 4, &VOTERS);
+}
+
+#[test]
+fn a_learner_stops_three_voters_that_were_rolled_back_together() {
+    a_member_stops_three_voters(&[], |cli, address| {
+        drop(cli.json(&["cluster", "add-node", "4", address, "--learner"]))
+    });
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_port_with_mirrors_stops_three_voters_that_were_rolled_back_together() {
+    a_member_stops_three_voters(&["--port", "2404"], |cli, address| {
+        cli.run(&["cluster", "rebalance", "--add", address]).ok();
+    });
 }
 
 #[test]

@@ -20,7 +20,7 @@ use crate::phases::{
 use crate::report::Report;
 use crate::room::guarded;
 use crate::sample::Sample;
-use crate::settle::settle;
+use crate::settle::{rest_after_writes, settle, until_indexed};
 use crate::work::{Kind, Supply};
 use crate::{load, tables};
 
@@ -407,6 +407,11 @@ impl Run<'_> {
     async fn self_test(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("self-test", RECORDS_GROUPS).await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
+        until_indexed(&cluster, self.args.people).await?;
+        rest_after_writes(&cluster).await?;
+        // Otherwise the import's changes would share the time with the pass.
+        drop(cluster);
+        let cluster = Cluster::resume(&self.program, &self.dir.join("self-test"), Manner::Playground).await?;
         let measured = self_test::measure(&cluster, &self.supply, self.args).await?;
         self.output.text(&self_test::to_text(self.report.self_test.insert(measured)))
     }

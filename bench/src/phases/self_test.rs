@@ -13,7 +13,7 @@ use crate::error::BenchError;
 use crate::output::{figure, note, table};
 use crate::phases::lane::{LANES, Rate, at_rate, shuffled_calls};
 use crate::sample::Sample;
-use crate::settle::{rest, until_indexed};
+use crate::settle::rest;
 use crate::work::Supply;
 
 const RECORDS: &str = "portcullis_self_test_records_total";
@@ -50,22 +50,13 @@ fn tested(sample: &Sample, cause: &str) -> Vec<f64> {
     counts.map(|count| count.map_or(0.0, |(_, count)| count)).collect()
 }
 
-/// Measures a cluster that has just imported the list.
+/// Measures a cluster that has just started with the list.
 pub async fn measure(cluster: &Cluster, supply: &Supply, args: &Args) -> Result<SelfTest, BenchError> {
-    until_indexed(cluster, args.people).await?;
     rest(cluster).await?;
-    note("waiting until the import's changes are tested");
-    let mut before = Sample::of(cluster).await?;
-    loop {
-        sleep(Duration::from_secs(5)).await;
-        let earlier = std::mem::replace(&mut before, Sample::of(cluster).await?);
-        if tested(&earlier, "change") == tested(&before, "change") {
-            break;
-        }
-    }
     note("watching the background pass");
+    let before = Sample::of(cluster).await?;
     let begun = Instant::now();
-    sleep(WINDOW).await;
+    sleep(WINDOW.max(Duration::from_secs(args.seconds))).await;
     let (after, seconds) = (Sample::of(cluster).await?, begun.elapsed().as_secs_f64());
     let passed = tested(&after, "pass").into_iter().zip(tested(&before, "pass")).map(|(now, then)| now - then);
     let busy = after.nodes.iter().zip(&before.nodes).map(|(now, then)| now.metrics.sum(BUSY) - then.metrics.sum(BUSY));

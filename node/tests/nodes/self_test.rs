@@ -251,6 +251,16 @@ fn a_policy_that_silences_a_lookout_stops_go_until_it_is_corrected() {
 }
 
 #[test]
+fn a_policy_without_birth_dates_silences_short_names_at_a_lower_threshold() {
+    let cluster = Cluster::start();
+    create(&cluster, "Lookouts", json!({ "lookout": lookout("Kim Su") }));
+    let policies = json!([{"name": "tuning", "threshold": 0.98, "birth_date": false}]);
+    call(&cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": 1, "policies": policies}}));
+    problem(&cluster, "self-test-failed", &[1, 2, 3]);
+    assert_eq!(advice(&cluster, 1, "Kim Su", ""), "ask-again");
+}
+
+#[test]
 fn a_policy_that_rejects_a_short_plate_is_a_warning_that_only_its_readers_can_look_into() {
     let cluster = Cluster::cut_by_agency();
     let mut short = lookout(LISTED);

@@ -11,13 +11,11 @@ use cli_base::output::{Form, json, note};
 use cli_base::progress::Progress;
 use client::{Client, ClientError, ErrorKind, v1};
 use futures_util::StreamExt;
+use model::screening::policy::threshold_safe_max;
 use serde::Serialize;
 
 use crate::context::Globals;
 use crate::view::policy::{Difference, Policies};
-
-/// Above this, the nodes' self-test takes the rejection of an exact match for a failure.
-const THRESHOLD_SAFE_MAX: f64 = 0.98;
 
 /// Rows that are compared concurrently.
 const CONCURRENCY: usize = 8;
@@ -106,12 +104,15 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             };
             let message = v1::PutPoliciesRequest { policies: Some(policies.to_message(from.saturating_add(1))) };
             let set = Policies::from(client.put_policies(message).await?.policies.unwrap_or_default());
-            for policy in set.policies.iter().filter(|policy| policy.threshold > THRESHOLD_SAFE_MAX) {
-                note(format_args!(
-                    "warning: the threshold of `{}` is above {THRESHOLD_SAFE_MAX} and rejects exact matches; if it covers a \
-                     lookout, no lane gives GO until it is lowered",
-                    policy.name
-                ));
+            for policy in &set.policies {
+                let most = threshold_safe_max(!policy.birth_date).fraction();
+                if policy.threshold > most {
+                    note(format_args!(
+                        "warning: the threshold of `{}` is above {most} and rejects exact matches; if it covers a \
+                         lookout, no lane gives GO until it is lowered",
+                        policy.name
+                    ));
+                }
             }
             globals.output.show(&set, Policies::to_text)
         }

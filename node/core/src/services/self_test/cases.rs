@@ -16,6 +16,12 @@ pub(super) struct Case {
     pub is_alias: bool,
 }
 
+impl Case {
+    pub fn has_birth_date(&self) -> bool {
+        self.request.travellers.iter().any(|traveller| !traveller.birth_date.is_empty())
+    }
+}
+
 fn of_traveller(traveller: Traveller) -> InspectRequest {
     InspectRequest { travellers: vec![traveller], ..Default::default() }
 }

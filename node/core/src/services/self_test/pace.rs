@@ -7,8 +7,8 @@ use tokio::time::{Instant, sleep};
 
 use super::SelfTest;
 
-/// The pause after a step in the background, as a multiple of its duration: 2.5 % of a core.
-const BACKGROUND_PAUSES: u32 = 39;
+/// The pause after a step in the background, as a multiple of its duration: 2 % of a core.
+const BACKGROUND_PAUSES: u32 = 49;
 /// Bounds on that pause. A step that was held up must not delay the next change for long.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_secs(20);

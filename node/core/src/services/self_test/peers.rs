@@ -30,7 +30,7 @@ const PAGE_ROWS_MAX: usize = 4 * PAGE_ROWS;
 /// The pause after a full page. Hundreds of ports read from a few core nodes.
 const CORE_PAUSE: Duration = Duration::from_secs(5);
 const PORT_PAUSE: Duration = Duration::from_secs(60);
-/// A requested run pauses for this share of that.
+/// A requested run, and one that can end a doubt, pause for this share of that.
 const URGENT_SHARE: u32 = 100;
 const APPLY_WAIT: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(5);
@@ -178,7 +178,9 @@ impl SelfTest {
             let End::Through(last) = end else { break };
             sweep.after = Some(last);
             let pause = if self.groups.router().presence().site.port.is_some() { PORT_PAUSE } else { CORE_PAUSE };
-            sleep(if pace == Pace::Urgent { pause / URGENT_SHARE } else { pause }).await;
+            // A doubt from before a restart ends only with the whole group.
+            let is_urgent = pace == Pace::Urgent || replica.doubt() == Some(Doubt::PeersDiffer);
+            sleep(if is_urgent { pause / URGENT_SHARE } else { pause }).await;
         }
         if !sweep.has_gap {
             replica.set_doubt(Doubt::PeersDiffer, false);

@@ -11,9 +11,9 @@ use model::base::time::UnixMillis;
 use model::records::lookout::Lookout;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::travel_document::{DocumentStatus, TravelDocument, key_of};
-use model::screening::policy::Policies;
+use model::screening::policy::{Policies, threshold_safe_max};
 use model::screening::primary::{Advice, Cause, shorten_both};
-use model::screening::screen::{Hit, Score};
+use model::screening::screen::Hit;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
@@ -32,10 +32,6 @@ use crate::services::search::verdict::{Flags, Instructions};
 
 /// The time limit of one search.
 const SEARCH_MAX: Duration = Duration::from_secs(4);
-
-/// An exact match of an ordinary name or number scores above this. Below it a policy rejects only weak identifiers, such as a
-/// plate of three letters, and the author of one such lookout must not be able to stop every lane.
-const THRESHOLD_SAFE_MAX: Score = Score::from_parts(980_000);
 
 /// Which of a lookout's names are presented.
 #[derive(Clone, Copy)]
@@ -204,14 +200,15 @@ impl<'a> Lane<'a> {
 
         let by_default = Rules { policies: Policies::default(), ..self.rules.clone() };
         let directly = |rules| own.0.match_directly(record, &query(rules), Instant::now() + SEARCH_MAX);
-        let (_, threshold) =
+        let (weighing, threshold) =
             self.rules.policies.hold(record.header.source.as_ref().map(|it| &it.list), &self.rules.purpose);
+        let is_unsafe = threshold > threshold_safe_max(case.has_birth_date() && !weighing.birth_date);
         let is_hit = |hit: Option<Hit>| hit.is_some_and(|hit| !hit.is_possible());
         Ok(match directly(&self.rules)? {
             Some(expected) if !is_found || !expected.is_possible() => Some(Finding::Missed),
             Some(_) => None,
             None if !is_hit(directly(&by_default)?) => Some(Finding::Unmatchable),
-            None if case.is_decisive && threshold > THRESHOLD_SAFE_MAX => Some(Finding::Silenced),
+            None if case.is_decisive && is_unsafe => Some(Finding::Silenced),
             None => Some(Finding::BelowPolicy),
         })
     }

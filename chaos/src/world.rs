@@ -465,14 +465,13 @@ impl fmt::Display for World {
         for topic in self.topic.iter().chain(&self.further_topics) {
             writeln!(f, "  topic: {topic}")?;
         }
-        if self.backed_up {
+        if let Some(node) = self.only_store {
+            writeln!(f, "  only node {node} keeps backups")?;
+        } else if self.backed_up {
             writeln!(f, "  {} keep backups", if self.sharded.is_some() { "all nodes" } else { "nodes 1 and 2" })?;
         }
         if self.record_keeping {
             writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;
-        }
-        if let Some(node) = self.only_store {
-            writeln!(f, "  only node {node} keeps backups")?;
         }
         if self.drops_first_start_flags {
             writeln!(f, "  nodes restart without the flags that found or join a cluster")?;

@@ -2,6 +2,7 @@
 
 use model::base::ids::GroupId;
 use model::records::record::Dataset;
+use raft::storage::Engine;
 
 use super::{Driver, Meant};
 use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
@@ -17,6 +18,10 @@ impl Driver {
         let is_own_choice = ended.exit_code != 0;
         if is_own_choice {
             self.trace.mark(STOPPED);
+        }
+        // Without data or flags it does not know its cluster, so it cannot show anybody its backup store.
+        let has_data = self.nodes.get(&id).is_some_and(|node| node.disk.has_data().unwrap_or(false));
+        if is_own_choice && (has_data || !self.world.drops_first_start_flags) {
             self.evidence.stopped_by_itself(id);
         }
         let is_sound = !self.sight.seen().replaced.contains(&id) && !self.sight.seen().rotted(id);

@@ -36,16 +36,14 @@ const WATCH_SILENCE: Duration = Duration::from_secs(3);
 /// The addresses that the node was last started with, one per line.
 pub(super) const CONTACTS_FILE: &str = "CONTACTS";
 
-/// Saves the addresses of this start, or returns those of an earlier one if it has none. A node that restarts before the
-/// directory group has reached it knows no other witness.
-pub(super) fn save_contacts(engine: &dyn Engine, given: &BTreeSet<String>) -> Result<BTreeSet<String>> {
-    let saved = engine.read_file(CONTACTS_FILE)?.unwrap_or_default();
-    let saved = BTreeSet::from_iter(String::from_utf8_lossy(&saved).lines().map(str::to_string));
-    if given.is_empty() || *given == saved {
-        return Ok(saved);
+/// Saves the addresses of this start, if it has any. A node that restarts before the directory group has reached it knows
+/// no other witness.
+pub(super) fn save_contacts(engine: &dyn Engine, given: &BTreeSet<String>) -> Result<()> {
+    let lines = Vec::from_iter(given.iter().map(String::as_str)).join("\n").into_bytes();
+    if given.is_empty() || engine.read_file(CONTACTS_FILE)?.is_some_and(|saved| saved == lines) {
+        return Ok(());
     }
-    engine.write_file(CONTACTS_FILE, Vec::from_iter(given.iter().map(String::as_str)).join("\n").as_bytes())?;
-    Ok(given.clone())
+    engine.write_file(CONTACTS_FILE, &lines)
 }
 
 /// A node that is asked.
@@ -93,7 +91,7 @@ struct Attester {
 }
 
 impl Groups {
-    pub(super) async fn keep_attesting(self, is_blank: bool, is_copy: bool, saved_contacts: BTreeSet<String>) {
+    pub(super) async fn keep_attesting(self, is_blank: bool, is_copy: bool) {
         if is_copy {
             tracing::warn!(
                 "the data directory is a copy, so every voter of the directory group must confirm it; \
@@ -110,7 +108,7 @@ impl Groups {
             drop(directory.raft().with_raft_state(|_| ()).await);
         }
         let (witnesses, agreed, majority_at, calls, logs) = Default::default();
-        let groups = self;
+        let (saved_contacts, groups) = (self.saved_addresses(), self);
         Attester { groups, is_blank, is_copy, saved_contacts, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
 

@@ -200,7 +200,7 @@ impl Groups {
         (log_metrics, metrics): (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
         router.remember(Past::read(&*engine)?);
-        let saved_contacts = attest::save_contacts(&*engine, &members)?;
+        attest::save_contacts(&*engine, &members)?;
         let config = openraft::Config {
             // `keep_beating` sends the heartbeats, and lets a readmitted node stand once it has caught up.
             enable_heartbeat: false,
@@ -292,7 +292,7 @@ impl Groups {
             groups.run(machine, log).await?;
         }
         groups.iter().for_each(|group| groups.look_after(group));
-        let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?, saved_contacts);
+        let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(attesting));
         let forgetting = groups.clone().keep_forgetting_repairs();
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(forgetting));
@@ -573,7 +573,8 @@ async fn refuse_log_that_went_back(
     for (group, machine, log) in opened {
         let last = last_index(*group, machine, log).await?;
         let acknowledged = acknowledged.get(&group.number()).copied().unwrap_or(0);
-        if acknowledged > last {
+        // A former leader that missed this node's readmission still remembers what its old directory had.
+        if acknowledged > last.max(router.past().floor(*group).map_or(0, |floor| floor.index)) {
             return Err(StartError::WentBack { group: *group, node: router.me(), acknowledged, last });
         }
     }

@@ -240,7 +240,12 @@ impl Groups {
     /// The addresses from earlier starts, while this node's copy of the directory is being rebuilt.
     pub(super) fn saved_peers(&self) -> BTreeSet<String> {
         let is_needed = self.get(GroupId::Directory).is_ok_and(|directory| directory.machine().is_under_repair());
-        let names = [PEERS_FILE, super::attest::CONTACTS_FILE].into_iter().filter(|_| is_needed);
+        if is_needed { self.saved_addresses() } else { BTreeSet::new() }
+    }
+
+    /// The voters that this node last knew, and the addresses that it was last started with.
+    pub(super) fn saved_addresses(&self) -> BTreeSet<String> {
+        let names = [PEERS_FILE, super::attest::CONTACTS_FILE].into_iter();
         let files = names.filter_map(|name| self.0.engine.read_file(name).ok().flatten());
         files.flat_map(|file| Vec::from_iter(String::from_utf8_lossy(&file).lines().map(String::from))).collect()
     }

@@ -70,10 +70,9 @@ impl Groups {
 
     /// Refuses a directory that was found to be outdated, whoever is in reach now.
     pub(super) fn require_unmarked(&self) -> Result<()> {
-        let engine = &*self.0.engine;
-        engine
-            .read_file(OUTDATED_FILE)?
-            .map_or(Ok(()), |reason| Err(outdated(engine, &String::from_utf8_lossy(&reason))))
+        let Some(reason) = self.0.engine.read_file(OUTDATED_FILE)? else { return Ok(()) };
+        let reason = String::from_utf8_lossy(&reason);
+        Err(outdated(&*self.0.engine, if reason.trim().is_empty() { "an operator has marked it" } else { &reason }))
     }
 
     /// Takes this node out of Raft for good, and stops it.

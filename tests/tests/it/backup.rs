@@ -201,12 +201,30 @@ fn the_store_of_an_earlier_restore_from_the_same_plan_stops_only_its_own_node() 
     (11..=13).for_each(|id| std::fs::remove_dir_all(playground.path(&format!("twice-{id}"))).unwrap());
     (11..=13).for_each(|id| drop(done(restore.apply(id))));
     let second = [start(12, &[]), start(13, &[])];
+    let without_store = [start(11, &[])];
+    are_ready(&without_store);
+    let exists = |name: &str| playground.path(name).exists();
+    wait_for("node 11 knows its peers", SOON, || exists("twice-11/PEERS").then_some(()));
+    drop(without_store);
+    let refused = start(11, &with_store);
+    wait_for("node 11 is refused", SOON, || exists("twice-11/OUTDATED").then_some(()));
+    drop(refused);
     are_ready(&second);
-    let _with_old_store = start(11, &with_store);
-    let is_marked = |id: u64| playground.path(&format!("twice-{id}/OUTDATED")).exists();
-    wait_for("node 11 is refused", SOON, || is_marked(11).then_some(()));
-    assert!(!is_marked(12) && !is_marked(13));
-    are_ready(&second);
+
+    // It was never started with an address to join.
+    let context = portcullis_tests::Context::read(&playground.path("data/context.json"));
+    let cli = playground.cli_with(&context.with("twice", "endpoints", json!(restore.addresses[1..])).path);
+    std::thread::scope(|scope| {
+        let readmission = scope.spawn(|| drop(cli.run(&["cluster", "readmit", "11"]).ok()));
+        let node = wait_for("node 11 starts empty", SOON, || {
+            let node = start(11, &with_store);
+            std::thread::sleep(Duration::from_secs(2));
+            (!exists("twice-11/OUTDATED")).then_some([node])
+        });
+        are_ready(&node);
+        readmission.join().unwrap();
+    });
+    assert!(!exists("twice-12/OUTDATED") && !exists("twice-13/OUTDATED"));
 }
 
 /// What node 11 says to node 3 of the old cluster, whose certificate nobody has revoked.

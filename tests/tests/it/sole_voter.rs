@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, copy_dir, metric, program_with_flags, wait_for};
 
-use crate::backup::{done, offline, restored, wait_for_backup};
+use crate::backup::{done, fails, offline, restored, wait_for_backup};
 use crate::file_sweep::replace;
 
 const SOON: Duration = Duration::from_secs(30);
@@ -130,6 +130,30 @@ fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
     roll_back_voters(&playground, &[2, 3]);
     are_stopped_by(&playground, 1, &[2, 3]);
     assert!(!stops(&playground, "its backup store shows that"));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn the_salvage_of_a_voter_that_went_on_after_a_rollback_is_not_preferred_to_the_backup() {
+    let playground = three(true);
+    list_after_snapshots(&playground);
+    (0..20).for_each(|_| list(&playground));
+    wait_for_backup(&playground);
+    VOTERS.iter().for_each(|node| playground.kill(*node));
+    for node in [2, 3] {
+        replace(&playground.node_dir(node), &playground.path(&format!("snapshot-{node}")));
+        std::fs::remove_dir_all(playground.path(&format!("data/backup-{node}"))).unwrap();
+    }
+    // Each start raises the term.
+    for _ in 0..3 {
+        [2, 3].iter().for_each(|node| playground.restart(*node));
+        [2, 3].iter().for_each(|node| playground.wait_ready(*node));
+        [2, 3].iter().for_each(|node| playground.kill(*node));
+    }
+    done(offline(&playground, "backup salvage --data-dir @data/node-2 --to @salvage"));
+    let plan =
+        "restore plan --from @data/backup-1 --from @salvage --scratch @scratch --members 11=127.0.0.1:1 --reason test";
+    fails(offline(&playground, plan), 2, "node 2 was rolled back");
 }
 
 #[test]

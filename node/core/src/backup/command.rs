@@ -17,6 +17,7 @@ use model::cluster::backup::{FORMAT, Manifest, Plan, Wish};
 use model::cluster::placement::Site;
 use model::keys::seal::Keyring;
 use raft::backup::Replica;
+use raft::incarnation::OUTDATED_FILE;
 use raft::restore::{RestoreError, Restoring};
 use raft::storage::Engine;
 use raft::storage::rocks::{Limits, RocksEngine};
@@ -520,6 +521,13 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     ring.put_in_force(ring.root_marks().last().map_or(0, |newest| newest.id));
     // This fails if a running node holds the lock.
     let log = engine.log()?;
+    if let Some(reason) = engine.read_file(OUTDATED_FILE)? {
+        say(format!(
+            "warning: this directory is marked as outdated ({}). If all of it is an older copy, it lacks lookouts: \
+             restore from it only if no backup and no other node is newer",
+            String::from_utf8_lossy(&reason).escape_debug()
+        ));
+    }
     let archive = Archive { vault: places::open(&to)?, ring: Arc::new(ring) };
     if as_url(&to).is_none() {
         Empty::at(to)?;

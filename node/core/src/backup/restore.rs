@@ -82,13 +82,34 @@ pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
         let chain = choose(found.iter().map(|found| &found.chain), *group, wish.until(*group))?;
         Some((*group, found.iter().find(|found| std::ptr::eq(&found.chain, chain))?.clone()))
     };
-    Ok(lasts(found)
+    let picks: Picks = lasts(found)
         .flat_map(|last| last.groups.keys())
         .collect::<BTreeSet<_>>()
         .into_iter()
         .filter(|group| !is_removed(found, **group))
         .filter_map(chosen)
-        .collect())
+        .collect();
+    picks.iter().try_for_each(|(group, picked)| refuse_fork(found, *group, picked))?;
+    Ok(picks)
+}
+
+/// Refuses a salvage of a node that was rolled back and then elected a leader: its later term only looks more complete.
+/// In one history, every later leader's entries follow all that were committed.
+fn refuse_fork(found: &[Found], group: GroupId, picked: &Found) -> Result<()> {
+    let Some((_, salvage)) = picked.chain.last().filter(|(_, last)| last.salvaged) else { return Ok(()) };
+    let state = picked.chain.state(group).and_then(|state| state.at);
+    let own = Vec::from_iter(picked.chain.parts(group).map(|part| part.end).chain(state));
+    for backup in lasts(found).filter(|last| !last.salvaged) {
+        let Some(committed) = backup.groups.get(&group).map(|part| part.end) else { continue };
+        if own.iter().any(|entry| *entry > committed && entry.index <= committed.index) {
+            return Err(refused(format!(
+                "node {} was rolled back: its salvage lacks entry {} of {group}, which the backup of node {} has; \
+                 leave out that --from",
+                salvage.node, committed.index, backup.node
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// The backups that a plan names, each up to its manifest, whatever was added since.

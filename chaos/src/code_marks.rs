@@ -36,8 +36,7 @@ impl<S: Subscriber> Layer<S> for CodeMarks {
         if *event.metadata().level() == Level::ERROR {
             let mut text = String::new();
             event.record(&mut |_: &Field, value: &dyn std::fmt::Debug| text += &format!("{value:?} "));
-            // Analysts may set a threshold that rejects a lookout's own name, and the self-test rightly says so.
-            if text.contains("the self-test") && !text.contains("silenced") {
+            if text.contains("the self-test") {
                 self.0.mark(SELF_TEST_ALARM);
             }
         }

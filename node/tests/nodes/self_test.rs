@@ -231,33 +231,68 @@ fn of_two_nodes_that_differ_the_one_with_less_clears_nobody() {
 }
 
 #[test]
-fn a_policy_that_silences_a_lookout_stops_go_until_it_is_corrected() {
+fn status_says_that_lanes_are_stopped_while_every_node_misses_records() {
     let cluster = Cluster::start();
+    let mut lost = Vec::new();
     // More than a node lists as faults.
-    for _ in 0..20 {
-        create(&cluster, "Lookouts", json!({ "lookout": lookout(LISTED) }));
+    for number in 0..20 {
+        let (id, group) = report(&cluster, &format!("{STOLEN}{number}"), "stolen");
+        let record = cluster.group(1, group).read(|state| state.record(Dataset::Tecs, id)).unwrap().unwrap();
+        let key = TOKENS.key(&(record.header.tokens[0], Dataset::Tecs, id));
+        lost.extend((1..=3).map(|node| (cluster.group(node, group), key.clone())));
     }
-    set_threshold(&cluster, 1, 1.0);
-    // Nobody asks for a run.
+    lost.iter().for_each(|(replica, key)| replica.machine().store().write(vec![Op::Delete(key.clone())]).unwrap());
+    run(&cluster);
     assert_eq!(problem(&cluster, "lanes-stopped", &[1, 2, 3])["severity"], "unavailable");
-    problem(&cluster, "self-test-failed", &[1, 2, 3]);
-    (1..=3).for_each(|node| assert_eq!(advice(&cluster, node, LISTED, ""), "ask-again"));
+    (1..=3).for_each(|node| assert_eq!(advice(&cluster, node, "Maren Quist", ""), "ask-again"));
 
-    set_threshold(&cluster, 2, 0.9);
-    for node in 1..=3 {
-        await_go(&cluster, node);
-        assert_eq!(advice(&cluster, node, LISTED, ""), "refer");
+    for (replica, key) in lost {
+        replica.machine().store().write(vec![Op::Put(key, Vec::new())]).unwrap();
     }
+    (1..=3).for_each(|node| await_go(&cluster, node));
 }
 
 #[test]
-fn a_policy_without_birth_dates_silences_short_names_at_a_lower_threshold() {
+fn the_highest_threshold_clears_no_exact_match_at_any_time() {
+    let cluster = Cluster::start();
+    let mut numbered = lookout(LISTED);
+    numbered["documents"] = json!([{"kind": "passport", "number": "X1234567"}]);
+    let id = create(&cluster, "Lookouts", json!({ "lookout": numbered })).0;
+    let born =
+        [("Basil Thorne", json!([])), ("Ines Varga", json!(["1970"])), ("Ulrike Eisenhut", json!(["1970-01-03"]))];
+    for (name, dates) in born {
+        let mut other = lookout(name);
+        other["birth_dates"] = dates;
+        create(&cluster, "Lookouts", json!({ "lookout": other }));
+    }
+    assert_eq!(advice(&cluster, 1, "Ulrike Eisenhut", ""), "refer");
+
+    set_threshold(&cluster, 1, 1.0);
+    eventually(
+        || {
+            for (name, document) in [(LISTED, ""), ("", "X1234567"), ("Basil Thorne", ""), ("Ines Varga", "")] {
+                assert_eq!(advice(&cluster, 1, name, document), "refer", "{name}{document}");
+            }
+            advice(&cluster, 1, "Ulrike Eisenhut", "")
+        },
+        |with_another_birth_date| with_another_birth_date == "go",
+    );
+    assert_eq!(advice(&cluster, 1, LISTED, ""), "refer");
+    let query = json!({"name": LISTED, "birth_date": "1970-01-02"});
+    let explained = call(&cluster, 1, "Screening/Explain", json!({"question": query, "record": id.to_string()}));
+    assert_eq!((&explained["outcome"], &explained["threshold"]), (&json!("found"), &json!(0.98)));
+    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(|it| it["state"] == "verified"));
+}
+
+#[test]
+fn a_policy_without_birth_dates_clears_no_short_name() {
     let cluster = Cluster::start();
     create(&cluster, "Lookouts", json!({ "lookout": lookout("Kim Su") }));
     let policies = json!([{"name": "tuning", "threshold": 0.98, "birth_date": false}]);
     call(&cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": 1, "policies": policies}}));
-    problem(&cluster, "self-test-failed", &[1, 2, 3]);
-    assert_eq!(advice(&cluster, 1, "Kim Su", ""), "ask-again");
+    let is_verified = |node: &Value| node["state"] == "verified" && node["last_pass"]["policy_version"] == 1;
+    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_verified));
+    assert_eq!(advice(&cluster, 1, "Kim Su", ""), "refer");
 }
 
 #[test]

@@ -23,10 +23,10 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     let before = cli.json(&asks);
     assert_eq!((&before["policy_version"], ids(&before["hits"]).len()), (&json!(0), 2));
 
-    // The list alone from a higher score on, which the exact date of birth reaches and a mistyped one does not.
+    // The list alone from a higher score on, which a mistyped date of birth does not reach.
     let strict = write(
         "strict.json",
-        r#"{"policies":[{"name":"strict","lists":["wanted"],"purposes":["primary"],"threshold":0.987}]}"#,
+        r#"{"policies":[{"name":"strict","lists":["wanted"],"purposes":["primary"],"threshold":0.99}]}"#,
     );
     let rows = write("rows.csv", "name,dob\nOttokar Pfefferkorn,1970-01-03\nNobody Atall,\nBad Row,1970-13-01\n");
     let compare = ["matcher", "compare", "--policy", "in-force", "--policy", &strict, "--queries", &rows];

@@ -108,8 +108,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
                 let most = threshold_safe_max(!policy.birth_date).fraction();
                 if policy.threshold > most {
                     note(format_args!(
-                        "warning: the threshold of `{}` is above {most} and may reject exact matches; once the self-test \
-                         finds such a lookout, no lane gives GO until it is lowered",
+                        "warning: the threshold of `{}` would reject exact matches, so it counts as {most} unless weighed \
+                         birth dates differ",
                         policy.name
                     ));
                 }

@@ -25,8 +25,8 @@ impl Weighing {
     pub const ALL: Self = Self { birth_date: true, nationality: true, weak_aliases: true };
 }
 
-/// An exact match of an ordinary number, or of an ordinary name, scores above this. Below it a policy rejects only weak
-/// identifiers, such as a plate of three letters, and the author of one such lookout must not be able to stop every lane.
+/// An exact match of an ordinary number, or of an ordinary name, scores above this. A policy's threshold is capped
+/// here for such a match.
 #[doc(hidden)]
 pub fn threshold_safe_max(ignores_birth_date: bool) -> Score {
     Score::from_parts(if ignores_birth_date { 970_000 } else { 980_000 })

@@ -1,12 +1,14 @@
 //! A screening query with its match policies: the searches that they need, and each record's threshold.
 
+use model::base::date::BirthDate;
 use model::base::ids::{Purpose, SourceList};
 use model::base::time::UnixMillis;
 use model::identity::birth_date::is_doubtful;
+use model::identity::number::NumberKind;
 use model::records::lookout::Lookout;
 use model::screening::calibration::ListSize;
-use model::screening::policy::{Pass, Policies, Weighing};
-use model::screening::screen::{Outcome, Query, Score};
+use model::screening::policy::{Pass, Policies, Weighing, threshold_safe_max};
+use model::screening::screen::{Evidence, Outcome, Query, Score};
 use search::entity::Alternatives;
 use search::grade::{Grade, Grader};
 use search::presented::Probe;
@@ -79,7 +81,10 @@ impl ScreeningQuery {
         visibility: Visibility,
         tables: &Tables,
     ) -> Self {
-        let (passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
+        let (mut passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
+        if asked.is_none() {
+            passes.iter_mut().for_each(|pass| pass.threshold = capped(pass.threshold, pass.weighing));
+        }
         let is_graded = asked.is_none() && rules.grade_all();
         for probe in std::iter::once(main).chain(others) {
             searches.extend(passes.iter().map(|pass| {
@@ -225,14 +230,31 @@ impl ScreeningQuery {
         by_default: impl FnOnce(Grader<'_>) -> Grade,
     ) -> Grade {
         let Rules { policies, purpose, list_size } = &self.rules;
-        let threshold = self.asked.unwrap_or(policies.hold(list, purpose).1);
         match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
             _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
             Some(list_size) => {
                 by_default(Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables })
             }
-            None if scored.score >= threshold && scored.score > Score::default() => Grade::Hit,
+            None if scored.score == Score::default() => Grade::Nothing,
+            None if scored.score >= self.threshold(search, list, lookout, scored) => Grade::Hit,
             None => Grade::Nothing,
+        }
+    }
+
+    /// The score that a record needs. A policy cannot reject an exact match: the part of its threshold above the cap
+    /// applies only if the birth dates differ and no number is the same.
+    fn threshold(&self, search: &Search, list: Option<&SourceList>, lookout: &Lookout, scored: &Scored) -> Score {
+        if let Some(asked) = self.asked {
+            return asked;
+        }
+        let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
+        let is_listed = |date: &BirthDate| lookout.birth_dates.iter().any(|listed| overlap(*date, *listed));
+        let is_born_otherwise = search.query.birth_date.is_some_and(|date| !is_listed(&date))
+            && !lookout.birth_dates.is_empty()
+            && !self.alternatives.birth_dates.iter().any(is_listed);
+        match is_born_otherwise && !scored.evidence.iter().any(is_same_number) {
+            true => threshold,
+            false => capped(threshold, weighing),
         }
     }
 
@@ -245,13 +267,13 @@ impl ScreeningQuery {
     ) -> (Score, Explained) {
         let graded = self.searches.iter().filter(|search| self.is_judged_by(search, list)).map(|search| {
             let scored = search::score(&search.query, &search.prepared, held.0, held.1, tables);
-            (search, self.grade(search, list, held, &scored, tables))
+            (search, self.threshold(search, list, held.0, &scored), self.grade(search, list, held, &scored, tables))
         });
-        let best = graded.min_by_key(|(_, grade)| *grade != Grade::Hit);
+        let best = graded.min_by_key(|(.., grade)| *grade != Grade::Hit);
         let (main, weighing) = self.beside(list);
-        let query = Query { threshold: main.threshold, ..best.map_or(main, |(search, _)| search.query.clone()) };
+        let query = best.map_or(main, |(search, threshold, _)| Query { threshold, ..search.query.clone() });
         let mut explained = search::explain(&query, &PreparedQuery::new(&query, tables), held, weighing, tables);
-        match best.map(|(_, grade)| grade) {
+        match best.map(|(.., grade)| grade) {
             Some(Grade::Possible(doubt)) => {
                 explained.outcome = Outcome::Possible;
                 explained.reason += &format!("; the default policy shows it as possible: {}", doubt.text());
@@ -269,4 +291,20 @@ impl ScreeningQuery {
     pub fn is_below_policy(&self, list: Option<&SourceList>, score: Score) -> bool {
         self.asked.is_some() && score < self.rules.policies.hold(list, &self.rules.purpose).1
     }
+}
+
+fn capped(threshold: Score, weighing: Weighing) -> Score {
+    threshold.min(threshold_safe_max(!weighing.birth_date))
+}
+
+/// Whether both may mean the same day.
+fn overlap(one: BirthDate, other: BirthDate) -> bool {
+    let begins_in_time =
+        |one: BirthDate, other: BirthDate| one.from.first_day() <= other.to.unwrap_or(other.from).last_day();
+    one.circa || other.circa || (begins_in_time(one, other) && begins_in_time(other, one))
+}
+
+fn is_same_number(evidence: &Evidence) -> bool {
+    let kinds = [NumberKind::Document, NumberKind::Plate, NumberKind::Registration];
+    evidence.agreement == Score::from_fraction(1.0) && kinds.iter().any(|kind| kind.code() == evidence.field)
 }

@@ -18,8 +18,7 @@ pub struct SelfTestMetrics {
 
 impl SelfTestMetrics {
     pub(super) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let failures =
-            "Failures of the self-test: a record was `missed`, `silenced` by a policy, or differs from `peers`.";
+        let failures = "Failures of the self-test: a record was `missed`, or differs from `peers`.";
         let verified_at =
             "When the last pass began in which this node tested every record and missed none; 0 before the first.";
         let verified = "Lookouts and reported documents that gave their advice in the last pass of the self-test.";

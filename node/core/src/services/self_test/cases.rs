@@ -10,16 +10,7 @@ use proto::v1::{InspectRequest, Traveller};
 #[derive(Debug)]
 pub(super) struct Case {
     pub request: InspectRequest,
-    /// Whether it identifies the subject so well that no matching policy may clear it: a number, or the main name with a
-    /// complete birth date.
-    pub is_decisive: bool,
     pub is_alias: bool,
-}
-
-impl Case {
-    pub fn has_birth_date(&self) -> bool {
-        self.request.travellers.iter().any(|traveller| !traveller.birth_date.is_empty())
-    }
 }
 
 fn of_traveller(traveller: Traveller) -> InspectRequest {
@@ -35,8 +26,7 @@ pub(super) fn of_names(lookout: &Lookout) -> Vec<Case> {
     names.sort_by_key(|name| name.kind != NameKind::Primary);
     let case = |(place, name): (usize, &Name)| {
         let traveller = Traveller { name: name.full.clone(), birth_date: birth_date.clone(), ..Default::default() };
-        let is_decisive = name.kind == NameKind::Primary && complete.is_some();
-        Case { request: of_traveller(traveller), is_decisive, is_alias: place > 0 }
+        Case { request: of_traveller(traveller), is_alias: place > 0 }
     };
     names.into_iter().enumerate().map(case).collect()
 }
@@ -51,7 +41,7 @@ pub(super) fn of_numbers(lookout: &Lookout) -> Vec<Case> {
     let plates = lookout.plates.iter().map(|it| InspectRequest { plate: plate(it), ..Default::default() });
     let tags = lookout.registrations.iter().map(|it| InspectRequest { rfid: it.number.clone(), ..Default::default() });
     let requests = documents.map(of_traveller).chain(plates).chain(tags);
-    requests.map(|request| Case { request, is_decisive: true, is_alias: false }).collect()
+    requests.map(|request| Case { request, is_alias: false }).collect()
 }
 
 pub(super) fn of_document(document: &TravelDocument) -> InspectRequest {

@@ -19,8 +19,6 @@ pub enum Finding {
     BelowPolicy,
     /// It could not be decrypted, or its search failed.
     Untested,
-    /// A threshold that no exact match is sure to reach rejects one of its numbers, or its name with its birth date.
-    Silenced,
     /// It matches, but this node's search does not find it.
     Missed,
 }
@@ -32,14 +30,13 @@ impl Finding {
             Self::Overridden => "overridden",
             Self::BelowPolicy => "below-policy",
             Self::Untested => "untested",
-            Self::Silenced => "silenced",
             Self::Missed => "missed",
         }
     }
 
     /// Whether it stops the node from giving `go`. The others do not, or the author of one lookout could stop every lane.
     pub(super) fn is_fault(self) -> bool {
-        self >= Self::Silenced
+        self == Self::Missed
     }
 
     /// Whether it may end without a change to the record, and so is tested again soon.
@@ -56,10 +53,6 @@ impl Finding {
                 ("A matching policy rejects names or numbers of some lookouts", "review its threshold")
             }
             Self::Untested => ("Some records could not be tested", "read the node's log"),
-            Self::Silenced => (
-                "No GO: a matching policy rejects the exact identity of a lookout",
-                "restore the earlier policies with `portcullis matcher set`; no threshold may exceed 0.98",
-            ),
             Self::Missed => {
                 ("No GO: a lane check does not find a listed record", "follow the runbook PortcullisSelfTestFailed")
             }
@@ -77,8 +70,8 @@ impl Finding {
 pub(super) struct Findings {
     faults: BTreeMap<RecordId, (Finding, GroupId)>,
     warnings: BTreeMap<RecordId, (Finding, GroupId)>,
-    /// The kinds of fault whose records are not known: there were too many, or the node has restarted.
-    unlisted: BTreeSet<Finding>,
+    /// Whether there are faults whose records are not known: there were too many, or the node has restarted.
+    has_unlisted: bool,
     /// How often one of those was noted.
     pub unlisted_count: u64,
 }
@@ -90,10 +83,9 @@ impl Findings {
         match found {
             Some(found) if found.0.is_fault() => {
                 self.faults.insert(id, found);
-                if self.faults.len() > FAULTS_MAX
-                    && let Some((_, (finding, _))) = self.faults.pop_last()
-                {
-                    self.add_unlisted(finding);
+                if self.faults.len() > FAULTS_MAX {
+                    self.faults.pop_last();
+                    self.add_unlisted();
                 }
             }
             Some(found) if self.warnings.len() < WARNINGS_MAX => {
@@ -113,32 +105,31 @@ impl Findings {
         self.faults.contains_key(&id) || self.warnings.contains_key(&id)
     }
 
-    pub fn add_unlisted(&mut self, finding: Finding) {
-        self.unlisted.insert(finding);
+    pub fn add_unlisted(&mut self) {
+        self.has_unlisted = true;
         self.unlisted_count += 1;
     }
 
-    /// Forgets the unlisted faults that `is_over` selects.
-    pub fn end_unlisted(&mut self, is_over: impl Fn(Finding) -> bool) {
-        self.unlisted.retain(|finding| !is_over(*finding));
+    pub fn end_unlisted(&mut self) {
+        self.has_unlisted = false;
     }
 
     /// Whether only a pass can end the failure.
     pub fn needs_pass(&self) -> bool {
-        self.faults.is_empty() && !self.unlisted.is_empty()
+        self.faults.is_empty() && self.has_unlisted
     }
 
-    /// The kind of each fault, listed or not.
-    pub fn faults(&self) -> impl Iterator<Item = Finding> {
-        self.faults.values().map(|(finding, _)| *finding).chain(self.unlisted.iter().copied())
+    /// Whether there is any fault, listed or not.
+    pub fn has_fault(&self) -> bool {
+        self.has_unlisted || !self.faults.is_empty()
     }
 
     pub fn has_room(&self) -> bool {
         self.faults.len() < FAULTS_MAX
     }
 
-    pub fn has_fault_in(&self, finding: Finding, group: GroupId) -> bool {
-        self.faults.values().any(|it| *it == (finding, group))
+    pub fn has_fault_in(&self, group: GroupId) -> bool {
+        self.faults.values().any(|it| it.1 == group)
     }
 
     /// The records to test again now.
@@ -147,7 +138,7 @@ impl Findings {
     }
 
     pub fn conditions(&self) -> impl Iterator<Item = NodeCondition> + use<> {
-        let all = self.all().map(|(_, finding)| finding).chain(self.faults());
+        let all = self.all().map(|(_, finding)| finding).chain(self.has_unlisted.then_some(Finding::Missed));
         BTreeSet::from_iter(all).into_iter().map(Finding::condition)
     }
 }
@@ -163,12 +154,12 @@ mod tests {
         for number in 0..WARNINGS_MAX + 5 {
             findings.set(id(number), Some((Finding::Unmatchable, group)));
         }
-        assert!(findings.faults().count() == 0 && findings.all().count() == WARNINGS_MAX);
+        assert!(!findings.has_fault() && findings.all().count() == WARNINGS_MAX);
         findings.set(id(9_999), Some((Finding::Missed, group)));
-        assert!(findings.has_fault_in(Finding::Missed, group));
+        assert!(findings.has_fault_in(group));
         assert_eq!(findings.to_retest(), [id(9_999)]);
         assert_eq!(findings.set(id(9_999), None), Some(Finding::Missed));
-        assert!(findings.faults().count() == 0);
+        assert!(!findings.has_fault());
     }
 
     #[test]
@@ -180,6 +171,6 @@ mod tests {
                 findings.set(id, found);
             }
         }
-        assert!(findings.needs_pass() && findings.faults().eq([Finding::Missed]));
+        assert!(findings.needs_pass() && findings.has_fault());
     }
 }

@@ -9,7 +9,7 @@ use super::SelfTest;
 use super::finding::Finding;
 use crate::screening::replica::Doubt;
 
-/// One failure a line: `missed`, `silenced`, or a group that differs from its peers. Empty or absent: none.
+/// One failure a line: `missed`, or a group that differs from its peers. Empty or absent: none.
 const FILE: &str = "SELF_TEST_FAILED";
 
 impl SelfTest {
@@ -25,8 +25,7 @@ impl SelfTest {
                         replica.set_doubt(Doubt::PeersDiffer, true);
                     }
                 }
-                Err(_) if line == Finding::Silenced.code() => results.findings.add_unlisted(Finding::Silenced),
-                Err(_) => results.findings.add_unlisted(Finding::Missed),
+                Err(_) => results.findings.add_unlisted(),
             }
         }
         self.apply_faults(&results.findings);
@@ -35,7 +34,8 @@ impl SelfTest {
 
     /// Stores the current failures, unless `stored` has them already.
     pub(super) fn store_failures(&self, storage: &dyn Engine, stored: &mut String) {
-        let mut lines = BTreeSet::from_iter(self.results().findings.faults().map(|it| it.code().to_string()));
+        let missed = self.results().findings.has_fault().then(|| Finding::Missed.code().to_string());
+        let mut lines = BTreeSet::from_iter(missed);
         let differs =
             |group: &GroupId| self.replicas.get(*group).is_ok_and(|it| it.doubt() == Some(Doubt::PeersDiffer));
         lines.extend(self.groups.ids().filter(differs).map(|group| group.to_string()));

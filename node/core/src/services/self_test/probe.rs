@@ -11,7 +11,7 @@ use model::base::time::UnixMillis;
 use model::records::lookout::Lookout;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::travel_document::{DocumentStatus, TravelDocument, key_of};
-use model::screening::policy::{Policies, threshold_safe_max};
+use model::screening::policy::Policies;
 use model::screening::primary::{Advice, Cause, shorten_both};
 use model::screening::screen::Hit;
 use raft::routing::{Routing, Share};
@@ -200,15 +200,11 @@ impl<'a> Lane<'a> {
 
         let by_default = Rules { policies: Policies::default(), ..self.rules.clone() };
         let directly = |rules| own.0.match_directly(record, &query(rules), Instant::now() + SEARCH_MAX);
-        let (weighing, threshold) =
-            self.rules.policies.hold(record.header.source.as_ref().map(|it| &it.list), &self.rules.purpose);
-        let is_unsafe = threshold > threshold_safe_max(case.has_birth_date() && !weighing.birth_date);
         let is_hit = |hit: Option<Hit>| hit.is_some_and(|hit| !hit.is_possible());
         Ok(match directly(&self.rules)? {
             Some(expected) if !is_found || !expected.is_possible() => Some(Finding::Missed),
             Some(_) => None,
             None if !is_hit(directly(&by_default)?) => Some(Finding::Unmatchable),
-            None if case.is_decisive && is_unsafe => Some(Finding::Silenced),
             None => Some(Finding::BelowPolicy),
         })
     }

@@ -75,7 +75,7 @@ impl SelfTest {
         }
         // Every fault that the pass has met is on the list, unless that has overflowed since.
         if results.findings.unlisted_count == unlisted {
-            results.findings.end_unlisted(|_| true);
+            results.findings.end_unlisted();
             self.apply_faults(&results.findings);
         }
     }
@@ -141,7 +141,7 @@ impl SelfTest {
             let overflows = self.groups.records().filter(|group| group.machine().take_overflow()).count();
             let is_old = self.results().last_pass.is_some_and(|(_, begun)| begun.elapsed() >= RECOUNT_AFTER);
             let now = self.basis();
-            self.follow_faults(now.0.zip(basis.0).is_some_and(|(now, before)| now != before));
+            self.hurry_needed_pass();
             self.store_failures(storage, &mut stored);
             if overflows > 0 || now != basis || (has_changes && is_old) {
                 (basis, has_changes) = (now, false);
@@ -150,13 +150,9 @@ impl SelfTest {
         }
     }
 
-    /// Ends the faults that a former policy caused, and hurries the pass that must end other unlisted ones.
-    fn follow_faults(&self, has_new_policies: bool) {
-        let (requested, mut results) = (*self.requested.borrow(), self.results());
-        if has_new_policies {
-            results.findings.end_unlisted(|finding| finding == Finding::Silenced);
-            self.apply_faults(&results.findings);
-        }
+    /// Requests a run if only a whole pass can end the failure.
+    fn hurry_needed_pass(&self) {
+        let (requested, results) = (*self.requested.borrow(), self.results());
         if results.findings.needs_pass() && results.finished[Check::Records as usize] == requested {
             self.requested.send_modify(|runs| *runs += 1);
         }
@@ -164,7 +160,7 @@ impl SelfTest {
 
     /// Stops or resumes `go`. The doubt is on all replicas, because a record's slot may move.
     pub(super) fn apply_faults(&self, findings: &Findings) {
-        let has_fault = findings.faults().next().is_some();
+        let has_fault = findings.has_fault();
         let changes = self.replicas.all().iter().filter(|it| it.set_doubt(Doubt::RecordMissed, has_fault)).count();
         if changes > 0 && !has_fault {
             tracing::info!(event = "alarm", "the records that failed the self-test are found again");
@@ -200,16 +196,14 @@ impl SelfTest {
     /// Keeps a record's result. A fault stops `go` at once, and the first miss in a group has its index rebuilt.
     fn note(&self, id: RecordId, tested: Tested, group: GroupId) {
         let (finding, mut results) = (tested.finding(), self.results());
-        let is_first = |fault| {
-            finding == Some(fault) && !results.findings.has_fault_in(fault, group) && results.findings.has_room()
-        };
-        let (is_first_miss, is_first_silence) = (is_first(Finding::Missed), is_first(Finding::Silenced));
+        let is_first_miss =
+            finding == Some(Finding::Missed) && !results.findings.has_fault_in(group) && results.findings.has_room();
         let before = results.findings.set(id, finding.map(|finding| (finding, group)));
         if ![before, finding].iter().flatten().any(|finding| finding.is_fault()) {
             return;
         }
         self.apply_faults(&results.findings);
-        if let Some(finding) = finding.filter(|_| is_first_miss || is_first_silence) {
+        if let Some(finding) = finding.filter(|_| is_first_miss) {
             self.metrics.failures.with_label_values(&[finding.code()]).inc();
             tracing::error!(event = "alarm", %group, finding = finding.code(), "the self-test failed; giving no GO");
         }

@@ -67,6 +67,12 @@ impl Credentials {
             (&new.names, &new.hosts, new.key_sha256) == (&present.names, &present.hosts, digest_of(&key))
         };
         let new = Details::all_in(&certificate).into_iter().next().filter(fits).ok_or_else(wire::unexpected)?;
+        if !(new.not_before..new.not_after).contains(&SystemClock.now()) {
+            return Err(wire::refused(
+                "the new certificate is not valid by this machine's clock, so the old one stays; compare the clock with \
+                 `portcullis time`".into(),
+            ));
+        }
         match is_one_file {
             true => write_identity(&self.certificate, &certificate, &key)?,
             false => write_atomically(&self.certificate, certificate.as_bytes())?,

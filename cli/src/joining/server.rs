@@ -87,7 +87,7 @@ impl Server {
         let authority = Authority::open(dir)?;
         source.read()?;
         JoinKey::provide(dir, &entropy)?;
-        let (identity, acceptor) = new_identity(&authority, SystemClock.now(), &entropy)?;
+        let (identity, acceptor) = new_identity(&authority, [SystemClock.now(); 2], &entropy)?;
         let (authorities, revoked) = (authority.certificate(), vec![authority.list()]);
         let ca_sha256 = certificates_in(&authorities)?[0].sha256.to_vec();
         let files = Files { certificate: identity.clone(), key: identity, authorities, revoked };
@@ -144,7 +144,7 @@ impl Server {
     }
 
     async fn keep_announced(&self) {
-        let (mut issued, mut is_announced, mut last_fault) = (SystemClock.now(), false, String::new());
+        let (mut issued, mut is_announced, mut last_fault) = ([SystemClock.now(); 2], false, String::new());
         let mut pause = RETRY;
         loop {
             let outcome = self.refresh(&mut issued, &mut is_announced).await;
@@ -160,14 +160,17 @@ impl Server {
         }
     }
 
-    async fn refresh(&self, issued: &mut UnixMillis, is_announced: &mut bool) -> Result<(), CliError> {
+    async fn refresh(&self, issued: &mut [UnixMillis; 2], is_announced: &mut bool) -> Result<(), CliError> {
+        let clocks = || [SystemClock.now(), self.client.cluster_time()];
         // Also after the time went back, since the certificate is then not valid yet.
-        let is_due = |now: UnixMillis| now.since(*issued) >= REFRESH_MS || issued.since(now) > SLEW_MAX_MS;
-        if is_due(self.client.cluster_time()) {
+        let has_moved =
+            |(then, now): (UnixMillis, UnixMillis)| now.since(then) >= REFRESH_MS || then.since(now) > SLEW_MAX_MS;
+        let is_due = |now: [UnixMillis; 2]| issued.iter().copied().zip(now).any(has_moved);
+        if is_due(clocks()) {
             // This machine's clock may have stepped. Any answer tells the cluster's time; without one, the clock counts.
             drop(self.client.announce_authority(self.announcement.clone()).await);
         }
-        let now = self.client.cluster_time();
+        let now = clocks();
         if is_due(now) {
             let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, now, &self.entropy)?;
             self.acceptor.replace(acceptor);
@@ -296,10 +299,10 @@ impl Server {
 
 fn new_identity(
     authority: &Authority,
-    now: UnixMillis,
+    clocks: [UnixMillis; 2],
     entropy: &SystemEntropy,
 ) -> Result<(PathBuf, Acceptor), CliError> {
-    let identity = authority.issue_own(now, entropy)?;
+    let identity = authority.issue_own(clocks, entropy)?;
     let acceptor = Acceptor::read(&identity, &authority.certificate());
     Ok((identity, acceptor.map_err(|error| CliError::Failed(error.to_string()))?))
 }

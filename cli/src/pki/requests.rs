@@ -83,11 +83,13 @@ impl Authority {
     }
 
     /// Gives the authority's process a new identity, and returns its file. It is not in the ledger: whoever can read it
-    /// can read the CA's key.
-    pub(crate) fn issue_own(&self, now: UnixMillis, entropy: &dyn Entropy) -> Result<PathBuf, CliError> {
+    /// can read the CA's key. It is valid by both clocks, because either may be wrong.
+    pub(crate) fn issue_own(&self, [one, other]: [UnixMillis; 2], entropy: &dyn Entropy) -> Result<PathBuf, CliError> {
+        let earlier = one.min(other);
+        let days = (OWN_DAYS + one.max(other).since(earlier) / DAY_MS).min(DAYS_MAX);
         let bearer = CertificateName::authority(self.ledger.cluster)?.bearer;
         let (key, path) = (new_key()?, self.dir.join("authority.pem"));
-        let (_, certificate) = self.sign(&Order { bearer, hosts: Vec::new(), days: OWN_DAYS }, &key, now, entropy)?;
+        let (_, certificate) = self.sign(&Order { bearer, hosts: Vec::new(), days }, &key, earlier, entropy)?;
         write_identity(&path, &format!("{certificate}{}\n", text_of(&self.certificate())?.trim_end()), &key)?;
         Ok(path)
     }
@@ -185,6 +187,17 @@ mod tests {
 
     fn details(certificate: &str) -> Details {
         Details::all_in(certificate).remove(0)
+    }
+
+    #[test]
+    fn its_own_certificate_is_valid_by_the_machines_clock_and_by_the_clusters() {
+        let (dir, entropy) = (tempfile::tempdir().expect("directory"), SystemEntropy::open().expect("entropy"));
+        let authority = Authority::create(dir.path(), ClusterId([7; 16]), NOW).expect("creates");
+        let ahead = NOW.after(400 * DAY_MS);
+        for clocks in [[NOW, ahead], [ahead, NOW]] {
+            let own = details(&text_of(&authority.issue_own(clocks, &entropy).expect("issues")).expect("reads"));
+            assert!(own.not_before <= NOW && ahead.after(DAY_MS) < own.not_after);
+        }
     }
 
     #[test]

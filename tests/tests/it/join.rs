@@ -224,6 +224,15 @@ fn certificates_renew_themselves_unless_their_holder_was_removed_or_revoked() {
     expect_nodes(&cli, json!([[1, "up", all], [2, "up", 0]]));
 
     let (bob, before) = (first.cli_as("bob"), text(&first.dir(), "admins/bob/identity.pem"));
+    let behind = MovedClock::at(&SystemClock.now().before(DAY_MS / 12).rfc3339_seconds());
+    let script = format!("{}; exec \"$0\" authority renew --once --from {authority} --dir node", behind.exported());
+    second.stop();
+    let aged = age(&first, 2, &second.dir());
+    let ran =
+        Command::new("sh").args(["-c", &script]).arg(binary("portcullis")).current_dir(second.dir()).output().unwrap();
+    assert!(String::from_utf8_lossy(&ran.stderr).contains("not valid"), "{ran:?}");
+    assert_eq!(text(&second.dir(), "node/identity.pem"), aged);
+    second.serve();
     assert!(bob.json(&["pki", "renew"])["name"].as_str().unwrap().ends_with("/user/bob"));
     assert_ne!(text(&first.dir(), "admins/bob/identity.pem"), before);
     bob.json(&["whoami"]);

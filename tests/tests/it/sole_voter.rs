@@ -134,26 +134,32 @@ fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn the_salvage_of_a_voter_that_went_on_after_a_rollback_is_not_preferred_to_the_backup() {
+fn what_a_voter_wrote_after_a_rollback_is_not_preferred_to_the_backup() {
     let playground = three(true);
     list_after_snapshots(&playground);
     (0..20).for_each(|_| list(&playground));
     wait_for_backup(&playground);
-    VOTERS.iter().for_each(|node| playground.kill(*node));
+    VOTERS.iter().for_each(|node| playground.stop_node(*node));
     for node in [2, 3] {
         replace(&playground.node_dir(node), &playground.path(&format!("snapshot-{node}")));
         std::fs::remove_dir_all(playground.path(&format!("data/backup-{node}"))).unwrap();
     }
+    let has_backup = || offline(&playground, "backup verify --from @data/backup-2").status.success();
     // Each start raises the term.
     for _ in 0..3 {
         [2, 3].iter().for_each(|node| playground.restart(*node));
         [2, 3].iter().for_each(|node| playground.wait_ready(*node));
+        wait_for("a backup of the other history", SOON, || has_backup().then_some(()));
         [2, 3].iter().for_each(|node| playground.kill(*node));
     }
     done(offline(&playground, "backup salvage --data-dir @data/node-2 --to @salvage"));
-    let plan =
-        "restore plan --from @data/backup-1 --from @salvage --scratch @scratch --members 11=127.0.0.1:1 --reason test";
-    fails(offline(&playground, plan), 2, "node 2 was rolled back");
+    done(offline(&playground, "backup salvage --data-dir @data/node-1 --to @good"));
+    for (good, forked) in [("data/backup-1", "salvage"), ("data/backup-1", "data/backup-2"), ("good", "data/backup-2")]
+    {
+        let plan = "--scratch @scratch --members 11=127.0.0.1:1 --reason test";
+        let refused = offline(&playground, &format!("restore plan --from @{good} --from @{forked} {plan}"));
+        fails(refused, 2, "node 2 was rolled back");
+    }
 }
 
 #[test]

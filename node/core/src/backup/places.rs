@@ -11,7 +11,8 @@ use model::cluster::backup::{Wish, choose};
 use serde_json::{Value, json};
 
 use super::archive::{OBJECTS, OWNER};
-use super::{Found, Result, Vault, ledger, pick, refused};
+use super::restore::pick_latest;
+use super::{Found, Result, Vault, ledger, refused};
 use crate::runtime::vault::open_path;
 
 pub(super) fn open(place: &Path) -> Result<Arc<dyn Vault>> {
@@ -39,7 +40,7 @@ pub(super) fn node_folders(vault: &dyn Vault) -> io::Result<Vec<String>> {
 pub(super) fn coverage(found: &[Found]) -> Result<(Value, Vec<GroupId>)> {
     let wish =
         Wish { reason: String::new(), planned: UnixMillis(0), members: BTreeMap::new(), turned_back: BTreeMap::new() };
-    let picks = pick(found, &wish)?;
+    let picks = pick_latest(found, &wish)?;
     let newest = choose(found.iter().map(|it| &it.chain), GroupId::Directory, None).and_then(|chain| chain.last());
     let mut uncovered = newest.map_or_else(|| vec![GroupId::Directory], |(_, last)| last.missing().collect());
     uncovered.retain(|group| !picks.contains_key(group));

@@ -75,37 +75,51 @@ fn is_removed(found: &[Found], group: GroupId) -> bool {
     is_known && lasts(found).any(|last| !last.salvaged && directory(last) > listed_until)
 }
 
-/// Chooses among backups, which must all be from the same cluster and epoch.
+/// Chooses among backups, which must all be from the same cluster, epoch and history.
 pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
+    let picks = pick_latest(found, wish)?;
+    picks.iter().try_for_each(|(group, picked)| refuse_fork(found, *group, picked))?;
+    Ok(picks)
+}
+
+/// The backup with the latest entry of each group.
+pub(super) fn pick_latest(found: &[Found], wish: &Wish) -> Result<Picks> {
     refuse_mixed(found)?;
     let chosen = |group: &GroupId| {
         let chain = choose(found.iter().map(|found| &found.chain), *group, wish.until(*group))?;
         Some((*group, found.iter().find(|found| std::ptr::eq(&found.chain, chain))?.clone()))
     };
-    let picks: Picks = lasts(found)
+    Ok(lasts(found)
         .flat_map(|last| last.groups.keys())
         .collect::<BTreeSet<_>>()
         .into_iter()
         .filter(|group| !is_removed(found, **group))
         .filter_map(chosen)
-        .collect();
-    picks.iter().try_for_each(|(group, picked)| refuse_fork(found, *group, picked))?;
-    Ok(picks)
+        .collect())
 }
 
-/// Refuses a salvage of a node that was rolled back and then elected a leader: its later term only looks more complete.
+/// Refuses the backups of a node that was rolled back and then went on: their later term only looks more complete.
 /// In one history, every later leader's entries follow all that were committed.
 fn refuse_fork(found: &[Found], group: GroupId, picked: &Found) -> Result<()> {
-    let Some((_, salvage)) = picked.chain.last().filter(|(_, last)| last.salvaged) else { return Ok(()) };
-    let state = picked.chain.state(group).and_then(|state| state.at);
-    let own = Vec::from_iter(picked.chain.parts(group).map(|part| part.end).chain(state));
-    for backup in lasts(found).filter(|last| !last.salvaged) {
-        let Some(committed) = backup.groups.get(&group).map(|part| part.end) else { continue };
-        if own.iter().any(|entry| *entry > committed && entry.index <= committed.index) {
+    let node_of = |found: &Found| found.chain.last().map(|(_, last)| last.node);
+    let Some(node) = node_of(picked) else { return Ok(()) };
+    let applied = |found: &Found| found.chain.state(group).and_then(|state| state.at);
+    // A salvage may end with entries that were never committed.
+    let committed = |found: &Found| match found.chain.last()? {
+        (_, last) if last.salvaged => applied(found),
+        _ => found.chain.parts(group).last().map(|part| part.end),
+    };
+    let states = found.iter().filter(|it| node_of(it) == Some(node)).filter_map(applied);
+    let backups =
+        found.iter().filter(|it| node_of(it) == Some(node) && it.chain.last().is_some_and(|it| !it.1.salvaged));
+    let ends = backups.chain([picked]).flat_map(|it| it.chain.parts(group)).map(|part| part.end);
+    let own = Vec::from_iter(ends.chain(states));
+    for (other, entry) in found.iter().filter_map(|it| node_of(it).zip(committed(it))) {
+        if own.iter().any(|own| *own > entry && own.index <= entry.index) {
             return Err(refused(format!(
-                "node {} was rolled back: its salvage lacks entry {} of {group}, which the backup of node {} has; \
-                 leave out that --from",
-                salvage.node, committed.index, backup.node
+                "node {node} was rolled back: its latest backup or salvage lacks entry {} of {group}, which one of node \
+                 {other} has; leave out each --from that it has written since",
+                entry.index
             )));
         }
     }

@@ -15,6 +15,7 @@ use crate::corpus::Corpus;
 use crate::entities::Vocabulary;
 use crate::error::BundleError;
 use crate::memo::compares_time_with_dates_only;
+use crate::nesting;
 use crate::request::Act;
 
 /// What the policies may ask about.
@@ -68,6 +69,12 @@ impl Bundle {
 
     /// Checks and takes a text of policies.
     pub fn load(text: &str) -> Result<Self, BundleError> {
+        nesting::check(text)?;
+        Self::load_at_any_depth(text)
+    }
+
+    /// For policies in force, which an earlier release may have accepted without a limit on their depth.
+    pub(crate) fn load_at_any_depth(text: &str) -> Result<Self, BundleError> {
         let bundle = Self::unvalidated(text)?;
         let validator = Validator::new(schema()?);
         let result = validator.validate_with_level(&bundle.policies, ValidationMode::Strict, LEVEL);

@@ -12,6 +12,7 @@ mod entities;
 mod error;
 mod library;
 mod memo;
+mod nesting;
 mod request;
 
 pub use bundle::Bundle;

@@ -326,3 +326,59 @@ fn a_bundle_is_shared_among_threads() {
     shared::<Bundle>();
     shared::<Caller>();
 }
+
+/// The built-in policies, and one that forbids nothing if the condition is false.
+fn with_condition(condition: &str) -> String {
+    let head = r#"@id("R04-deep") @code("COURSE") @stage("standing") forbid (principal, action, resource)"#;
+    format!("{}\n{head} when {{ {condition} }};", built_in().text())
+}
+
+/// Conditions that nest or chain so many times.
+fn deep_conditions(nested: usize, chained: usize) -> [String; 8] {
+    const FALSE: &str = "context.now < 0";
+    let around = |before: &str, after: &str| format!("{}{FALSE}{}", before.repeat(nested), after.repeat(nested));
+    [
+        around("(", ")"),
+        around("if context.now < 0 then true else ", ""),
+        around("[", "].contains(true)"),
+        around("{a: ", "}.a"),
+        format!("{FALSE}{}", " && true".repeat(chained)),
+        format!("{FALSE}{}", " || false".repeat(chained)),
+        format!("context.now{} < 0", " + 1".repeat(chained)),
+        format!("{FALSE}{}", " } when { true".repeat(chained)),
+    ]
+}
+
+#[test]
+fn a_policy_that_would_overflow_the_stack_is_refused_before_it_is_parsed() {
+    for condition in deep_conditions(2_000, 10_000) {
+        // Neither a string nor a comment can hide the brackets that follow.
+        for before in ["", r#""\\" == "\"//" && "#, "// \"\n", "// \"\r"] {
+            let text = with_condition(&format!("{before}{condition}"));
+            assert!(refused(&text).contains("an expression may nest"), "{before}{}", &condition[..40]);
+            assert!(Library::default().load(&text).is_err());
+        }
+    }
+    Bundle::load(&with_condition(&format!(r#"context.now < 0 && "{0}" != "" // {0}{1}"#, "(".repeat(99), "\n")))
+        .expect("succeeds");
+}
+
+#[test]
+fn the_deepest_policies_that_are_accepted_need_half_of_a_threads_stack() {
+    let decide = || {
+        for condition in deep_conditions(nesting::NESTING_MAX - 1, nesting::DEPTH_MAX - 10) {
+            let verdict = first(&Bundle::load(&with_condition(&condition)).expect("succeeds"));
+            assert!(verdict.allowed, "{}: {:?}", &condition[..40], verdict.errors);
+        }
+    };
+    std::thread::Builder::new().stack_size(1 << 20).spawn(decide).expect("succeeds").join().expect("succeeds");
+}
+
+#[test]
+fn a_deeper_policy_that_is_in_force_still_loads() {
+    let user = |name| model::base::ids::UserId::new(name).expect("succeeds");
+    let mut stored = built_in().stored(1, user("ann"), user("bob")).expect("succeeds");
+    stored.text = with_condition(&deep_conditions(nesting::NESTING_MAX + 1, 0)[0]);
+    assert!(first(&Library::default().of(&stored).expect("succeeds")).allowed);
+    assert!(Library::default().for_activation(&stored).is_err());
+}

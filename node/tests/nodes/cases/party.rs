@@ -153,6 +153,21 @@ fn an_older_table_of_dispositions_gains_the_special_outcomes_unless_it_retires_t
 }
 
 #[test]
+fn no_table_stops_a_referral() {
+    let cluster = Cluster::start();
+    let ann = User::of(&cluster, "ann", "CBP");
+    let retired = json!({"code": "referred", "text": "Not used", "valid_until": days_ago(2)});
+    let other = json!({"code": "fraud", "text": "Fraud unit"});
+    for (table, entry) in [("dispositions", retired), ("referrals", other)] {
+        ann.call("Reference/Put", json!({"table": table, "entries": [entry]}));
+    }
+    let traveller = traveller("Olaf Tennant", "G9000009");
+    let id = ann.dispose(json!({"traveller": traveller, "disposition": "referred", "referral": "customs"}));
+    let steps = json!([{"take": ""}, {"conclude": {"disposition": "refused"}}]);
+    assert_eq!(ann.change("Secondary/Change", &id, steps)["state"], "submitted");
+}
+
+#[test]
 fn below_level_12_a_party_stays_together_and_nothing_is_escalated() {
     let cluster = Cluster::at_level(model::cluster::level::Level::SHARDS);
     let ann = User::of(&cluster, "ann", "CBP");

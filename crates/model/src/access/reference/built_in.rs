@@ -31,6 +31,19 @@ const REFERRALS: [(&str, &str); 4] = [
     ("other", "Other; see the comment"),
 ];
 
+impl TableName {
+    /// The code as it is stored, if lanes depend on it. No table can retire such a code, or nobody could be referred.
+    #[doc(hidden)]
+    pub fn required_code(self, code: &str) -> Option<&'static str> {
+        let required: &[(&str, &str)] = match self {
+            Self::Dispositions => &DISPOSITIONS,
+            Self::Referrals => &REFERRALS,
+            _ => &[],
+        };
+        required.iter().map(|(code, _)| *code).find(|required| required.eq_ignore_ascii_case(code.trim()))
+    }
+}
+
 /// A table with the entries that this program knows: its version 0.
 pub fn built_in(name: TableName) -> Table {
     let entries = match name {

@@ -60,6 +60,9 @@ impl<'a> Codes<'a> {
 
     /// A code as it is to be stored, whatever the case of its letters.
     pub fn in_force(&mut self, field: &str, name: TableName, code: &str) -> Result<String, ApiError> {
+        if let Some(required) = name.required_code(code) {
+            return Ok(required.into());
+        }
         let unknown = || Invalid::new(field, format!("is not an active code in the table `{name}`"));
         Ok(self.entry(name, code)?.ok_or_else(unknown)?.code.clone())
     }

@@ -46,6 +46,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             let (takes, gives, route) = match (call.client_streaming(), call.server_streaming()) {
                 (false, false) => {
                     writeln!(aliases, "pub mod r#{method} {{ use super::*;")?;
+                    writeln!(aliases, "pub const NUMBER: usize = {number}; pub type Message = {takes};")?;
                     writeln!(aliases, "pub type Takes = Request<{takes}>;")?;
                     writeln!(aliases, "pub type Gives = Result<Response<{gives}>, Status>; }}")?;
                     writeln!(unary, "{number} => wire::typed(request, |it| S::r#{method}(&self.0, it)),")?;
@@ -68,13 +69,15 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
         writeln!(
             code,
-            "}} {aliases}
+            "#[doc(hidden)] fn declared(&self, _method: usize) -> Option<(&Requests, Call)> {{ None }}
+            }} {aliases}
             pub struct Routed<S>(pub Arc<S>);
             #[allow(unused_variables, clippy::match_single_binding)]
             impl<S: {name} + Send + Sync + 'static> wire::Server for Routed<S> {{
                 fn unary(&self, method: usize, request: Request<proto::rpc::Bytes>) -> wire::Handled<'_, wire::Encoded> {{
                     match method {{ {unary} _ => Box::pin(std::future::ready(Err(Status::unimplemented(\"\")))) }}
                 }}
+                fn declared(&self, method: usize) -> Option<(&Requests, Call)> {{ S::declared(&self.0, method) }}
                 fn streaming(&self, method: usize, request: Http) -> wire::Reply {{
                     match method {{ {streaming} _ => wire::unknown() }}
                 }}

@@ -41,6 +41,15 @@ pub struct Certificate {
     pub policies: Vec<String>,
 }
 
+/// A node reads and parses this much of a request before it knows the caller.
+#[doc(hidden)]
+pub const SMALL_BODY_BYTES_MAX: usize = 32 * 1024;
+
+/// Marks a request whose body is larger, and is read and parsed only when the service asks for it.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub struct LargeBody;
+
 /// The other side of a connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remote {

@@ -1,19 +1,23 @@
 //! One request over HTTP as one gRPC call: a document for a document, or a line for each message of a stream.
 
 use std::convert::Infallible;
+use std::future::ready;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::{Stream, StreamExt, TryStreamExt};
-use http_body_util::{BodyExt, Full, LengthLimitError, Limited, StreamBody};
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use http_body_util::{BodyExt, Full, Limited, StreamBody};
 use hyper::body::Frame;
 use hyper::header::{CONTENT_TYPE, HeaderMap};
 use hyper::http::uri::PathAndQuery;
 use hyper::{Request, Response, StatusCode};
 use model::base::limits::{DEADLINE_MAX_MS, MESSAGE_BYTES_MAX};
 use prost_reflect::{DynamicMessage, MessageDescriptor, MethodDescriptor};
-use tokio::sync::oneshot;
+use proto::transport::{LargeBody, SMALL_BODY_BYTES_MAX};
+use tokio::sync::{Mutex, Semaphore, oneshot};
+use tokio::time::{Instant, timeout_at};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 use tokio_util::io::StreamReader;
 use tonic::body::Body;
@@ -28,6 +32,7 @@ use crate::{DEADLINE, JSON, JSON_LINES};
 
 /// Within this time the document of a request has arrived.
 const ARRIVAL: Duration = Duration::from_secs(30);
+const LARGE_PARSES_MAX: usize = 2;
 
 /// Makes the call and gives its answer.
 pub async fn make(
@@ -54,8 +59,27 @@ pub async fn make(
         let frames = lines(answers, unread).map(|line| Ok::<_, Infallible>(Frame::data(line)));
         return Ok(json::response(StatusCode::OK, JSON_LINES, StreamBody::new(frames)));
     }
-    let message = json::read(method.input(), &document(body).await?)?;
-    let answer = grpc.unary(call.map(|()| message), path, codec).await?;
+    let mut document = Document { body, read: Vec::new(), until: Instant::now() + ARRIVAL };
+    let answer = if document.ends_within(SMALL_BODY_BYTES_MAX).await? {
+        let message = json::read(method.input(), &document.read)?;
+        grpc.unary(call.map(|()| message), path, codec).await?
+    } else {
+        // The service asks for the message only after it has authenticated the caller.
+        call.extensions_mut().insert(LargeBody);
+        let (tell, mut unread) = oneshot::channel();
+        let document = Arc::new(Mutex::new(document));
+        let (rest, kind) = (document.clone(), method.input());
+        let message = stream::once(async move {
+            document.lock().await.message(kind).await.map_err(|problem| drop(tell.send(problem))).ok()
+        });
+        let answer = grpc.client_streaming(call.map(|()| message.filter_map(ready)), path, codec).await;
+        if answer.is_err()
+            && let Ok(mut rest) = rest.try_lock()
+        {
+            rest.discard().await;
+        }
+        answer.map_err(|status| unread.try_recv().unwrap_or_else(|_| status.into()))?
+    };
     Ok(json::response(StatusCode::OK, JSON, Full::new(json::line(answer.get_ref())?)))
 }
 
@@ -89,13 +113,47 @@ fn too_long() -> Problem {
     Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "invalid", format!("a message has {MESSAGE_BYTES_MAX} bytes at most"))
 }
 
-async fn document(body: Body) -> Result<Bytes, Problem> {
-    match tokio::time::timeout(ARRIVAL, Limited::new(body, MESSAGE_BYTES_MAX).collect()).await {
-        Ok(Ok(whole)) => Ok(whole.to_bytes()),
-        Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_long()),
-        Ok(Err(error)) => Err(Problem::invalid(None, format!("the request body was interrupted: {error}"))),
-        Err(_) => Err(Problem::new(StatusCode::REQUEST_TIMEOUT, "deadline", "the body did not arrive in time".into())),
+/// The body of a unary call, and the part of it that has been read.
+struct Document {
+    body: Body,
+    read: Vec<u8>,
+    until: Instant,
+}
+
+impl Document {
+    /// Reads until the body ends or exceeds this size.
+    async fn ends_within(&mut self, bytes: usize) -> Result<bool, Problem> {
+        let late = |_| Problem::new(StatusCode::REQUEST_TIMEOUT, "deadline", "the body did not arrive in time".into());
+        let interrupted = |error| Problem::invalid(None, format!("the request body was interrupted: {error}"));
+        while self.read.len() <= bytes {
+            let Some(frame) = timeout_at(self.until, self.body.frame()).await.map_err(late)? else { return Ok(true) };
+            self.read.extend_from_slice(&frame.map_err(interrupted)?.into_data().unwrap_or_default());
+        }
+        Ok(false)
     }
+
+    async fn message(&mut self, kind: MessageDescriptor) -> Result<DynamicMessage, Problem> {
+        let is_whole = self.ends_within(MESSAGE_BYTES_MAX).await?;
+        let text = std::mem::take(&mut self.read);
+        if is_whole { parse(kind, text).await } else { Err(too_long()) }
+    }
+
+    /// Many clients read no answer until they have sent everything, and would see a refusal as a broken connection.
+    async fn discard(&mut self) {
+        let mut rest = Limited::new(std::mem::take(&mut self.body), MESSAGE_BYTES_MAX);
+        while let Ok(Some(Ok(_))) = timeout_at(self.until, rest.frame()).await {}
+    }
+}
+
+/// Parses a large text off the request threads, since it can take seconds and sixty times its size.
+async fn parse(kind: MessageDescriptor, text: Vec<u8>) -> Result<DynamicMessage, Problem> {
+    static PARSING: Semaphore = Semaphore::const_new(LARGE_PARSES_MAX);
+    if text.len() <= SMALL_BODY_BYTES_MAX {
+        return json::read(kind, &text);
+    }
+    let permit = PARSING.acquire().await;
+    let parsed = tokio::task::spawn_blocking(move || (json::read(kind, &text), permit)).await;
+    parsed.map_err(|error| Status::internal(error.to_string()))?.0
 }
 
 /// The messages of a body up to the first line that is none. Nothing behind that is sent: an import that went on to its last
@@ -113,7 +171,7 @@ fn messages(
             number += 1;
             let message = match text {
                 Ok(text) if text.trim().is_empty() => continue,
-                Ok(text) => json::read(kind.clone(), text.as_bytes()),
+                Ok(text) => parse(kind.clone(), text.into_bytes()).await,
                 Err(LinesCodecError::MaxLineLengthExceeded) => Err(too_long()),
                 Err(LinesCodecError::Io(error)) => Err(Problem::invalid(None, error.to_string())),
             };

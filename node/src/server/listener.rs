@@ -2,6 +2,7 @@
 
 use futures_util::StreamExt;
 use futures_util::stream::{poll_fn, select};
+use http_body_util::Limited;
 use model::base::limits::CONNECTION_REQUESTS_MAX;
 use model::base::time::Clock;
 use node_admin::http;
@@ -12,7 +13,7 @@ use node_core::services::Parts;
 use node_core::services::shards::health::Health;
 use proto::peer::peer_server::PeerServer;
 use proto::peer::pipe_server::PipeServer;
-use proto::transport::{Accepted, Remote, Stream};
+use proto::transport::{Accepted, Remote, SMALL_BODY_BYTES_MAX, Stream};
 use raft::groups::Groups;
 use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, PipeService};
 use std::sync::{Arc, OnceLock};
@@ -20,7 +21,9 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use tonic::codegen::http::{Response, header};
+use tonic::body::Body;
+use tonic::codegen::http::{Request, Response, header};
+use tonic::server::NamedService;
 use tonic::service::Routes;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
@@ -99,6 +102,15 @@ pub(super) async fn serve(
     let (brakes, vitals) = (parts.admission.brakes(), parts.metrics.vitals.clone());
     let (pipes, direct) = (Arc::new(PipeService::new(groups.clone(), stopping.clone())), TaskTracker::new());
     let (sorter, tasks) = (pipes.clone(), direct.clone());
+    let nodes = pipes.clone();
+    // The calls between nodes check the certificate only after they have read the message.
+    let small_unless_from_a_node = tower::util::MapRequestLayer::new(move |request: Request<Body>| {
+        let is_for_peers = request.uri().path().split('/').nth(1) == Some(PeerServer::<PeerService>::NAME);
+        match is_for_peers && !request.extensions().get().is_some_and(|remote| nodes.may_be_direct(remote)) {
+            true => request.map(|body| Body::new(Limited::new(body, SMALL_BODY_BYTES_MAX))),
+            false => request,
+        }
+    });
     let (for_http, mut sorted) = mpsc::channel(1);
     let unsorted = async_stream::stream! {
         loop {
@@ -133,7 +145,7 @@ pub(super) async fn serve(
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));
         response
     });
-    let server = tonic::transport::Server::builder().layer(dated);
+    let server = tonic::transport::Server::builder().layer(dated).layer(small_unless_from_a_node);
     // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
     // loopback.
     #[cfg(feature = "rocksdb")]

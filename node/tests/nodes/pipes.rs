@@ -170,3 +170,24 @@ fn outboxes_drain_on_every_replica_across_a_change_of_leader() {
         }
     });
 }
+
+#[test]
+fn a_large_message_is_not_decoded_for_a_stranger() {
+    let cluster = Cluster::start();
+    let user = format!("portcullis://cluster/{}/user/ann", cluster.node(1).groups().router().cluster());
+    cluster.run(1, async |_| {
+        let mut grpc = tonic::client::Grpc::new(cluster.channel_with(1, Some(user.clone())));
+        for (path, expected) in [
+            ("/portcullis.v1.Screening/Screen", "portcullis-user: is missing"),
+            ("/portcullis.peer.v1.Peer/Propose", "length limit exceeded"),
+        ] {
+            for (bytes, is_decoded) in [(100, true), (100_000, false)] {
+                grpc.ready().await.unwrap();
+                let request = tonic::Request::new(proto::rpc::Bytes::from(vec![0xff; bytes]));
+                let refusal = grpc.unary(request, path.parse().unwrap(), proto::rpc::RawCodec).await.unwrap_err();
+                let expected = if is_decoded { "failed to decode" } else { expected };
+                assert!(refusal.message().contains(expected), "{path}: {refusal}");
+            }
+        }
+    });
+}

@@ -205,11 +205,18 @@ impl Admission {
         self.0.brakes.clone()
     }
 
+    /// Charges a request to its caller's rate limit.
+    pub(crate) async fn charge(&self, need: Need, admitted: &Admitted) -> Result<(), ApiError> {
+        self.within_rate(admitted.priority(need), admitted, admitted.left().unwrap_or_default()).await
+    }
+
     /// Admits a request if a permit becomes free before its deadline.
     pub async fn enter(&self, need: Need, admitted: &Admitted) -> Result<Permit, ApiError> {
         let priority = admitted.priority(need);
         // Check the rate before the deadline, because an expired deadline is audited.
-        self.within_rate(priority, admitted, admitted.left().unwrap_or_default()).await?;
+        if !admitted.is_charged {
+            self.charge(need, admitted).await?;
+        }
         let left = admitted.left()?;
         // Low-priority work is not begun with too little time to finish.
         let left = if priority >= Priority::Subject { left / 2 } else { left };

@@ -94,6 +94,7 @@ impl Gate {
             connected_only: true,
             follows_partners: false,
             is_background: false,
+            is_charged: false,
             on_island: false,
             recheck: None,
             circumstances: None,

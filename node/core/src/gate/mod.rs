@@ -119,6 +119,8 @@ pub struct Admitted {
     follows_partners: bool,
     /// A program sent it without its user, so it is no activity in the session.
     pub(crate) is_background: bool,
+    /// It was charged to the caller's rate limit before its body was read.
+    is_charged: bool,
     /// The request is authorised from a replica of any staleness, and its event is spooled.
     pub on_island: bool,
     /// Set if the cluster repeats a lane's check. `at` and `request` are then those of that check.
@@ -243,6 +245,7 @@ impl Gate {
             connected_only: metadata.get(metadata::MODE).is_some_and(|value| value == metadata::CONNECTED),
             follows_partners: metadata.get(metadata::PARTNERS).is_some_and(|value| value == metadata::FOLLOW),
             is_background: metadata.contains_key(metadata::BACKGROUND),
+            is_charged: false,
             on_island: false,
             recheck: None,
             circumstances: None,
@@ -412,6 +415,10 @@ impl Admitted {
             let grants = on.known.grants(function, self.at);
             self.visibility = Visibility::Gated { grants, function, second: Some(Arc::new(second)) };
         }
+    }
+
+    pub(crate) fn charged(self, is_charged: bool) -> Self {
+        Self { is_charged, ..self }
     }
 
     /// Whether an island may answer: only for a port's own officers who have not opted out.

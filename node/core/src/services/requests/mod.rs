@@ -3,6 +3,7 @@
 pub(crate) mod clock_steps;
 pub mod disclosed;
 pub mod image_need;
+mod large;
 mod rows;
 pub mod serving;
 pub mod shown;
@@ -17,7 +18,7 @@ pub mod v1 {
     use tonic::{Request, Response, Status, Streaming};
 
     use crate::audit::Released;
-    use crate::services::requests::wire;
+    use crate::services::requests::{Call, Requests, wire};
 
     include!(concat!(env!("OUT_DIR"), "/services.rs"));
 }
@@ -154,7 +155,8 @@ impl Requests {
     /// Reads the caller, origin and deadline. Anonymous requests are counted and audited in aggregate.
     fn admit<Q>(&self, request: &Request<Q>) -> Result<Admitted, ApiError> {
         let remote = request.extensions().get::<Remote>();
-        let admitted = self.gate.admit(request.metadata(), remote);
+        let is_charged = request.extensions().get::<large::Charged>().is_some();
+        let admitted = self.gate.admit(request.metadata(), remote).map(|it| it.charged(is_charged));
         admitted.inspect_err(|error| match self.gate.portal(remote) {
             Some(_) => self.admission.count_unidentified(remote, error),
             None => self.admission.unidentified(remote, error),
@@ -213,7 +215,12 @@ impl Requests {
     }
 
     /// Checks that the certificate matches the caller, and that the caller may make the call.
-    async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
+    fn authorise(&self, call: Call, admitted: &mut Admitted) -> impl Future<Output = Result<(), ApiError>> {
+        self.authorise_for(call, None, admitted)
+    }
+
+    /// The same, for another need than the call's if one is given.
+    async fn authorise_for(&self, call: Call, need: Option<Need>, admitted: &mut Admitted) -> Result<(), ApiError> {
         self.clock_steps.settle(&self.groups, admitted).await;
         let island =
             self.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
@@ -227,7 +234,10 @@ impl Requests {
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
-        let need = self.need_of(call, admitted).await;
+        let need = match need {
+            Some(need) => need,
+            None => self.need_of(call, admitted).await,
+        };
         match (self.gate.authorise(admitted, need).instrument(debug_span!("gate")).await, mode) {
             (Err(ApiError::Group(GroupError::Unavailable { .. })), Mode::Closed(why)) => {
                 Err(AuditError::Closed(why).into())

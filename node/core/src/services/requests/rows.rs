@@ -25,7 +25,7 @@ macro_rules! rpcs {
         $($(pub(crate) const $constant: $crate::services::requests::Call = $declared;)?)*
 
         #[tonic::async_trait]
-        #[allow(unused_variables)]
+        #[allow(unused_variables, clippy::match_single_binding)]
         impl $crate::services::requests::v1::$module::$protocol for $type {
             $(async fn $method(
                 &self,
@@ -38,6 +38,17 @@ macro_rules! rpcs {
                     .serve($call, request, |$it| $crate::rpcs!(@terms $terms), async |$admitted, $it| $handler)
                     .await
             })*
+            fn declared(&self, method: usize) -> Option<(&$crate::services::requests::Requests, $crate::services::requests::Call)> {
+                let $service = self;
+                let requests: &$crate::services::requests::Requests = &self.requests;
+                match method {
+                    $($crate::services::requests::v1::$module::$method::NUMBER => {
+                        let $it = &$crate::services::requests::v1::$module::$method::Message::default();
+                        Some((requests, $declared))
+                    })*
+                    _ => None,
+                }
+            }
             $($others)*
         }
 

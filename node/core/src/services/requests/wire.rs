@@ -18,6 +18,7 @@ use tonic::server::Grpc;
 use tonic::{Request, Response, Status, Streaming};
 use tower::service_fn;
 
+use super::{Call, Requests, large};
 use crate::audit::Released;
 
 pub type Reply = BoxFuture<'static, http::Response<Body>>;
@@ -27,6 +28,12 @@ pub type Handled<'a, T> = BoxFuture<'a, Result<Response<T>, Status>>;
 pub trait Server: Send + Sync {
     fn unary(&self, method: usize, request: Request<Bytes>) -> Handled<'_, Encoded>;
     fn streaming(&self, method: usize, request: http::Request<Body>) -> Reply;
+
+    /// What admits a unary call, and how the call is declared for an empty message.
+    #[doc(hidden)]
+    fn declared(&self, _method: usize) -> Option<(&Requests, Call)> {
+        None
+    }
 }
 
 /// The bytes of a released answer.
@@ -39,7 +46,14 @@ fn bounded<C: Codec>(codec: C) -> Grpc<C> {
 /// Serves a call of one request and one answer.
 pub fn unary(server: Arc<dyn Server>, method: usize, request: http::Request<Body>) -> Reply {
     Box::pin(async move {
-        let server = &*server;
+        let (server, (is_large, mut request)) = (&*server, large::is_large(request).await);
+        if is_large && let Some((requests, call)) = server.declared(method) {
+            let (mut head, body) = request.into_parts();
+            if let Err(status) = Box::pin(requests.admit_large(call, &mut head)).await {
+                return status.into_http();
+            }
+            request = http::Request::from_parts(head, body);
+        }
         let handle = |it| async move { Ok::<_, Status>(server.unary(method, it).await?.map(|Encoded(bytes)| bytes)) };
         bounded(RawCodec).unary(service_fn(handle), request).await
     })

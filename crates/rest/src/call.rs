@@ -33,6 +33,7 @@ use crate::{DEADLINE, JSON, JSON_LINES};
 /// Within this time the document of a request has arrived.
 const ARRIVAL: Duration = Duration::from_secs(30);
 const LARGE_PARSES_MAX: usize = 2;
+const FEW_VALUES: usize = 2_000;
 
 /// Makes the call and gives its answer.
 pub async fn make(
@@ -145,10 +146,11 @@ impl Document {
     }
 }
 
-/// Parses a large text off the request threads, since it can take seconds and sixty times its size.
+/// Parses a text of many values off the request threads, since it can take seconds and sixty times its size. A lane's
+/// chips and photographs are few values, and do not wait for those.
 async fn parse(kind: MessageDescriptor, text: Vec<u8>) -> Result<DynamicMessage, Problem> {
     static PARSING: Semaphore = Semaphore::const_new(LARGE_PARSES_MAX);
-    if text.len() <= SMALL_BODY_BYTES_MAX {
+    if text.len() <= SMALL_BODY_BYTES_MAX || text.iter().filter(|byte| **byte == b',').nth(FEW_VALUES).is_none() {
         return json::read(kind, &text);
     }
     let permit = PARSING.acquire().await;

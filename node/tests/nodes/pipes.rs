@@ -179,6 +179,7 @@ fn a_large_message_is_not_decoded_for_a_stranger() {
         let mut grpc = tonic::client::Grpc::new(cluster.channel_with(1, Some(user.clone())));
         for (path, expected) in [
             ("/portcullis.v1.Screening/Screen", "portcullis-user: is missing"),
+            ("/portcullis.v1.Work/Wait", "portcullis-user: is missing"),
             ("/portcullis.peer.v1.Peer/Propose", "length limit exceeded"),
         ] {
             for (bytes, is_decoded) in [(100, true), (100_000, false)] {

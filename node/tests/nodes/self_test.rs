@@ -279,6 +279,10 @@ fn the_highest_threshold_clears_no_exact_match_at_any_time() {
     );
     assert_eq!(advice(&cluster, 1, LISTED, ""), "refer");
     let query = json!({"name": LISTED, "birth_date": "1970-01-02"});
+    let subject = json!({"subject": "person", "names": [{"kind": "primary", "full": LISTED}]});
+    create(&cluster, "Subjects", json!({ "subject": subject }));
+    let find = || call(&cluster, 1, "Inquiries/Find", json!({"question": query, "kinds": ["subject"]}))["found"].take();
+    eventually(find, |found| found.as_array().unwrap().len() == 1);
     let explained = call(&cluster, 1, "Screening/Explain", json!({"question": query, "record": id.to_string()}));
     assert_eq!((&explained["outcome"], &explained["threshold"]), (&json!("found"), &json!(0.98)));
     eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(|it| it["state"] == "verified"));

@@ -158,7 +158,7 @@ fn what_a_voter_wrote_after_a_rollback_is_not_preferred_to_the_backup() {
     {
         let plan = "--scratch @scratch --members 11=127.0.0.1:1 --reason test";
         let refused = offline(&playground, &format!("restore plan --from @{good} --from @{forked} {plan}"));
-        fails(refused, 2, "node 2 was rolled back");
+        fails(refused, 2, "nodes 2 and 1 have different histories");
     }
 }
 

@@ -10,6 +10,7 @@ use axum::response::Response;
 use http_body_util::BodyExt;
 use model::base::limits::MESSAGE_BYTES_MAX;
 use proto::metadata;
+use proto::transport::LargeBody;
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
@@ -80,16 +81,18 @@ fn is_read(path: &str) -> bool {
 
 /// Sends a gRPC call to the first node; a read goes on to the next while nodes are unavailable.
 async fn send(nodes: Vec<Channel>, call: Request) -> Response {
-    if let Some(node) = nodes.first().filter(|_| !is_read(call.uri().path())) {
-        return attempt(node.clone(), call).await.unwrap_or_else(|mut status| {
-            status.metadata_mut().insert(metadata::OUTCOME, MetadataValue::from_static("unknown"));
-            status.into_http()
-        });
+    let only = nodes.first().filter(|_| !is_read(call.uri().path()));
+    // A large message is read first, so that its upload does not count against its deadline.
+    if let Some(node) = only.filter(|_| call.extensions().get::<LargeBody>().is_none()) {
+        return send_once(node.clone(), call).await;
     }
     let (head, body) = call.into_parts();
     let Ok(message) = axum::body::to_bytes(body, MESSAGE_BYTES_MAX + FRAME_HEADER_BYTES).await else {
         return Status::invalid_argument("the message is too large").into_http();
     };
+    if let Some(node) = only {
+        return send_once(node.clone(), Request::from_parts(head, message.into())).await;
+    }
     let mut response = unavailable().into_http();
     for node in nodes {
         let call = Request::from_parts(head.clone(), message.clone().into());
@@ -99,6 +102,13 @@ async fn send(nodes: Vec<Channel>, call: Request) -> Response {
         }
     }
     response
+}
+
+async fn send_once(node: Channel, call: Request) -> Response {
+    attempt(node, call).await.unwrap_or_else(|mut status| {
+        status.metadata_mut().insert(metadata::OUTCOME, MetadataValue::from_static("unknown"));
+        status.into_http()
+    })
 }
 
 async fn attempt(node: Channel, call: Request) -> Result<Response, Status> {

@@ -98,8 +98,8 @@ pub(super) fn pick_latest(found: &[Found], wish: &Wish) -> Result<Picks> {
         .collect())
 }
 
-/// Refuses the backups of a node that was rolled back and then went on: their later term only looks more complete.
-/// In one history, every later leader's entries follow all that were committed.
+/// Refuses backups of two histories, since a later term then only looks more complete. In one history, every later
+/// leader's entries follow all that were committed. The logs cannot tell which node was rolled back.
 fn refuse_fork(found: &[Found], group: GroupId, picked: &Found) -> Result<()> {
     let node_of = |found: &Found| found.chain.last().map(|(_, last)| last.node);
     let Some(node) = node_of(picked) else { return Ok(()) };
@@ -117,8 +117,8 @@ fn refuse_fork(found: &[Found], group: GroupId, picked: &Found) -> Result<()> {
     for (other, entry) in found.iter().filter_map(|it| node_of(it).zip(committed(it))) {
         if own.iter().any(|own| *own > entry && own.index <= entry.index) {
             return Err(refused(format!(
-                "node {node} was rolled back: its latest backup or salvage lacks entry {} of {group}, which one of node \
-                 {other} has; leave out each --from that it has written since",
+                "the backups of nodes {node} and {other} have different histories of {group} at entry {}: one of the nodes \
+                 was rolled back and went on. Find out which, and leave out each --from that it has written since",
                 entry.index
             )));
         }

@@ -200,7 +200,7 @@ impl ScreeningQuery {
     /// The query as it applies to the records of one list, and the fields that are scored.
     pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
-        (Pass { weighing, threshold: self.asked.unwrap_or(threshold) }.of(&self.query), weighing)
+        (Pass { weighing, threshold: self.asked.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
     }
 
     /// Whether this is the search that judges the records of a list.
@@ -241,18 +241,26 @@ impl ScreeningQuery {
         }
     }
 
-    /// The score that a record needs. A policy cannot reject an exact match: the part of its threshold above the cap
-    /// applies only if the birth dates differ and no number is the same.
+    /// The score that a record needs.
     fn threshold(&self, search: &Search, list: Option<&SourceList>, lookout: &Lookout, scored: &Scored) -> Score {
-        if let Some(asked) = self.asked {
-            return asked;
-        }
+        self.asked.unwrap_or_else(|| self.policy_threshold(search, list, lookout, &scored.evidence))
+    }
+
+    /// A policy cannot reject an exact match: the part of its threshold above the cap applies only if the birth dates
+    /// differ and no number is the same.
+    pub(crate) fn policy_threshold(
+        &self,
+        search: &Search,
+        list: Option<&SourceList>,
+        lookout: &Lookout,
+        evidence: &[Evidence],
+    ) -> Score {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
         let is_listed = |date: &BirthDate| lookout.birth_dates.iter().any(|listed| overlap(*date, *listed));
         let is_born_otherwise = search.query.birth_date.is_some_and(|date| !is_listed(&date))
             && !lookout.birth_dates.is_empty()
             && !self.alternatives.birth_dates.iter().any(is_listed);
-        match is_born_otherwise && !scored.evidence.iter().any(is_same_number) {
+        match is_born_otherwise && !evidence.iter().any(is_same_number) {
             true => threshold,
             false => capped(threshold, weighing),
         }

@@ -111,6 +111,10 @@ pub(super) struct Grounds {
 }
 
 impl Grounds {
+    pub fn lookout(&self) -> &Lookout {
+        self.listed.lookout()
+    }
+
     /// Adds the word matches to the hit's evidence.
     pub fn tell(&self, teller: &mut WordTeller<'_>, evidence: &mut [Evidence]) {
         match &self.listed {

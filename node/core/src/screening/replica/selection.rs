@@ -192,7 +192,12 @@ impl<'a> Selection<'a> {
                 Seen::Full(record) => by_search(record.get()),
                 Seen::Primary(record) => record.minimal(|record| {
                     let list = record.header.source.as_ref().map(|source| &source.list);
-                    let judged = by_search(record)?.filter(|judged| !question.is_below_policy(list, judged.hit.score));
+                    let is_hit_by_policy = |Judged { hit, grounds }: &Judged| {
+                        let (search, lookout) = (&question.searches[place], grounds.lookout());
+                        !question.is_below_policy(list, hit.score)
+                            || hit.score >= question.policy_threshold(search, list, lookout, &hit.evidence)
+                    };
+                    let judged = by_search(record)?.filter(is_hit_by_policy);
                     Ok(judged.map(|judged| Judged { hit: judged.hit.on_primary(), ..judged }))
                 }),
                 Seen::Nothing => Ok(None),

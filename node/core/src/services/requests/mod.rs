@@ -122,6 +122,10 @@ impl Call {
     }
 }
 
+/// Stands for a call that has no row, while its large body is not read yet.
+#[doc(hidden)]
+pub const UNDECLARED: Call = Call { name: "large_request", kind: EventKind::Administration, need: Need::Session };
+
 /// Subject queries are answered after this time, or twice that, and so on. Otherwise their latency would reveal work on
 /// hidden records (T03). Lanes need no padding, because every lane sees that a lookout exists.
 pub const TICK: Duration = Duration::from_millis(25);

@@ -46,7 +46,7 @@ macro_rules! rpcs {
                         let $it = &$crate::services::requests::v1::$module::$method::Message::default();
                         Some((requests, $declared))
                     })*
-                    _ => None,
+                    _ => Some((requests, $crate::services::requests::UNDECLARED)),
                 }
             }
             $($others)*

@@ -38,6 +38,7 @@ const FEW_VALUES: usize = 2_000;
 /// Makes the call and gives its answer.
 pub async fn make(
     services: Routes,
+    parser: Parser,
     method: MethodDescriptor,
     request: Request<Body>,
 ) -> Result<Response<Body>, Problem> {
@@ -55,7 +56,7 @@ pub async fn make(
         (Grpc::new(services).max_decoding_message_size(MESSAGE_BYTES_MAX), Reading(method.output()));
     if streams {
         let (tell, unread) = oneshot::channel();
-        let messages = messages(method.input(), body, tell);
+        let messages = messages(parser, method.input(), body, tell);
         let answers = grpc.streaming(call.map(|()| messages), path, codec).await?.into_inner();
         let frames = lines(answers, unread).map(|line| Ok::<_, Infallible>(Frame::data(line)));
         return Ok(json::response(StatusCode::OK, JSON_LINES, StreamBody::new(frames)));
@@ -71,7 +72,7 @@ pub async fn make(
         let document = Arc::new(Mutex::new(document));
         let (rest, kind) = (document.clone(), method.input());
         let message = stream::once(async move {
-            document.lock().await.message(kind).await.map_err(|problem| drop(tell.send(problem))).ok()
+            document.lock().await.message(&parser, kind).await.map_err(|problem| drop(tell.send(problem))).ok()
         });
         let answer = grpc.client_streaming(call.map(|()| message.filter_map(ready)), path, codec).await;
         if answer.is_err()
@@ -133,10 +134,10 @@ impl Document {
         Ok(false)
     }
 
-    async fn message(&mut self, kind: MessageDescriptor) -> Result<DynamicMessage, Problem> {
+    async fn message(&mut self, parser: &Parser, kind: MessageDescriptor) -> Result<DynamicMessage, Problem> {
         let is_whole = self.ends_within(MESSAGE_BYTES_MAX).await?;
         let text = std::mem::take(&mut self.read);
-        if is_whole { parse(kind, text).await } else { Err(too_long()) }
+        if is_whole { parser.parse(kind, text).await } else { Err(too_long()) }
     }
 
     /// Many clients read no answer until they have sent everything, and would see a refusal as a broken connection.
@@ -146,21 +147,33 @@ impl Document {
     }
 }
 
-/// Parses a text of many values off the request threads, since it can take seconds and sixty times its size. A lane's
-/// chips and photographs are few values, and do not wait for those.
-async fn parse(kind: MessageDescriptor, text: Vec<u8>) -> Result<DynamicMessage, Problem> {
-    static PARSING: Semaphore = Semaphore::const_new(LARGE_PARSES_MAX);
-    if text.len() <= SMALL_BODY_BYTES_MAX || text.iter().filter(|byte| **byte == b',').nth(FEW_VALUES).is_none() {
-        return json::read(kind, &text);
+/// Limits how many large texts a server parses at once; clones share the limit.
+#[derive(Clone)]
+pub struct Parser(Arc<Semaphore>);
+
+impl Default for Parser {
+    fn default() -> Self {
+        Self(Arc::new(Semaphore::new(LARGE_PARSES_MAX)))
     }
-    let permit = PARSING.acquire().await;
-    let parsed = tokio::task::spawn_blocking(move || (json::read(kind, &text), permit)).await;
-    parsed.map_err(|error| Status::internal(error.to_string()))?.0
+}
+
+impl Parser {
+    /// Parses a text of many values off the request threads, since it can take seconds and sixty times its size. A
+    /// lane's chips and photographs are few values, and do not wait for those.
+    async fn parse(&self, kind: MessageDescriptor, text: Vec<u8>) -> Result<DynamicMessage, Problem> {
+        if text.len() <= SMALL_BODY_BYTES_MAX || text.iter().filter(|byte| **byte == b',').nth(FEW_VALUES).is_none() {
+            return json::read(kind, &text);
+        }
+        let permit = self.0.clone().acquire_owned().await;
+        let parsed = tokio::task::spawn_blocking(move || (json::read(kind, &text), permit)).await;
+        parsed.map_err(|error| Status::internal(error.to_string()))?.0
+    }
 }
 
 /// The messages of a body up to the first line that is none. Nothing behind that is sent: an import that went on to its last
 /// step without a batch would remove what the batch named.
 fn messages(
+    parser: Parser,
     kind: MessageDescriptor,
     body: Body,
     unread: oneshot::Sender<Problem>,
@@ -173,7 +186,7 @@ fn messages(
             number += 1;
             let message = match text {
                 Ok(text) if text.trim().is_empty() => continue,
-                Ok(text) => parse(kind.clone(), text.into_bytes()).await,
+                Ok(text) => parser.parse(kind.clone(), text.into_bytes()).await,
                 Err(LinesCodecError::MaxLineLengthExceeded) => Err(too_long()),
                 Err(LinesCodecError::Io(error)) => Err(Problem::invalid(None, error.to_string())),
             };

@@ -42,6 +42,7 @@ const JSON_LINES: &str = "application/x-ndjson";
 #[derive(Clone, Default)]
 pub struct Rest {
     api: Arc<OnceLock<Api>>,
+    parser: call::Parser,
 }
 
 struct Api {
@@ -91,7 +92,7 @@ impl Rest {
             Problem::new(StatusCode::NOT_FOUND, "unknown-call", format!("there is no such call: see {DESCRIPTION}"))
         })?;
         expect(Method::POST, &request)?;
-        call::make(services, method.clone(), request).await
+        call::make(services, self.parser.clone(), method.clone(), request).await
     }
 }
 

@@ -28,4 +28,6 @@ pub mod team;
 pub(crate) mod testing;
 #[doc(hidden)]
 pub mod trust_roots;
+#[doc(hidden)]
+pub mod two_person;
 pub use crate::records::labels;

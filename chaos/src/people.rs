@@ -38,6 +38,10 @@ pub const POLICY: [&str; 2] = ["policy-0", "policy-1"];
 pub const CHIEF: &str = "supervisor-0";
 /// The account of everybody who looks after the cluster and the matching policies.
 pub const MAINTENANCE: &str = "maintenance";
+/// Who approves looser matching policies.
+pub const SECOND_OPERATOR: &str = "maintenance-2";
+/// Who approves the overrides of [`CHIEF`], in a world with edits.
+pub const SECOND_CHIEF: &str = "supervisor-9";
 /// The account of those who bring in lists.
 pub const IMPORTER: &str = "importer";
 /// A class that nobody is in: no memorandum opens it.
@@ -119,6 +123,8 @@ pub fn accounts(world: &World) -> Vec<(String, &'static str)> {
     all.extend(many("auditor", clients.auditors));
     all.extend([(IMPORTER.to_string(), IMPORTER), (MAINTENANCE.to_string(), MAINTENANCE)]);
     all.push((CHIEF.to_string(), "supervisor"));
+    all.extend((clients.analysts > 0).then(|| (SECOND_OPERATOR.to_string(), MAINTENANCE)));
+    all.extend((world.edits && clients.supervisors > 0).then(|| (SECOND_CHIEF.to_string(), "supervisor")));
     all.extend(CONTROL.map(|user| (user.to_string(), "control")));
     all.extend(POLICY.map(|user| (user.to_string(), "policy")));
     all.extend(world.outside.then(|| (LIAISON.to_string(), "liaison")));

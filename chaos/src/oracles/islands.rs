@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::audit::offline::Late;
 use model::base::ids::{GroupId, Purpose, RecordId};
 use model::records::record::RecordState;
+use model::screening::loosening::{is_exact, threshold_of_exact};
 use model::screening::screen::Score;
 use model::screening::verdict::Flag;
 use search::{PreparedQuery, PreparedRecord, Scorer};
@@ -140,6 +141,9 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
                 return false;
             };
             let scored = Scorer::new(query, prepared, &tables).score(lookout, &record);
+            let is_exact =
+                super::no_missed_lookout::query(message).is_some_and(|it| is_exact(&it, lookout, &scored.evidence));
+            let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
             match message.threshold {
                 None if policies.is_default(list, &purpose) => {
                     is_default_hit(prepared, (lookout, &record), &scored, &tables)

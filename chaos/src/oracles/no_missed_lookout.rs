@@ -13,6 +13,7 @@ use model::base::date::BirthDate;
 use model::base::ids::{GroupId, Purpose, RecordId, SourceList};
 use model::records::lookout::{Action, DocumentState, Lookout};
 use model::records::record::RecordState;
+use model::screening::loosening::{is_exact, threshold_of_exact};
 use model::screening::policy::{Policies, Weighing};
 use model::screening::screen::{Query, Score, THRESHOLD_DEFAULT};
 use prost::Message;
@@ -54,8 +55,8 @@ struct Version<'a> {
 
 /// What versions score for a question by what of it is weighed, each at its place. Many ask the same.
 type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Scored>>>;
-/// A score, what is reported of the document that matched, and whether the default policy makes it a hit.
-type Scored = (Score, Option<DocumentState>, bool);
+/// A score, what is reported of the document that matched, and whether the default policy makes it a hit and it is exact.
+type Scored = (Score, Option<DocumentState>, bool, bool);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
@@ -168,11 +169,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let mut all: BTreeMap<RecordId, Expected<'_>> = BTreeMap::new();
         for (weighing, versions) in there {
             let known = scores.entry((asked.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
-            score(&weighed(&query, weighing), versions.iter().map(|(_, version, _)| *version), known, &tables);
+            score((&query, weighing), versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
                 let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
-                let (score, reported, by_default) = known[version.at].unwrap_or_default();
+                let (score, reported, by_default, is_exact) = known[version.at].unwrap_or_default();
+                let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
                 let is_hit = match message.threshold {
                     None if policies.is_default(version.list.as_ref(), &purpose) => by_default,
                     asked => score >= asked.map_or(threshold, Score::from_fraction) && score != Score::default(),
@@ -241,7 +243,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// Scores the versions that were not scored before.
 fn score<'a>(
-    query: &Query,
+    (asked, weighing): (&Query, Weighing),
     versions: impl Iterator<Item = &'a Version<'a>>,
     known: &mut [Option<Scored>],
     tables: &Tables,
@@ -250,12 +252,14 @@ fn score<'a>(
     if fresh.is_empty() {
         return;
     }
+    let query = &weighed(asked, weighing);
     let prepared = PreparedQuery::new(query, tables);
     let mut scorer = Scorer::new(query, &prepared, tables);
     for version in fresh.into_values() {
         known[version.at] = version.content.as_ref().map(|(lookout, record)| {
             let scored = scorer.score(lookout, record);
-            (scored.score, scored.document_state, is_default_hit(&prepared, (lookout, record), &scored, tables))
+            let by_default = is_default_hit(&prepared, (lookout, record), &scored, tables);
+            (scored.score, scored.document_state, by_default, is_exact(asked, lookout, &scored.evidence))
         });
     }
 }

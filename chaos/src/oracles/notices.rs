@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::EventKind;
 use model::base::ids::{GroupId, RecordId, UserId};
+use model::records::life::notice::Review;
 use model::records::life::{Mailbox, Notice, NoticeKind};
 
 use super::evidence::Event;
@@ -35,7 +36,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let mut told: BTreeSet<([u8; 16], RecordId, [bool; 2])> = BTreeSet::new();
         for notice in &mailbox.notices {
             let Notice { number, kind, cause, record, .. } = notice;
-            case.run.trace.mark(&format!("notice: {kind}"));
+            case.run.trace.mark(&format!("notice: {}", Review::of(notice).map_or(kind.code(), Review::code)));
             if !told.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
                 found.push((now, format!("{group}: notice {number} tells {owner} of {record} and {cause} once more")));
             }
@@ -54,6 +55,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 /// Whether a notice tells its owner of what an event tells the audit.
 fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     let (header, at) = (&event.leaf.header, (notice.record.0, notice.version));
+    if Review::of(notice).is_some() {
+        return notice.by.as_ref().is_some_and(|by| header.user == by.as_str()) && !header.changes.is_empty();
+    }
     match notice.kind {
         // No workload confirms a match.
         NoticeKind::MatchConfirmed => false,

@@ -5,12 +5,11 @@
 use std::collections::BTreeMap;
 
 use client::v1;
-use model::base::codec;
 use model::base::ids::{OverrideId, RecordId};
 use model::base::time::UnixMillis;
 use model::keys::seal::Scope;
 use model::records::lookout::Lookout;
-use model::screening::overrides::Override;
+use model::screening::overrides::approval::Opened;
 use model::screening::screen::Query;
 
 use super::evidence::Event;
@@ -22,7 +21,7 @@ use crate::sight::SeenOverride;
 /// An override's state, opened.
 struct Told<'a> {
     seen: &'a SeenOverride,
-    content: Override,
+    content: Opened,
 }
 
 /// By lookout and override, its states in order.
@@ -32,11 +31,11 @@ impl<'a> Overrides<'a> {
     /// Decrypts every override, and reports those that fail.
     pub(super) fn gather(case: &Case<'a>, found: &mut Findings) -> Self {
         let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'_>>>> = BTreeMap::new();
-        for ((id, _), seen) in &case.seen.overrides {
-            let header = &seen.stored.header;
+        for seen in case.seen.override_states() {
+            let (header, id) = (&seen.stored.header, &seen.stored.header.id);
             let plain =
                 case.keyring.open(Scope::Override(header.dataset, header.lookout, *id), &seen.stored.sealed).ok();
-            match plain.and_then(|plain| codec::decode::<Override>(&plain).ok()) {
+            match plain.and_then(|plain| Opened::decode(&plain).ok()) {
                 Some(content) => {
                     let of = told.entry(header.lookout).or_default().entry(*id).or_default();
                     of.push(Told { seen, content });
@@ -118,5 +117,5 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// By the workload's truth, which knows nothing of the rule: only namesakes have these documents and this date.
 fn is_namesake(message: &v1::ScreenRequest) -> bool {
-    message.document.starts_with("NAMESAKE") || message.birth_date == "1899-12-13"
+    message.document.starts_with("NAMESAKE") || message.birth_date == "1912-12-13"
 }

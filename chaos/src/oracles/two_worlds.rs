@@ -80,7 +80,8 @@ impl<'a> Worlds<'a> {
         let mut records: Vec<_> = versions.into_iter().collect();
         records.sort_by_key(|(id, _)| (id.slot(), *id));
         let mut overrides: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<&SeenOverride>>> = BTreeMap::new();
-        for ((id, _), seen) in &case.seen.overrides {
+        for seen in case.seen.override_states() {
+            let id = &seen.stored.header.id;
             overrides.entry(seen.stored.header.lookout).or_default().entry(*id).or_default().push(seen);
         }
         Self { case, other, records, overrides }

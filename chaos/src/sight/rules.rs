@@ -180,9 +180,13 @@ impl Seen {
         let Ok(stored) = codec::decode::<StoredOverride>(value) else { return };
         let key = (stored.header.id, stored.header.version());
         let epoch = self.epoch(group, stored.header.lookout);
-        let seen = self.overrides.entry(key).or_insert(SeenOverride { group, index: applied, epoch, stored });
-        if seen.group == group {
-            seen.index = seen.index.min(applied);
+        let first = || SeenOverride { group, index: applied, epoch, stored: stored.clone() };
+        let body = (key.0, stored.sealed.ciphertext.to_vec());
+        let body = stored.header.ended.is_none().then(|| self.override_bodies.entry(body).or_insert_with(first));
+        for seen in body.into_iter().chain([self.overrides.entry(key).or_insert_with(first)]) {
+            if seen.group == group {
+                seen.index = seen.index.min(applied);
+            }
         }
     }
 

@@ -89,6 +89,8 @@ pub struct Seen {
     pub root_register: RootRegister,
     /// Every state of every override, by its version: as recorded, and when ended.
     pub overrides: BTreeMap<(OverrideId, u64), SeenOverride>,
+    /// By their ciphertext, the states of overrides that have not ended. An approval changes only that.
+    pub override_bodies: BTreeMap<(OverrideId, Vec<u8>), SeenOverride>,
     /// By slot and ownership after the first, the group that adopted it, and the end of the shortest batch that held that entry.
     pub adoptions: BTreeMap<(SlotId, u64), (GroupId, u64)>,
     /// Every leaf of every audit group.
@@ -209,6 +211,14 @@ impl Seen {
     /// The same of a state of an override.
     pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
         self.stands_on(positions, state.stored.header.lookout, (state.group, state.index, state.epoch))
+    }
+
+    /// Every state of every override, those of each in their order.
+    pub fn override_states(&self) -> Vec<&SeenOverride> {
+        let mut states = Vec::from_iter(self.override_bodies.values());
+        states.sort_by_key(|state| (state.epoch, state.index));
+        states.extend(self.overrides.values().filter(|state| state.stored.header.ended.is_some()));
+        states
     }
 
     /// The group that must have a version at the end, and from which of its entries on.

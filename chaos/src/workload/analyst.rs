@@ -2,10 +2,12 @@
 
 use client::v1;
 
-use super::{CALL_DEADLINE, Desk, SOURCE};
+use super::{CALL_DEADLINE, Desk, Means, SOURCE, client_of};
 use crate::history::{Answer, Call};
+use crate::people;
 
-pub(super) async fn work(mut desk: Desk) {
+pub(super) async fn work(mut desk: Desk, means: Means) {
+    let second = client_of(&desk.office.world, people::SECOND_OPERATOR, &means, CALL_DEADLINE);
     let deadline = CALL_DEADLINE.as_millis() as u64;
     while desk.next().await {
         if desk.rng.percent(70) {
@@ -19,7 +21,16 @@ pub(super) async fn work(mut desk: Desk) {
         let Some(version) = version else { continue };
         let policies = v1::Policies { version: version + 1, policies: drawn(&mut desk) };
         let number = desk.office.history.begin(&desk.user, deadline, Call::Operate { what: format!("{policies:?}") });
-        let told = desk.client.put_policies(v1::PutPoliciesRequest { policies: Some(policies) }).await;
+        let request = v1::PutPoliciesRequest { policies: Some(policies) };
+        let mut told = desk.client.put_policies(request.clone()).await;
+        if let Some(second) =
+            second.as_ref().filter(|_| told.as_ref().is_err_and(|error| error.code == "second-person"))
+        {
+            told = second.put_policies(request).await;
+            if told.is_ok() {
+                desk.office.trace.mark("looser policies put in force by two");
+            }
+        }
         if told.is_ok() {
             desk.office.trace.mark("policies put in force");
         }

@@ -16,6 +16,7 @@ use super::{CALL_DEADLINE, Desk, Means, client_of};
 use crate::people;
 
 const AGREEMENT: &str = "moa-1";
+const SECOND_PERSON: &str = "second-person";
 /// From when on what is agreed on holds, and until when: longer than any run, so that it ends when somebody ends it.
 const FROM: &str = "2026-01-01";
 const TO: &str = "2100-01-01";
@@ -133,7 +134,11 @@ impl Liaison {
         let accepts = What::Function(Function::MemorandumAccept.to_string());
         let version = self.account(people::CUSTODIAN, accepts).await?;
         let key = people::signing_key(people::CUSTODIAN).map(|key| key.verifier().bytes().to_vec()).unwrap_or_default();
-        settled!(self.keeper.change_user(change(people::CUSTODIAN, version, Change::SigningKey(key))))?;
+        let register = || change(people::CUSTODIAN, version, Change::SigningKey(key.clone()));
+        match settled!(self.keeper.change_user(register())) {
+            Err(error) if error.code == SECOND_PERSON => settled!(self.first.change_user(register())),
+            told => told,
+        }?;
         self.open().await
     }
 
@@ -161,7 +166,27 @@ impl Liaison {
         let approve = Change::Approve(v1::Nothing {});
         version = settled!(self.approver.change_user(change(user, version, approve)))?.version;
         let grant = Change::Grant(v1::Grant { what: Some(what) });
-        Ok(settled!(self.keeper.change_user(change(user, version, grant)))?.version)
+        match settled!(self.keeper.change_user(change(user, version, grant))) {
+            Err(error) if error.code == SECOND_PERSON => self.approve_grant(user).await.map(|()| version + 1),
+            told => told.map(|changed| changed.version),
+        }
+    }
+
+    /// Approves the proposal that a grant to an approver has become.
+    async fn approve_grant(&mut self, user: &str) -> Result<(), ClientError> {
+        let open = loop {
+            let number = self.desk.operate("list proposals".into());
+            let told = self.second.list_proposals(v1::ListProposalsRequest::default()).await;
+            match self.desk.operated(number, told) {
+                Err(error) if is_open(&error) && !self.desk.office.over() => tokio::time::sleep(AGAIN).await,
+                told => break told?.proposals,
+            }
+        };
+        let grant = open.into_iter().find(|it| it.kind == "grant" && it.subjects == [user]).unwrap_or_default();
+        let approval = v1::ApproveProposalRequest { request_id: String::new(), id: grant.id, text: grant.text };
+        settled!(self.second.approve_proposal(approval))?;
+        self.desk.office.trace.mark("a grant is approved");
+        Ok(())
     }
 
     /// Puts an agreement in force, by three persons.

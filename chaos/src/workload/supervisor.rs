@@ -5,22 +5,32 @@ use client::v1;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 
-use super::{CALL_DEADLINE, Desk, Known};
+use super::{CALL_DEADLINE, Desk, Known, Means, client_of};
 use crate::history::{Answer, Call};
+use crate::people;
 
 /// Longer than any run, with the night in it: when an override ends must be told from when it was asked about.
 const VALID_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 /// Few namesakes, so that they meet.
 const NAMESAKES: u64 = 3;
 /// Born long before anybody on the list.
-const BORN: &str = "1899-12-13";
+const BORN: &str = "1912-12-13";
 
-pub(super) async fn work(mut desk: Desk) {
+pub(super) async fn work(mut desk: Desk, means: Means) {
+    let world = desk.office.world.clone();
+    let may_approve = world.edits || !(world.gated || world.upgraded);
+    let second = may_approve.then(|| client_of(&world, people::SECOND_CHIEF, &means, CALL_DEADLINE)).flatten();
     let mut recorded: Vec<(RecordId, String)> = Vec::new();
     while desk.next().await {
         let Some((lookout, known)) = desk.office.pick_known(&mut desk.rng, None) else { continue };
         match desk.rng.below(10) {
-            0..=2 => recorded.extend(record(&mut desk, lookout, known).await.map(|id| (lookout, id))),
+            0..=2 => {
+                let Some(id) = record(&mut desk, lookout, known).await else { continue };
+                if let Some(second) = second.as_ref().filter(|_| desk.rng.percent(70)) {
+                    approve(&desk, second, lookout, id.clone()).await;
+                }
+                recorded.push((lookout, id));
+            }
             3 if !recorded.is_empty() => {
                 let at = desk.rng.below(recorded.len() as u64) as usize;
                 let (lookout, id) = recorded.swap_remove(at);
@@ -74,6 +84,14 @@ async fn record(desk: &mut Desk, lookout: RecordId, known: Known) -> Option<Stri
     None
 }
 
+async fn approve(desk: &Desk, second: &client::Client, lookout: RecordId, id: String) {
+    let number = desk.operate(format!("approve the override {id}"));
+    let message = v1::ApproveOverrideRequest { lookout: lookout.to_string(), id, ..Default::default() };
+    if desk.operated(number, second.approve_override(message).await).is_ok() {
+        desk.office.trace.mark("an override is approved");
+    }
+}
+
 async fn end(desk: &mut Desk, lookout: RecordId, id: String) {
     let request = desk.client.new_request_id();
     let message = v1::EndOverrideRequest { request_id: request.to_string(), lookout: lookout.to_string(), id };
@@ -89,7 +107,8 @@ async fn ask(desk: &mut Desk, known: Known) {
     let freshness = if desk.rng.percent(50) { "local" } else { "linearizable" }.to_string();
     let mut message = v1::ScreenRequest { name, freshness, limit: 100, threshold: Some(0.05), ..Default::default() };
     match desk.rng.below(10) {
-        0..=5 => message.document = document(desk),
+        0..=3 => message.document = document(desk),
+        4..=5 => (message.document, message.birth_date) = (document(desk), BORN.to_string()),
         6..=8 => message.birth_date = BORN.to_string(),
         _ => {}
     }

@@ -30,6 +30,7 @@ pub(super) fn all() -> Vec<Addition> {
         under("crossing", "get", commands::records::crossing::correct::run),
         under("generate", "border", commands::tools::passports::run),
         under("lookout", "update", commands::records::lookout::edits::run),
+        under("override", "record", commands::screening::approve_override::run),
         under("playground", "add-node", crate::playground::month::run),
         under("lookout", "review", commands::records::lookout::checks::run),
         under("pki", "rotate", commands::cluster::authority::renew_own),

@@ -20,7 +20,7 @@ use super::layout::Dir;
 use super::people::{
     AGENCY, CONTROL_OFFICERS, DATASETS, NCIC_ROLE, Person, STATION, SUPERVISOR, assignable, everyone, yesterday,
 };
-use crate::install::init::{enact, set_profile};
+use crate::install::init::{change_by_both, enact, set_profile};
 use crate::signing_key;
 
 /// An account, and the two administrators in the order in which they change it.
@@ -38,7 +38,7 @@ pub(super) async fn create(dir: &Dir, cluster: ClusterId, [first, second]: [&Cli
         accounts.push(Account { person, version: versions.get(person.user).copied().unwrap_or_default(), by });
     }
     try_join(try_join_all(accounts.iter_mut().map(Account::grant)), name_national_officers(first, second)).await?;
-    // Under the profile, each key would take both of them.
+    // Under the profile, even the key of somebody who approves nothing would take both of them.
     set_profile(first, second, false).await?;
     try_join_all(accounts.iter_mut().map(|account| account.register_key(dir))).await.map(drop)
 }
@@ -111,14 +111,13 @@ impl Account<'_> {
         // Before any grant, which a new control officer would have to affirm.
         if person.user == CONTROL_OFFICERS[1] {
             let control_officer = person.control_officer().to_string();
-            self.change(one, Change::Superiors(v1::Superiors { control_officer, supervisors: Vec::new() })).await?;
+            self.change(self.by, Change::Superiors(v1::Superiors { control_officer, supervisors: Vec::new() })).await?;
         }
         for id in person.role_ids() {
-            self.change(one, role(id)).await?;
+            self.change(self.by, role(id)).await?;
         }
         if person.queries_ncic() {
-            consent(self.change(one, role(NCIC_ROLE.into())).await)?;
-            self.change(other, role(NCIC_ROLE.into())).await?;
+            self.change(self.by, role(NCIC_ROLE.into())).await?;
         }
         if CONTROL_OFFICERS.contains(&person.user) {
             let mut rights = Vec::new();
@@ -129,7 +128,7 @@ impl Account<'_> {
                     dataset: dataset.to_string(),
                 }));
             }
-            for by in [one, other] {
+            for by in [[one, other], [other, one]] {
                 self.change(by, Change::Assign(v1::AssignRights { rights: rights.clone() })).await?;
             }
         }
@@ -138,13 +137,13 @@ impl Account<'_> {
 
     async fn register_key(&mut self, dir: &Dir) -> Result<(), CliError> {
         let key = signing_key::read(&dir.signing_key(self.person.user))?.verifier().bytes().to_vec();
-        Ok(self.change(self.by[0], Change::SigningKey(key)).await?)
+        Ok(self.change(self.by, Change::SigningKey(key)).await?)
     }
 
-    async fn change(&mut self, by: &Client, change: Change) -> Result<(), ClientError> {
+    async fn change(&mut self, by: [&Client; 2], change: Change) -> Result<(), ClientError> {
         let (user, expected_version) = (self.person.user.to_string(), self.version);
         let request = v1::ChangeUserRequest { request_id: String::new(), user, expected_version, change: Some(change) };
-        self.version = by.change_user(request).await?.version;
+        self.version = change_by_both(by, request).await?.version;
         Ok(())
     }
 }

@@ -15,6 +15,15 @@ impl Client {
         self.unary(self.write(id), message, rpc::overrides::RECORD).await
     }
 
+    /// Approves another user's override; an empty request id is filled in.
+    pub async fn approve_override(
+        &self,
+        mut message: v1::ApproveOverrideRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::override_approvals::APPROVE).await
+    }
+
     /// Ends an override before it expires; it stays readable.
     pub async fn end_override(&self, mut message: v1::EndOverrideRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;

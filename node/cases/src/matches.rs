@@ -105,13 +105,14 @@ impl CaseService {
                 Vec::new(),
             )
             .await?;
+        let mut warnings = Vec::new();
         // A late retry must not undo a later decision.
         if file.case.matches.iter().any(|it| (it.override_id, it.verdict) == (Some(id), MatchVerdict::Rejected)) {
             let mut admitted = admitted.clone();
             admitted.terms = asked.terms();
-            self.overrides.record_override(&admitted, asked).await?;
+            (_, warnings) = self.overrides.propose_override(&admitted, asked).await?;
         }
-        change_answer(outcome, Vec::new())
+        change_answer(outcome, warnings)
     }
 
     /// The checked request for an override for the person of a case.

@@ -71,6 +71,7 @@ impl Services {
             narratives: records.inquiries.narratives_server(),
             notices: records.notice_service.notices_server(),
             overview: admin.overview.overview_server(),
+            override_approvals: core.overrides.override_approvals_server(),
             overrides: core.overrides.overrides_server(),
             personnel: accounts.governance.personnel_server(),
             persons: records.persons.persons_server(),

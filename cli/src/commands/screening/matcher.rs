@@ -63,6 +63,8 @@ const SET_HELP: &str = r#"The file has the format of `matcher policies --output 
 The first policy that matches the record's list and the query's purpose applies; omitted lists or purposes mean all.
 If none matches, the default policy applies: it uses all evidence and grades matches as hits or possible matches rather
 than applying a plain threshold. `version` is the version you edited: the command is refused if it is no longer current.
+A change that could lose a match fails with `second-person`, and waits until another person runs `portcullis approve`
+or the same command. No policy hides the same number, or the same whole name and date of birth.
 Every version is kept, and each response and its audit event name the version used.
 
 Example:

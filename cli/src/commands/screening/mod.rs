@@ -1,5 +1,6 @@
 //! Commands that screen travellers and tune matching.
 
+pub(crate) mod approve_override;
 pub mod batch;
 pub mod explain;
 pub mod find;

@@ -25,7 +25,8 @@ pub enum Command {
 
 const HELP: &str = r#"An override prevents repeated stops of a traveller who falsely matches a lookout. It identifies the traveller by
 document number, or by name and full date of birth. When those details are presented, the hit is marked OVERRIDDEN,
-with the reason and expiry. All other hits are unaffected."#;
+with the reason and expiry. All other hits are unaffected. Until a supervisor approves it, it clears only a traveller
+who shows a plainly different date of birth."#;
 
 /// Flags of `override record`.
 #[derive(Debug, clap::Args)]
@@ -64,7 +65,7 @@ const RECORD_HELP: &str = r#"Examples:
   portcullis override record ID --name "Ivan Petrov" --dob 1985-06-07 --reason "born elsewhere" --expires 2027-06-30
 Refused (exit code 2) if the lookout contains the document or a compatible date of birth, because that could hide
 its real subject. A partial date or 1 January cannot identify a traveller.
-JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome is unknown: repeat the command with
+JSON: {"id","version","change","request_id"}; change is `submitted` if it waits for approval. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
 /// Flags of `override end`.
@@ -86,7 +87,7 @@ pub struct List {
     pub lookout: String,
 }
 
-const LIST_HELP: &str = r#"States: in-force; ended (manually); expired; void (no longer applies, because the lookout now contains the
+const LIST_HELP: &str = r#"States: in-force; waiting (for `override approve`); ended (manually); expired; void (no longer applies, because the lookout now contains the
 traveller's document or a compatible date of birth).
 JSON: {"overrides":[{"id","state","name","nationality","birth_date","documents","reason","expires","recorded_at",
 "recorded_by","agency","lookout_version","ended_at","ended_by","void_because"}],"audit"}.
@@ -133,6 +134,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
 fn outcome(change: &Change) -> String {
     let what = match change.change.as_str() {
         "created" => "recorded",
+        "submitted" => "recorded, and waiting for `portcullis override approve`:",
         "removed" => "ended",
         other => other,
     };

@@ -140,10 +140,10 @@ pub(super) async fn set_up(
     let (first, second) = (client_of(&plan.folder.admin(&national[0]))?, client_of(&plan.folder.admin(&national[1]))?);
     first.found(founding.to_message()?, secret.as_bytes()).await?;
 
-    // Before the profile, under which an enrolment takes two administrators besides its holder.
     let mut people = Vec::new();
     for founder in founding.founders.iter().filter(|founder| founder.user != REFRESH_USER) {
-        let by = if founder.user == national[0] { &second } else { &first };
+        // An administrator can only be the second of the two for their own account.
+        let by = if founder.user == national[0] { [&second, &first] } else { [&first, &second] };
         people.push(enrol(plan, by, founder, entropy).await?);
     }
     // Only under the profile may an administrator switch the controls on.
@@ -169,21 +169,34 @@ pub(super) async fn set_up(
 }
 
 /// Without a portal there is no link, and the founder uses the certificate.
-async fn enrol(plan: &Plan, by: &Client, founder: &Founder, entropy: &SystemEntropy) -> Result<Person, CliError> {
+async fn enrol(plan: &Plan, by: [&Client; 2], founder: &Founder, entropy: &SystemEntropy) -> Result<Person, CliError> {
     let (user, dir) = (founder.user.clone(), plan.folder.admin(&founder.user));
     let mut link = None;
     if let Some(portal) = plan.config.section(Kind::Portal).and_then(sections::url) {
         let secret = to_hex(&entropy.sixteen());
-        let expected_version = by.get_user(v1::GetUserRequest { user: user.clone() }).await?.version;
+        let expected_version = by[0].get_user(v1::GetUserRequest { user: user.clone() }).await?.version;
         let change = Some(Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec()));
         let request_id = String::new();
-        by.change_user(v1::ChangeUserRequest { request_id, user: user.clone(), expected_version, change }).await?;
+        change_by_both(by, v1::ChangeUserRequest { request_id, user: user.clone(), expected_version, change }).await?;
         let station = founder.stations.first().map_or("", String::as_str);
         let made = portal::invitation::link(&portal, &user, &plan.options.agency, station, &secret);
         write_secret(&dir.join(INVITATION), format!("{made}\n"))?;
         link = Some(made);
     }
     Ok(Person { user, context: dir.join(CONTEXT), signing_key: dir.join(SIGNING_KEY), link })
+}
+
+/// Changes an account as the first administrator, and again as the second if it takes two.
+pub(crate) async fn change_by_both(
+    [first, second]: [&Client; 2],
+    request: v1::ChangeUserRequest,
+) -> Result<v1::ChangeResponse, client::ClientError> {
+    match first.change_user(request.clone()).await {
+        Err(error) if error.code == model::base::error::RefusalCode::SecondPerson.code() => {
+            second.change_user(request).await
+        }
+        answer => answer,
+    }
 }
 
 pub(crate) async fn set_profile(first: &Client, second: &Client, small_team: bool) -> Result<(), CliError> {

@@ -19,7 +19,7 @@ use model::base::ids::ClusterId;
 use model::base::time::Clock;
 use serde::Serialize;
 
-pub(crate) use found::{client_of, enact, founding_flags, set_profile};
+pub(crate) use found::{change_by_both, client_of, enact, founding_flags, set_profile};
 pub(crate) use options::{Administrator, Options, REFRESH_USER};
 
 use super::config::{Config, Kind, absolute};

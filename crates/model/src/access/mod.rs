@@ -30,4 +30,6 @@ pub(crate) mod testing;
 pub mod trust_roots;
 #[doc(hidden)]
 pub mod two_person;
+#[doc(hidden)]
+pub mod waiting;
 pub use crate::records::labels;

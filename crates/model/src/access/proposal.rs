@@ -12,6 +12,7 @@ use crate::access::people::agreement::AgreementTerms;
 use crate::access::principal::{BackgroundKind, Category};
 use crate::access::team::BuiltInRole;
 use crate::access::trust_roots::{self, Root};
+use crate::access::waiting;
 use crate::base::error::Invalid;
 use crate::base::ids::{AgencyId, AgreementId, PortId, RoleId, UserId, to_hex};
 use crate::base::limits::{AUTHORITY_CHARS_MAX, ROLES_MAX};
@@ -38,7 +39,7 @@ pub const OPEN_PER_PERSON_MAX: usize = 64;
 pub const STORED_MAX: usize = 1_024;
 
 /// Every function that a step of a proposal can need.
-pub const FUNCTIONS: [Function; 10] = [
+pub const FUNCTIONS: [Function; 13] = [
     Function::UserRequest,
     Function::StandingRecord,
     Function::UserApprove,
@@ -49,6 +50,9 @@ pub const FUNCTIONS: [Function; 10] = [
     Function::AgreementApprove,
     Function::InterfaceManage,
     Function::ReferenceTables,
+    Function::MatchingPolicies,
+    Function::LookoutApprove,
+    Function::AccessPolicies,
 ];
 
 crate::numbered! {
@@ -67,6 +71,8 @@ crate::numbered! {
         6 => Profile(bool),
         /// Stored certificates to trust. From feature level 14.
         7 => TrustRoots(Vec<Root>),
+        /// What an ordinary command asked for. From feature level 15.
+        8 => Change(Box<waiting::Change>),
     }
 }
 
@@ -145,6 +151,7 @@ impl Bundle {
             Self::Delegation(_) => "delegation",
             Self::Profile(_) => "profile",
             Self::TrustRoots(_) => "trust-roots",
+            Self::Change(change) => change.kind(),
         }
     }
 
@@ -162,6 +169,7 @@ impl Bundle {
             Self::Accounts(accounts) => accounts.iter().map(|account| &account.user).collect(),
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
             Self::Delegation(users) => users.iter().collect(),
+            Self::Change(change) => change.user().into_iter().collect(),
             Self::Partner(_) | Self::Profile(_) | Self::TrustRoots(_) => Vec::new(),
         }
     }
@@ -172,6 +180,7 @@ impl Bundle {
             Self::Accounts(accounts) => validate_accounts(accounts),
             Self::Partner(partner) => partner.validate(),
             Self::TrustRoots(roots) => trust_roots::validate(roots),
+            Self::Change(_) => Err(Invalid::new("bundle", "is proposed by its own command".into())),
             Self::Delegation([first, second]) if first == second => {
                 Err(Invalid::new("users", "must be two different people".into()))
             }

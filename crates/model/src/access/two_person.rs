@@ -35,13 +35,13 @@ pub fn part(function: Function) -> Part {
         | LegalHold
         | RetentionManage
         | InterfaceManage => Part::Second,
-        LookoutUpdate | ListImport | OverrideRecord | DocumentFeed => Part::First,
+        LookoutUpdate | ListImport | OverrideRecord | DocumentFeed | RecordUpdate => Part::First,
         PrimaryQuery | SubjectQuery | BatchVetting | RecordView | RecordHistory | RecordList | LookoutCreate
         | OverrideEnd | OverrideList | MatchingCompare | AuditRead | FindingsRead | ClusterStatus | UserRequest
         | StandingRecord | UserCertify | UserSuspend | UserClose | UserView | AgencyAdministration | AgreementDraft
-        | SessionEnd | Export | Print | DisclosureCase | DisclosureRead | NcicQuery | RecordCreate | RecordUpdate
-        | CrossingRecord | QueryHistory | IslandAuthorise | SecondaryInspect | CaseWrite | ManagementReport
-        | ManifestSubmit | ManifestView | InterfaceExchange => Part::None,
+        | SessionEnd | Export | Print | DisclosureCase | DisclosureRead | NcicQuery | RecordCreate | CrossingRecord
+        | QueryHistory | IslandAuthorise | SecondaryInspect | CaseWrite | ManagementReport | ManifestSubmit
+        | ManifestView | InterfaceExchange => Part::None,
     }
 }
 

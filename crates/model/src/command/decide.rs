@@ -78,7 +78,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::InitialiseCluster(info) => cluster::initialise(view, info),
         Command::PutNode(info) => cluster::put_node(info),
         Command::Calibrate(command) => matching::calibrate(view, command),
-        Command::PutPolicies(policies) => matching::put(view, policies),
+        Command::PutPolicies(policies) => matching::set(view, context, envelope, policies),
         Command::MakeKey(command) => make_key::decide(view, context, command),
         Command::HoldRootKeys(command) => root_key::hold(view, command),
         Command::ReplaceRootKey(command) => root_key::replace(view, context, command),

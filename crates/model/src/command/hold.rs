@@ -7,15 +7,17 @@ use crate::audit::event::EventDraft;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{MatterId, RecordId, Token};
 use crate::base::limits::HOLDS_MAX;
+use crate::cluster::level::Level;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::loosen::{self, Loosen, Loosening};
 use crate::command::remember::{once, replace, stamp};
 use crate::command::update::{current, own};
 use crate::records::change::ChangeKind;
 use crate::records::life::Hold;
 use crate::records::record::Dataset;
-use crate::storage::view::{Effects, Read, View};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeHold {
@@ -27,39 +29,57 @@ pub struct ChangeHold {
     pub event: EventDraft,
 }
 
+impl ChangeHold {
+    /// Stands for it in the memory of requests.
+    pub(super) fn request(&self) -> Token {
+        Token(RecordId::of_object("hold", &format!("{} {}", self.matter, self.placed)).0)
+    }
+}
+
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeHold) -> Read<Effects> {
-    let ChangeHold { dataset, id, matter, placed, event } = command;
-    // In the place of a content, as for a step.
-    let about = Token(RecordId::of_object("hold", &format!("{matter} {placed}")).0);
-    once(view, context, envelope, (*id, Some(about)), event, || {
-        let before = match own(envelope, current(view, *dataset, *id, None)?) {
-            Ok(before) => before,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
-        let stamp = match stamp(context, envelope) {
-            Ok(stamp) => stamp,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
-        let mut life = before.header.life.clone();
-        if life.holds.iter().any(|hold| hold.matter == *matter) == *placed {
-            return Ok(Ok((Vec::new(), Changed { id: *id, version: before.header.version, change: None })));
+    if !command.placed && view.level()? >= Level::INTEGRITY {
+        let request = Loosen { change: Loosening::Release(command.clone()), may_approve: false };
+        return loosen::decide(view, context, envelope, &request);
+    }
+    let request = (command.id, Some(command.request()));
+    once(view, context, envelope, request, &command.event, || change(view, context, envelope, command))
+}
+
+/// The change, whoever must agree to it.
+pub(super) fn change(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    ChangeHold { dataset, id, matter, placed, .. }: &ChangeHold,
+) -> Read<Result<(Vec<Write>, Changed), Refusal>> {
+    let before = match own(envelope, current(view, *dataset, *id, None)?) {
+        Ok(before) => before,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let stamp = match stamp(context, envelope) {
+        Ok(stamp) => stamp,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let mut life = before.header.life.clone();
+    if life.holds.iter().any(|hold| hold.matter == *matter) == *placed {
+        return Ok(Ok((Vec::new(), Changed { id: *id, version: before.header.version, change: None })));
+    }
+    life.holds.retain(|hold| hold.matter != *matter);
+    if *placed {
+        if life.holds.len() >= HOLDS_MAX {
+            let text = format!("matter: the record is kept for {HOLDS_MAX} matters, which is the most");
+            return Ok(Err(Refusal::new(RefusalCode::Invalid, text)));
         }
-        life.holds.retain(|hold| hold.matter != *matter);
-        if *placed {
-            if life.holds.len() >= HOLDS_MAX {
-                let text = format!("matter: the record is kept for {HOLDS_MAX} matters, which is the most");
-                return Ok(Err(Refusal::new(RefusalCode::Invalid, text)));
-            }
-            life.holds.push(Hold { matter: matter.clone(), placed: stamp.clone() });
-        }
-        let kind = if *placed { ChangeKind::Held } else { ChangeKind::Released };
-        replace(view, context, envelope, &before, before.living(life, stamp), kind).map(Ok)
-    })
+        life.holds.push(Hold { matter: matter.clone(), placed: stamp.clone() });
+    }
+    let kind = if *placed { ChangeKind::Held } else { ChangeKind::Released };
+    replace(view, context, envelope, &before, before.living(life, stamp), kind).map(Ok)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command::later::Later;
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
     use crate::records::record::RecordState;
@@ -67,7 +87,13 @@ mod tests {
     fn hold(world: &mut World, id: RecordId, matter: &str, placed: bool) -> Outcome {
         let matter = MatterId::new(matter).expect("a code");
         let command = ChangeHold { dataset: Dataset::Tecs, id, matter, placed, event: event() };
-        let envelope = world.envelope(Command::ChangeHold(command));
+        let envelope = world.envelope(Command::ChangeHold(command.clone()));
+        let outcome = world.apply(&envelope);
+        if placed {
+            return outcome;
+        }
+        let confirm = Later::Loosen(Box::new(Loosen { change: Loosening::Release(command), may_approve: true }));
+        let envelope = asked_by("supervisor", world.envelope(confirm.into()));
         world.apply(&envelope)
     }
 

@@ -42,6 +42,10 @@ crate::numbered! {
         601 => RewindLog(()),
         602 => ReinstateLookouts(super::time::ReinstateLookouts),
         620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
+        /// As `RecordOverride`, for one that clears its traveller only after an approval.
+        720 => SubmitOverride(Box<super::record_override::RecordOverride>),
+        721 => ApproveOverride(Box<super::approve_override::ApproveOverride>),
+        722 => Loosen(Box<super::loosen::Loosen>),
     }
 }
 
@@ -58,6 +62,9 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         }
         Later::DecideEdit(command) => edit_lookout::decide(view, context, envelope, command),
         Later::EmergencyOffPrimary(command) => advance::decide(view, context, envelope, command),
+        Later::SubmitOverride(command) => super::record_override::decide(view, context, envelope, command),
+        Later::ApproveOverride(command) => super::approve_override::decide(view, context, envelope, command),
+        Later::Loosen(command) => super::loosen::decide(view, context, envelope, command),
         Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
         Later::BeginRecovery(command) => super::recovery::begin(view, context, command),
         Later::AdvanceRecovery(command) => super::recovery::advance(view, command),

@@ -2,6 +2,10 @@
 
 use crate::base::error::RefusalCode;
 use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::Stop;
+use crate::command::proposal::{self, Gated};
 use crate::screening::calibration::ListSize;
 use crate::screening::policy::Policies;
 use crate::storage::tables::LIST_SIZE;
@@ -23,6 +27,24 @@ pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
         return Ok(Effects::refused(RefusalCode::Invalid, invalid.to_string()));
     }
     Ok(Effects { writes: vec![Write::PutPolicies(policies.clone())], outcome: Outcome::Done(()) })
+}
+
+/// As [`put`], unless the change must wait for a second person.
+pub(super) fn set(view: &dyn View, context: Context, envelope: &Envelope, policies: &Policies) -> Read<Effects> {
+    let mut effects = put(view, policies)?;
+    if effects.writes.is_empty() {
+        return Ok(effects);
+    }
+    match proposal::gate(view, context.time, envelope) {
+        Ok(None) => {}
+        Ok(Some(Gated { refusal: None, writes })) => effects.writes.extend(writes),
+        Ok(Some(Gated { refusal: Some(refusal), writes })) => {
+            effects = Effects { writes, outcome: Outcome::Refused(refusal) };
+        }
+        Err(Stop::Refused(refusal, _)) => effects = Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) },
+        Err(Stop::View(error)) => return Err(error),
+    }
+    Ok(effects)
 }
 
 /// Makes the next policy version: the same policies, calibrated for another list size.

@@ -4,6 +4,8 @@
 pub mod acknowledge;
 pub mod advance;
 pub mod append;
+#[doc(hidden)]
+pub mod approve_override;
 pub mod archive;
 pub mod attach_image;
 #[doc(hidden)]
@@ -30,8 +32,12 @@ pub mod island;
 pub mod job;
 #[doc(hidden)]
 pub mod later;
+#[doc(hidden)]
+pub mod leniency;
 pub mod load;
 mod log_changes;
+#[doc(hidden)]
+pub mod loosen;
 pub mod make_key;
 pub mod matching;
 pub mod mirror;
@@ -79,6 +85,8 @@ pub mod write_records;
 mod entries_test;
 #[cfg(test)]
 mod links_test;
+#[cfg(test)]
+mod loosen_test;
 #[cfg(test)]
 mod portal_test;
 #[cfg(test)]

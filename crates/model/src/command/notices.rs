@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::base::ids::{PortId, RecordId, RequestId, UserId};
 use crate::base::limits::NOTICES_BATCH_MAX;
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::{Changed, Outcome};
+use crate::records::life::notice::Review;
 use crate::records::life::{Mailbox, Notice, NoticeKind};
 use crate::records::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::{Effects, Read, View, Write};
@@ -107,6 +109,36 @@ pub fn of_change(
 ) -> Read<Vec<Write>> {
     let is_another = |owner: &&UserId| envelope.caller.as_ref().is_some_and(|caller| caller.user != **owner);
     of_change_to(view, (context, envelope), before, changed, owner(&before.header).filter(is_another))
+}
+
+/// Tells a record's creator, and so the creator's supervisors. A request that waits also goes to the caller's own
+/// mailbox, where their supervisors find it.
+pub(super) fn of_review(
+    view: &dyn View,
+    (context, envelope): (Context, &Envelope),
+    header: &RecordHeader,
+    review: Review,
+) -> Read<Vec<Write>> {
+    let Some(caller) = envelope.caller.as_ref() else { return Ok(Vec::new()) };
+    if view.level()? < Level::INTEGRITY {
+        return Ok(Vec::new());
+    }
+    let (kind, change) = review.stored();
+    let notice = Notice {
+        number: 0,
+        kind,
+        change: Some(change),
+        dataset: header.dataset,
+        record: header.id,
+        version: header.version,
+        at: context.time,
+        port: Some(caller.port.clone()),
+        by: Some(caller.user.clone()),
+        cause: envelope.request,
+        read: false,
+    };
+    let told = [Some(&header.created.by), review.waits().then_some(&caller.user)];
+    post(view, told.into_iter().flatten().map(|user| (user.clone(), notice.clone())).collect())
 }
 
 /// The same notice to each of these users.

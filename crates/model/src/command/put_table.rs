@@ -7,8 +7,9 @@ use crate::audit::event::EventDraft;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Stop, content, directory, version};
+use crate::command::people::ground::{Done, Step, Stop, content, directory, version};
 use crate::command::remember::stamp;
+use crate::records::record::Stamp;
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,15 +24,23 @@ pub struct PutTable {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutTable) -> Read<Effects> {
     let PutTable { table, entries, expected_version, event } = command;
-    let (id, digest) = (RecordId::of_object("table", table.code()), content(&(entries, expected_version))?);
-    directory(view, context, envelope, (id, digest), event, || {
-        let before = view.table(*table)?.map_or(0, |table| table.version);
-        version(before, *expected_version)?;
-        validate(entries)?;
-        let put = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
-        let after = Table::new(*table, before + 1, Some(put), entries.clone());
-        Ok(Done::new(Write::PutTable(after), id, before + 1))
+    directory(view, context, envelope, (object(*table), content(&(entries, expected_version))?), event, || {
+        let by = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
+        put(view, by, *table, entries, *expected_version)
     })
+}
+
+fn object(table: TableName) -> RecordId {
+    RecordId::of_object("table", table.code())
+}
+
+/// Replaces a version of a table.
+pub(super) fn put(view: &dyn View, by: Stamp, table: TableName, entries: &[Entry], expected: u64) -> Step<Done> {
+    let before = view.table(table)?.map_or(0, |table| table.version);
+    version(before, expected)?;
+    validate(entries)?;
+    let after = Table::new(table, before + 1, Some(by), entries.to_vec());
+    Ok(Done::new(Write::PutTable(after), object(table), before + 1))
 }
 
 #[cfg(test)]

@@ -7,12 +7,14 @@ use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::RecordId;
 use crate::base::limits::OVERRIDES_MAX;
 use crate::base::time::UnixMillis;
-use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::later::Later;
 use crate::command::remember::{once, stamp};
 use crate::command::update::current;
+use crate::command::{Changed, Command, notices};
 use crate::records::change::ChangeKind;
+use crate::records::life::notice::Review;
 use crate::screening::overrides::{OverrideDraft, OverrideHeader, StoredOverride, check_expiry};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
@@ -28,9 +30,10 @@ pub struct RecordOverride {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordOverride) -> Read<Effects> {
     let draft = &command.draft;
     once(view, context, envelope, (draft.lookout, Some(draft.content)), &command.event, || {
-        if let Err(refusal) = current(view, draft.dataset, draft.lookout, Some(command.seen_version))? {
-            return Ok(Err(refusal));
-        }
+        let lookout = match current(view, draft.dataset, draft.lookout, Some(command.seen_version))? {
+            Ok(lookout) => lookout,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
         if let Err(invalid) = check_expiry(draft.expires, context.time) {
             return Ok(Err(Refusal::new(RefusalCode::Invalid, invalid.to_string())));
         }
@@ -47,10 +50,15 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             let text = format!("the lookout has {OVERRIDES_MAX} overrides, and a legal hold keeps the ended ones");
             return Ok(Err(Refusal::new(RefusalCode::OverrideLimit, text)));
         }
+        let (review, change) = match envelope.command {
+            Command::Later(Later::SubmitOverride(_)) => (Review::OverrideSubmitted, ChangeKind::Submitted),
+            _ => (Review::OverrideRecorded, ChangeKind::Created),
+        };
+        writes.extend(notices::of_review(view, (context, envelope), &lookout.header, review)?);
         Ok(recorded(context, envelope, command).map(|override_| {
             let version = override_.header.version();
             writes.push(Write::PutOverride(override_));
-            (writes, Changed { id: RecordId(draft.id.0), version, change: Some(ChangeKind::Created) })
+            (writes, Changed { id: RecordId(draft.id.0), version, change: Some(change) })
         }))
     })
 }
@@ -88,8 +96,8 @@ mod tests {
     use crate::audit::event::Verdict;
     use crate::base::ids::OverrideId;
     use crate::base::limits::OVERRIDE_VALID_MAX_MS;
+    use crate::command::Outcome;
     use crate::command::testing::*;
-    use crate::command::{Command, Outcome};
     use crate::records::record::Dataset;
 
     fn there(world: &World, lookout: RecordId) -> Vec<StoredOverride> {

@@ -13,6 +13,7 @@ use crate::cluster::slot_move::Answer;
 use crate::command::decide::{Context, outdated};
 use crate::command::envelope::Envelope;
 use crate::command::later::Later;
+use crate::command::loosen::Loosening;
 use crate::command::signed::{self, SignatureFault};
 use crate::command::spread_events::home_log;
 use crate::command::{Changed, Command, Outcome, Remembered, notices};
@@ -127,11 +128,14 @@ pub fn once_with_optional_event(
 }
 
 /// The command number under which a request is remembered. A node chooses among some commands by the state of the
-/// lookout, which a retry may find changed, so those share the number of `UpdateRecord` or `AdvanceLookout`.
+/// lookout, which a retry may find changed, so those share the number of the oldest of them.
 fn remembered_as(command: &Command) -> u16 {
     match command {
         Command::Later(Later::ProposeEdit(_)) => 2,
         Command::Later(Later::RequestOffPrimary(_)) | Command::Later(Later::EmergencyOffPrimary(_)) => 102,
+        Command::Later(Later::SubmitOverride(_)) => 7,
+        Command::Later(Later::Loosen(it)) if matches!(it.change, Loosening::Lift(_)) => 2,
+        Command::Later(Later::Loosen(_)) => 104,
         other => other.number(),
     }
 }

@@ -246,6 +246,9 @@ specify! { Later, it;
     CloseProposal: Level::REPAIR, Remembered, Small, [], unsigned;
     Pointers: Level::NATIONAL, Reapplied, if matches!(**it, super::pointers::Change::Add(_)) { Bulk } else { Small }, [],
         unsigned;
+    SubmitOverride: Level::INTEGRITY, Remembered, Small, [], unsigned;
+    ApproveOverride: Level::INTEGRITY, Remembered, Small, [], unsigned;
+    Loosen: Level::INTEGRITY, Remembered, Small, [], unsigned;
     TakeBack: Level::INTEGRITY, Reapplied, Small, [], unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
     // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
@@ -286,6 +289,7 @@ fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
         Bundle::TrustRoots(_) => Level::NATIONAL,
+        Bundle::Change(_) => Level::INTEGRITY,
         _ => Level::REPAIR,
     }
 }

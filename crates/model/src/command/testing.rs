@@ -122,8 +122,26 @@ impl World {
         self.time.0 += 1;
         let context = Context { group: self.group, index: self.time.0, time: self.time };
         let effects = decide(self, context, envelope)?;
+        if envelope.command.leniency().is_empty() {
+            let name = envelope.command.name();
+            assert!(
+                !effects.writes.iter().any(|write| self.may_loosen(write)),
+                "{name} is not declared in leniency.rs"
+            );
+        }
         self.write(effects.writes);
         Ok(effects.outcome)
+    }
+
+    /// Whether a write replaces the matching policies, a reference table or a lookout on primary.
+    fn may_loosen(&self, write: &Write) -> bool {
+        let Write::PutRecord(after) = write else { return matches!(write, Write::PutPolicies(_) | Write::PutTable(_)) };
+        let on_primary =
+            |header: &crate::records::record::RecordHeader| header.stage().is_some_and(|it| it.is_on_primary());
+        let before = crate::storage::view::View::record(self, after.header.dataset, after.header.id).expect("reads");
+        before.is_some_and(|it| {
+            on_primary(&it.header) && (it.header.content != after.header.content || !on_primary(&after.header))
+        })
     }
 
     pub fn outbox(&self) -> Vec<EventDraft> {

@@ -12,7 +12,7 @@ use crate::command::envelope::Envelope;
 use crate::command::remember::{once, replace, stamp};
 use crate::records::change::ChangeKind;
 use crate::records::record::{Draft, RecordState, StoredRecord};
-use crate::storage::view::{Effects, Read, View};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateRecord {
@@ -23,29 +23,38 @@ pub struct UpdateRecord {
 }
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &UpdateRecord) -> Read<Effects> {
+    let request = (command.draft.id, Some(command.draft.content));
+    once(view, context, envelope, request, &command.event, || change(view, context, envelope, command))
+}
+
+/// The change, whoever must agree to it.
+pub(super) fn change(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    command: &UpdateRecord,
+) -> Read<Result<(Vec<Write>, Changed), Refusal>> {
     let draft = &command.draft;
-    once(view, context, envelope, (draft.id, Some(draft.content)), &command.event, || {
-        let before = match own(envelope, current(view, draft.dataset, draft.id, Some(command.expected_version))?) {
-            Ok(before) => before,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
-        if before.header.kind != draft.kind {
-            return Ok(Err(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
-        }
-        if before.header.content == draft.content {
-            let version = before.header.version;
-            return Ok(Ok((Vec::new(), Changed { id: draft.id, version, change: None })));
-        }
-        if is_protected(view, &before)? {
-            return Ok(Err(needs_second_person()));
-        }
-        let stamp = match stamp(context, envelope) {
-            Ok(stamp) => stamp,
-            Err(refusal) => return Ok(Err(refusal)),
-        };
-        let after = before.updated(draft, stamp);
-        replace(view, context, envelope, &before, after, ChangeKind::Updated).map(Ok)
-    })
+    let before = match own(envelope, current(view, draft.dataset, draft.id, Some(command.expected_version))?) {
+        Ok(before) => before,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    if before.header.kind != draft.kind {
+        return Ok(Err(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
+    }
+    if before.header.content == draft.content {
+        let version = before.header.version;
+        return Ok(Ok((Vec::new(), Changed { id: draft.id, version, change: None })));
+    }
+    if is_protected(view, &before)? {
+        return Ok(Err(needs_second_person()));
+    }
+    let stamp = match stamp(context, envelope) {
+        Ok(stamp) => stamp,
+        Err(refusal) => return Ok(Err(refusal)),
+    };
+    let after = before.updated(draft, stamp);
+    replace(view, context, envelope, &before, after, ChangeKind::Updated).map(Ok)
 }
 
 /// The record in force, at the version that the writer expects.

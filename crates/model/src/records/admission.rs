@@ -201,6 +201,34 @@ impl ClassRules {
         })
     }
 
+    /// The fields in which the next rules of this class let a traveller enter or stay more easily.
+    pub(crate) fn loosened_by(&self, next: &Self) -> Vec<&'static str> {
+        // Terms in days and in months are compared in a year with a leap day. No term is the longest.
+        let days = |rules: &Self| match rules.usual_term(Day(10_957)) {
+            Some(AdmitUntil::Day(day)) => day.0,
+            _ => u32::MAX,
+        };
+        fn adds<T: PartialEq>(before: &[T], after: &[T]) -> bool {
+            after.iter().any(|it| !before.contains(it))
+        }
+        /// An empty list allows everything.
+        fn widens<T: PartialEq>(before: &[T], after: &[T]) -> bool {
+            !before.is_empty() && (after.is_empty() || adds(before, after))
+        }
+        let allows_more =
+            |limit: StayLimit| next.limit.is_none_or(|it| it.days > limit.days || it.window < limit.window);
+        let [form, term, exempt, nationalities, visas] = FIELDS;
+        let loosened = [
+            (form, self.form.is_some() && next.form.is_none()),
+            (term, self.form.is_some() && days(next) > days(self)),
+            (exempt, adds(&self.exempt, &next.exempt)),
+            (nationalities, widens(&self.nationalities, &next.nationalities)),
+            (visas, widens(&self.visa_classes, &next.visa_classes)),
+            (STAY_LIMIT, self.limit.is_some_and(allows_more)),
+        ];
+        loosened.into_iter().filter_map(|(field, is_looser)| is_looser.then_some(field)).collect()
+    }
+
     /// The limit on the days of all stays in this class.
     pub fn stay_limit(&self) -> Option<StayLimit> {
         self.limit

@@ -143,7 +143,13 @@ impl RecordHeader {
             Removal::Two => true,
             Removal::TwoUnlessListed => self.source.is_none(),
         };
-        by_kind && !matches!(Labels::of(self).visibility, Visibility::Users(users) if users.len() == 1)
+        by_kind && !self.is_private()
+    }
+
+    /// Whether only one user can see it, so that no second person could agree to a change.
+    #[doc(hidden)]
+    pub fn is_private(&self) -> bool {
+        matches!(Labels::of(self).visibility, Visibility::Users(users) if users.len() == 1)
     }
 }
 

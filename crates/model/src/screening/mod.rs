@@ -3,6 +3,8 @@
 pub mod against_advice;
 pub mod calibration;
 mod likeness;
+#[doc(hidden)]
+pub mod loosening;
 pub mod manifest;
 pub mod overrides;
 pub mod policy;

@@ -93,6 +93,8 @@ declare! {
     [0xeb] PENDING_EDITS: Slotted => PendingEdit, Leading,
         Rotated(|it| vec![(Body::Version((Dataset::Tecs, it.id, PendingEdit::BODY_VERSION)), it.proposal.sealed)]),
         WithRecord;
+    /// By record and subject, the first of two people's requests to protect less. From feature level 15.
+    [0xc8] FIRST_REQUESTS: (Slotted, Token) => Consent, Leading, Plain, UntilRestore;
     [0x1e] IMAGES: (Dataset, Slotted) => StoredImage, AfterDataset,
         Rotated(|it| vec![(Body::Image((it.dataset, it.id)), it.sealed)]), WithRecord;
     [0x13] TOKENS: (Token, Dataset, RecordId) => (), Rebuilt(token_keys), Plain, WithRecord;
@@ -269,7 +271,7 @@ declare! {
     [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
     /// From feature level 13.
     [0x93] TEAM: () => Team, Group, Plain, Always;
-    /// By the subject of a change that takes two people. Only under the small-team profile.
+    /// By the subject of a change that takes two people.
     [0x94] CONSENTS: RecordId => Consent, Group, Plain, UntilRestore;
 
     // Proposals. From feature level 13. A restore must not revive one that was withdrawn.

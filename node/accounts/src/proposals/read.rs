@@ -140,6 +140,9 @@ impl ProposalService {
                 let checker = Checker { state: reading.state, person, sees_names: sees_holders, now: reading.now };
                 // First, since a long list of changes is cut.
                 shown.changes = [checker.warnings(&proposal.bundle)?, std::mem::take(&mut shown.changes)].concat();
+                if let Bundle::Change(change) = &proposal.bundle {
+                    shown.changes.extend(super::effects::effects(reading.state, change)?);
+                }
             }
             Ok((proposal, shown, holders))
         };

@@ -13,7 +13,7 @@ use model::records::record::Stamp;
 use model::storage::proposals::{Proposal, Signer};
 use proto::v1 as message;
 
-fn joined<T: Display>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
+pub(super) fn joined<T: Display>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
     items.into_iter().map(|it| it.to_string()).collect::<Vec<_>>().join(separator)
 }
 
@@ -33,6 +33,10 @@ pub(super) fn subjects(bundle: &Bundle) -> Vec<String> {
 pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, now: UnixMillis) -> message::Proposal {
     let Status { needs, problem, lapsed, may_approve, completes, may_reject, may_withdraw } = status;
     let (bundle, closed) = (&proposal.bundle, proposal.closed.as_ref());
+    let others = match bundle {
+        Bundle::Change(_) | Bundle::Invitation(_) => "another person",
+        _ => "another person of the operating agency",
+    };
     let signer = |it: &Signer| message::ProposalSigner {
         user: it.user.to_string(),
         at: it.at.rfc3339_seconds(),
@@ -54,7 +58,7 @@ pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, 
         changes: changes(bundle),
         text: Act::proposal_text(proposal),
         signers: proposal.signers.iter().map(signer).collect(),
-        needs: needs_to(&needs, takes_two),
+        needs: needs_to(&needs, others, takes_two),
         problem: problem.unwrap_or_default(),
         may_approve,
         completes,
@@ -67,8 +71,9 @@ pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, 
     }
 }
 
-fn needs_to(needs: &[Need], takes_two: bool) -> Vec<message::ProposalNeed> {
-    let mut shown = Vec::from_iter(needs.iter().map(need_to));
+/// `others` names those who can meet a need that lists nobody.
+fn needs_to(needs: &[Need], others: &str, takes_two: bool) -> Vec<message::ProposalNeed> {
+    let mut shown = Vec::from_iter(needs.iter().map(|need| need_to(need, others)));
     if let Some(last) = shown.last_mut().filter(|_| takes_two) {
         let who = match last.users.as_slice() {
             users if needs.len() > 1 => format!("a second person: {}", users.join(" or ")),
@@ -80,8 +85,8 @@ fn needs_to(needs: &[Need], takes_two: bool) -> Vec<message::ProposalNeed> {
     shown
 }
 
-fn need_to(Need { function, users }: &Need) -> message::ProposalNeed {
-    let who = if users.is_empty() { "another person of the operating agency".into() } else { joined(users, " or ") };
+fn need_to(Need { function, users }: &Need, others: &str) -> message::ProposalNeed {
+    let who = if users.is_empty() { others.into() } else { joined(users, " or ") };
     message::ProposalNeed {
         function: function.to_string(),
         users: users.iter().map(ToString::to_string).collect(),
@@ -99,6 +104,7 @@ fn summary(bundle: &Bundle) -> String {
         Bundle::SigningKey((user, _)) => format!("Register a signing key for {user}"),
         Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
         Bundle::Delegation([first, second]) => format!("Make {first} and {second} administrators"),
+        Bundle::Change(change) => super::effects::summary(change),
         Bundle::Profile(on) => format!("Switch the small-team profile {}", if *on { "on" } else { "off" }),
         Bundle::TrustRoots(roots) => match roots.as_slice() {
             [root] => format!("Trust a certificate of {} for chips and seals", root.state),
@@ -112,6 +118,7 @@ fn changes(bundle: &Bundle) -> Vec<String> {
         Bundle::Accounts(accounts) => return of_accounts(accounts),
         Bundle::Partner(partner) => return of_partner(partner),
         Bundle::TrustRoots(roots) => return of_roots(roots),
+        Bundle::Change(_) => return vec![format!("{}.", summary(bundle))],
         Bundle::SigningKey((user, key)) => {
             format!("Ask {user}, in person or by telephone, whether its fingerprint is {}.", fingerprint(key))
         }

@@ -35,7 +35,8 @@ use model::records::life::{Came, Life};
 use model::records::lookout::{Lookout, SubjectKind};
 use model::records::record::{AccessLevel, Dataset, Draft, RecordHeader, RecordKind, Source, Stamp, StoredRecord};
 use model::records::retention::Basis;
-use model::screening::overrides::{Override, OverrideDraft, StoredOverride};
+use model::screening::overrides::approval::Opened;
+use model::screening::overrides::{OverrideDraft, StoredOverride};
 use proto::convert::lookout_shown;
 use proto::v1;
 use raft::error::GroupError;
@@ -241,28 +242,32 @@ impl Records {
         &self,
         lookout: RecordId,
         id: OverrideId,
-        content: &Override,
+        opened: &Opened,
     ) -> Result<OverrideDraft, ApiError> {
-        let plain = codec::encode(content).map_err(|error| ApiError::Internal(error.to_string()))?;
+        let plain = opened.encode().map_err(|error| ApiError::Internal(error.to_string()))?;
         let sealed = self.keys.seal_record(DATASET, Scope::Override(DATASET, lookout, id), &plain);
         Ok(OverrideDraft {
             id,
             dataset: DATASET,
             lookout,
-            expires: content.expires,
-            content: self.keys.ring().content(&plain),
+            expires: opened.content.expires,
+            // Of the content alone, since a retry may find another feature level.
+            content: self
+                .keys
+                .ring()
+                .content(&codec::encode(&opened.content).map_err(|error| ApiError::Internal(error.to_string()))?),
             sealed: sealed.map_err(|error| unopened("a new body", &error))?,
         })
     }
 
     /// Decrypts an override.
-    pub fn open_override(&self, stored: &StoredOverride) -> Result<Override, ApiError> {
+    pub fn open_override(&self, stored: &StoredOverride) -> Result<Opened, ApiError> {
         let header = &stored.header;
         let failed = |error: String| ApiError::Internal(format!("override {}: {error}", header.id));
         let scope = Scope::Override(header.dataset, header.lookout, header.id);
         let plain = self.keys.open(scope, &stored.sealed);
         let plain = plain.map_err(|error| unopened(&format!("override {}", header.id), &error))?;
-        codec::decode(&plain).map_err(|error| failed(error.to_string()))
+        Opened::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 
     /// Encrypts an account holder's personal data for a command, and returns its keyed digest too.

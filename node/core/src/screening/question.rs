@@ -4,9 +4,9 @@ use model::base::date::BirthDate;
 use model::base::ids::{Purpose, SourceList};
 use model::base::time::UnixMillis;
 use model::identity::birth_date::is_doubtful;
-use model::identity::number::NumberKind;
 use model::records::lookout::Lookout;
 use model::screening::calibration::ListSize;
+use model::screening::loosening::{includes_default, is_exact, overlap, threshold_of_exact};
 use model::screening::policy::{Pass, Policies, Weighing, threshold_safe_max};
 use model::screening::screen::{Evidence, Outcome, Query, Score};
 use search::entity::Alternatives;
@@ -83,7 +83,7 @@ impl ScreeningQuery {
     ) -> Self {
         let (mut passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
         if asked.is_none() {
-            passes.iter_mut().for_each(|pass| pass.threshold = capped(pass.threshold, pass.weighing));
+            passes.iter_mut().for_each(|pass| pass.threshold = pass.threshold.min(threshold_of_exact(pass.weighing)));
         }
         let is_graded = asked.is_none() && rules.grade_all();
         for probe in std::iter::once(main).chain(others) {
@@ -230,14 +230,16 @@ impl ScreeningQuery {
         by_default: impl FnOnce(Grader<'_>) -> Grade,
     ) -> Grade {
         let Rules { policies, purpose, list_size } = &self.rules;
+        let grader = |list_size| Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables };
         match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
             _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
-            Some(list_size) => {
-                by_default(Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables })
-            }
+            Some(list_size) => by_default(grader(list_size)),
             None if scored.score == Score::default() => Grade::Nothing,
             None if scored.score >= self.threshold(search, list, lookout, scored) => Grade::Hit,
-            None => Grade::Nothing,
+            None => match self.calibration().filter(|_| includes_default(policies.hold(list, purpose))) {
+                Some(list_size) => by_default(grader(list_size)),
+                None => Grade::Nothing,
+            },
         }
     }
 
@@ -246,8 +248,8 @@ impl ScreeningQuery {
         self.asked.unwrap_or_else(|| self.policy_threshold(search, list, lookout, &scored.evidence))
     }
 
-    /// A policy cannot reject an exact match: the part of its threshold above the cap applies only if the birth dates
-    /// differ and no number is the same.
+    /// A policy cannot reject the same number, or the same name and birth date. Nor can it reject the same name alone:
+    /// the part of its threshold above the cap applies only if the birth dates differ.
     pub(crate) fn policy_threshold(
         &self,
         search: &Search,
@@ -256,14 +258,15 @@ impl ScreeningQuery {
         evidence: &[Evidence],
     ) -> Score {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
+        let floor = threshold_of_exact(weighing);
+        if threshold > floor && self.variants(&search.probe.query).any(|query| is_exact(&query, lookout, evidence)) {
+            return floor;
+        }
         let is_listed = |date: &BirthDate| lookout.birth_dates.iter().any(|listed| overlap(*date, *listed));
         let is_born_otherwise = search.query.birth_date.is_some_and(|date| !is_listed(&date))
             && !lookout.birth_dates.is_empty()
             && !self.alternatives.birth_dates.iter().any(is_listed);
-        match is_born_otherwise && !evidence.iter().any(is_same_number) {
-            true => threshold,
-            false => capped(threshold, weighing),
-        }
+        if is_born_otherwise { threshold } else { capped(threshold, weighing) }
     }
 
     /// The threshold for a record of a list, and why the record is a hit, a possible match or neither.
@@ -303,16 +306,4 @@ impl ScreeningQuery {
 
 fn capped(threshold: Score, weighing: Weighing) -> Score {
     threshold.min(threshold_safe_max(!weighing.birth_date))
-}
-
-/// Whether both may mean the same day.
-fn overlap(one: BirthDate, other: BirthDate) -> bool {
-    let begins_in_time =
-        |one: BirthDate, other: BirthDate| one.from.first_day() <= other.to.unwrap_or(other.from).last_day();
-    one.circa || other.circa || (begins_in_time(one, other) && begins_in_time(other, one))
-}
-
-fn is_same_number(evidence: &Evidence) -> bool {
-    let kinds = [NumberKind::Document, NumberKind::Plate, NumberKind::Registration];
-    evidence.agreement == Score::from_fraction(1.0) && kinds.iter().any(|kind| kind.code() == evidence.field)
 }

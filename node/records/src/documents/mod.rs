@@ -176,7 +176,7 @@ impl DocumentService {
         let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
         self.record_handlers
             .handlers(UPDATE, admitted)
-            .change(id, (&request.id, request.expected_version), |_, _| Ok(document))
+            .change_document(id, (&request.id, request.expected_version), &document)
             .await
     }
 

@@ -8,13 +8,14 @@ use model::base::ids::MatterId;
 use model::command::Command;
 use model::command::advance::AdvanceLookout;
 use model::command::hold::ChangeHold;
+use model::command::loosen::Loosening;
 use model::records::life::Step;
 use node_core::audit::Released;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
 use node_core::services::requests::{Call, request_id};
-use node_core::services::writing::{change_answer, codes, record_id};
+use node_core::services::writing::{change_answer, codes, if_waiting, record_id};
 use proto::v1 as message;
 
 use crate::lookouts::LookoutService;
@@ -91,7 +92,13 @@ impl LookoutService {
         self.reader.get_visible_for(admitted, Act::Update, record).await?;
         let event = self.writer.change_event(admitted, EventKind::Hold, id)?;
         let hold = ChangeHold { dataset: DATASET, id: record, matter, placed: !request.release, event };
-        let command = Command::ChangeHold(hold);
-        change_answer(self.writer.propose_about(record, admitted, id, command).await?, Vec::new())
+        let command = match request.release {
+            true => self.writer.loosening(admitted, Loosening::Release(hold))?,
+            false => Command::ChangeHold(hold),
+        };
+        let outcome = self.writer.propose_about(record, admitted, id, command).await?;
+        let text = "the hold stays until another person, who is a supervisor, also releases it, within seven days";
+        let warnings = if_waiting(&outcome, "release", text);
+        change_answer(outcome, warnings)
     }
 }

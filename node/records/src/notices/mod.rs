@@ -11,6 +11,7 @@ use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
 use model::base::time::UnixMillis;
 use model::command::notices::ReadNotices;
 use model::command::{Command, Outcome};
+use model::records::life::notice::Review;
 use model::records::life::{Mailbox, Notice, NoticeKind};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::{Admitted, Gate};
@@ -49,13 +50,14 @@ impl Found {
 
     fn message(self, name: String) -> message::Notice {
         let Self { group, owner, notice } = self;
+        let review = Review::of(&notice).map(|review| review.to_string());
         let Notice { number, kind, change, record, version, at, port, by, read, cause, .. } = notice;
         let key = <sha2::Sha256 as sha2::Digest>::digest(format!("{owner} {cause} {record} {version} {kind}"));
         message::Notice {
             key: model::base::ids::to_hex(&key[..16]),
             id: format!("{group}/{number}"),
             owner: owner.to_string(),
-            kind: change.map_or(kind.to_string(), |change| change.to_string()),
+            kind: review.or(change.map(|change| change.to_string())).unwrap_or(kind.to_string()),
             at: at.rfc3339(),
             port: port.map(|port| port.to_string()).unwrap_or_default(),
             by: by.map(|by| by.to_string()).unwrap_or_default(),
@@ -121,7 +123,7 @@ impl NoticeService {
                 break;
             }
             results.push(result_of(&record));
-            notices.push(one.message(self.records.open(record.get())?.display_name().to_string()));
+            notices.push(one.message(self.records.display_name(record.get())?));
         }
         let payload = EventPayload { results, ..admitted.payload() };
         let body = message::ListNoticesResponse { notices, more, dropped, audit: None };

@@ -8,7 +8,7 @@ use model::access::admit::Hidden;
 use model::base::ids::RecordId;
 use model::records::lookout::Lookout;
 use model::records::record::StoredRecord;
-use model::screening::overrides::Override;
+use model::screening::overrides::approval::Opened;
 use model::screening::screen::Query;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
@@ -49,7 +49,7 @@ pub struct Pool<'a> {
 }
 
 /// Whether an override clears a person, as it would at a lane.
-fn clears(cleared: &Override, lookout: &Lookout, person: &Identity, admitted: &Admitted) -> bool {
+fn clears(cleared: &Opened, lookout: &Lookout, person: &Identity, admitted: &Admitted) -> bool {
     let query = Query {
         name: person.names.first().cloned(),
         birth_date: person.birth_dates.first().copied(),

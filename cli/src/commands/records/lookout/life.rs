@@ -47,7 +47,7 @@ pub struct Hold {
     /// Code of the case or proceeding that requires the hold.
     #[arg(long, value_name = "M")]
     pub matter: String,
-    /// Release the hold.
+    /// Release the hold; it takes two people, the second a supervisor.
     #[arg(long)]
     pub release: bool,
     #[command(flatten)]

@@ -41,7 +41,8 @@ pub struct List {
 const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","by","record","version","name","read"}],"more","dropped","audit"};
 kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`),
 match-confirmed (by a secondary inspection), expires-soon, approval-missing, expired, new-hits (see `subscription`),
-or another user's action, such as updated, approved or removal-requested.
+override-recorded, override-submitted or override-approved (see `override`), release-requested (of a hold),
+lift-requested (of a document's report), or another user's action, such as updated, approved or removal-requested.
 "dropped" counts unread notices discarded because there were too many."#;
 
 /// Flags of `notice read`.

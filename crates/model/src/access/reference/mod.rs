@@ -159,6 +159,24 @@ impl Table {
         Self { name, version, put, entries }
     }
 
+    /// The classes of admission whose rules these entries loosen, each with those fields. A class that a table lacks
+    /// has its built-in rules.
+    #[doc(hidden)]
+    pub fn loosened_classes(&self, next: &[Entry]) -> Vec<(String, Vec<&'static str>)> {
+        fn by_code(entries: &[Entry]) -> BTreeMap<String, &Entry> {
+            entries.iter().map(|entry| (entry.code.to_ascii_uppercase(), entry)).collect()
+        }
+        let rules = |code: &str, entry: Option<&&Entry>| {
+            entry.and_then(|it| ClassRules::read(code, &it.fields).ok()).unwrap_or_else(|| ClassRules::built_in(code))
+        };
+        let (before, after) = (by_code(&self.entries), by_code(next));
+        let loosened = |code: &String| {
+            let fields = rules(code, before.get(code)).loosened_by(&rules(code, after.get(code)));
+            (!fields.is_empty()).then(|| (code.clone(), fields))
+        };
+        BTreeSet::from_iter(before.keys().chain(after.keys())).into_iter().filter_map(loosened).collect()
+    }
+
     /// The entry of a code, whatever the case of its letters.
     pub fn entry(&self, code: &str) -> Option<&Entry> {
         let code = code.trim();

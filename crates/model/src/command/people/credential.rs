@@ -5,6 +5,7 @@ use crate::access::people::credential::{ENROLMENT_MS, Enrolment};
 use crate::access::people::profile::Profile;
 use crate::access::people::{Agency, Credential, Signatures, SigningKey};
 use crate::base::error::{Invalid, RefusalCode};
+use crate::cluster::level::Level;
 use crate::command::people::ground::{Actor, Step, unfit};
 use crate::command::people::user::UserChange;
 use crate::crypto::note::is_key;
@@ -19,10 +20,11 @@ pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
     Ok(Profile { last_activity: actor.now, ..before.clone() })
 }
 
-/// By the same. Under the small-team profile it takes two (`team::consent`), and an administrator can be one of the two
-/// for their own account.
+/// By the same. A control officer's own account takes two (`team::consent`), and its holder can be one of them: from
+/// feature level 15, or as an administrator of a small team.
 fn may_reset(view: &dyn View, actor: &Actor, account: &Profile) -> Step<()> {
-    if actor.profile.user == account.user && view.state().is_small_team_administrator(&account.user)? {
+    let takes_two = view.level()? >= Level::INTEGRITY || view.state().is_small_team_administrator(&account.user)?;
+    if actor.profile.user == account.user && takes_two {
         return Ok(());
     }
     actor.is_above(view, account)

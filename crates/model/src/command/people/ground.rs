@@ -6,7 +6,7 @@ use sha2::{Digest, Sha256};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
-use crate::access::people::duty::may_act;
+use crate::access::people::duty::{may_act, may_hold};
 use crate::access::people::floor::{Floor, Party};
 use crate::access::people::principal::principal;
 use crate::access::people::{Agency, Profile};
@@ -22,6 +22,7 @@ use crate::cluster::outbox::Message;
 use crate::command::cluster::ClusterInfo;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::proposal::{self, Gated};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::team::{consent, recovery};
 use crate::command::{Changed, Outcome};
@@ -101,13 +102,25 @@ pub fn directory(
     };
     once_here(view, context, envelope, (id, Some(content)), event, || {
         let (change, agreed) = match change() {
-            Ok(done) => consent::check(view, context.time, envelope, done),
-            Err(stop) => (Err(stop), None),
+            Ok(done) => with_second_person(view, context.time, envelope, done),
+            Err(stop) => (Err(stop), Vec::new()),
         };
         let mut decided = settle(&cluster, event, change)?;
         decided.writes.extend(agreed);
         Ok(decided)
     })
+}
+
+/// Passes on a change that its own rule allows, unless it lacks a second person. The writes are made in both cases.
+fn with_second_person(view: &dyn View, now: UnixMillis, envelope: &Envelope, done: Done) -> (Step<Done>, Vec<Write>) {
+    match proposal::gate(view, now, envelope) {
+        Ok(Some(Gated { refusal, writes })) => (refusal.map_or(Ok(done), |it| Err(Stop::Refused(it, None))), writes),
+        Ok(None) => {
+            let (change, consent) = consent::check(view, now, envelope, done);
+            (change, Vec::from_iter(consent))
+        }
+        Err(stop) => (Err(stop), Vec::new()),
+    }
 }
 
 /// What a change comes to: what is written, told and answered.
@@ -202,8 +215,14 @@ fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
         return Err(refuse(Denial::Nationality, "people and powers are changed by nationals"));
     }
     // Under the small-team profile an administrator also has the duties of registrars and supervisors.
-    let is_duty = may_act(principal.category, function)
-        || (may_act(Category::Supervisor, function) && view.state().is_small_team_administrator(&principal.user)?);
+    let may_act = |category| match function {
+        // These change no powers, but their holders approve proposals.
+        Function::MatchingPolicies => may_hold(category, function),
+        Function::LookoutApprove => category == Category::Supervisor,
+        _ => may_act(category, function),
+    };
+    let is_duty = may_act(principal.category)
+        || (may_act(Category::Supervisor) && view.state().is_small_team_administrator(&principal.user)?);
     if !is_duty {
         return Err(refuse(Denial::Duty, "this is none of the duties of the caller's category"));
     }

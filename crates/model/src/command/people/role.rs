@@ -13,7 +13,7 @@ use crate::base::ids::{RecordId, RoleId};
 use crate::base::limits::FUNCTIONS_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, actor, content, directory, version};
+use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,24 +28,32 @@ pub struct PutRole {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutRole) -> Read<Effects> {
     let digest = content(&(&command.functions, command.expected_version))?;
     let id = RecordId::of_object("role", command.role.as_str());
-    directory(view, context, envelope, (id, digest), &command.event, || change(view, context, envelope, command))
+    directory(view, context, envelope, (id, digest), &command.event, || {
+        let actor = actor(view, context, envelope, Function::AccessPolicies)?;
+        put(view, context, &actor, (&command.role, command.expected_version), &command.functions)
+    })
 }
 
-fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &PutRole) -> Step<Done> {
-    let actor = actor(view, context, envelope, Function::AccessPolicies)?;
+/// Replaces a version of a role, as a person who may use `access-policies`.
+pub(in crate::command) fn put(
+    view: &dyn View,
+    context: Context,
+    actor: &Actor,
+    (id, expected_version): (&RoleId, u64),
+    functions: &BTreeSet<Function>,
+) -> Step<Done> {
     actor.is_of_operator()?;
-    check_count("functions", command.functions.len(), FUNCTIONS_MAX)?;
-    let before = view.role(&command.role)?;
-    version(before.as_ref().map_or(0, |role| role.version), command.expected_version)?;
+    check_count("functions", functions.len(), FUNCTIONS_MAX)?;
+    let before = view.role(id)?;
+    version(before.as_ref().map_or(0, |role| role.version), expected_version)?;
     let had = before.map(|role| role.functions).unwrap_or_default();
-    if actor.profile.roles.contains_key(&command.role) && !command.functions.is_subset(&had) {
+    if actor.profile.roles.contains_key(id) && !functions.is_subset(&had) {
         actor.is_another(&actor.profile.user)?;
     }
-    let version = command.expected_version + 1;
-    let role = Role { id: command.role.clone(), functions: command.functions.clone(), put: actor.stamp(), version };
+    let version = expected_version + 1;
+    let role = Role { id: id.clone(), functions: functions.clone(), put: actor.stamp(), version };
     // Nobody counts its holders: each decision that was made before this entry is made again.
-    let narrowed = !had.is_subset(&command.functions);
-    let floors = narrowed.then_some(Floor { party: Party::Everyone(()), epoch: context.index });
-    let id = RecordId::of_object("role", command.role.as_str());
-    Ok(Done { floors: floors.into_iter().collect(), ..Done::new(Write::PutRole(role), id, version) })
+    let floors = (!had.is_subset(functions)).then_some(Floor { party: Party::Everyone(()), epoch: context.index });
+    let object = RecordId::of_object("role", id.as_str());
+    Ok(Done { floors: floors.into_iter().collect(), ..Done::new(Write::PutRole(role), object, version) })
 }

@@ -3,6 +3,7 @@
 //!
 //! `plan.rs` lists a bundle's steps, each of which is the rule of an ordinary command. `run.rs` finds a signer for each
 //! step, `rows.rs` stores and deletes proposals, and `status.rs` says who sees one and what it still needs.
+//! `waiting.rs` makes a proposal of an ordinary command that takes two people.
 
 mod plan;
 #[cfg(test)]
@@ -10,6 +11,9 @@ mod proposal_test;
 mod rows;
 mod run;
 mod status;
+mod waiting;
+#[cfg(test)]
+mod waiting_test;
 
 use std::collections::BTreeSet;
 
@@ -18,6 +22,7 @@ use serde::{Deserialize, Serialize};
 pub(super) use rows::{expire, forget};
 pub use run::Need;
 pub use status::{Status, status};
+pub(super) use waiting::{Gated, gate, is_guarded};
 
 use self::run::{Run, Signed};
 use crate::access::denial::Denial;

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::run::allowed;
+use super::waiting;
 use crate::access::api_key::KeyTerms;
 use crate::access::function::Function;
 use crate::access::governance::{Charter, Control, CourseKind, Fact, Item};
@@ -13,9 +14,10 @@ use crate::access::people::{Agency, Profile};
 use crate::access::proposal::{Account, Bundle, Partner, When};
 use crate::access::team::{BuiltInRole, Team};
 use crate::access::trust_roots::Root;
+use crate::access::waiting::Change;
 use crate::audit::event::{ChangedRecord, EventKind};
 use crate::base::error::RefusalCode;
-use crate::base::ids::{RecordId, RoleId, Token, UserId};
+use crate::base::ids::{AgencyId, RecordId, RoleId, Token, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::governance::{personnel, register};
@@ -39,6 +41,12 @@ pub(super) enum By {
     /// Any member of the operating agency.
     Operator,
     OneOf(Vec<UserId>),
+    /// Any other member of an agency.
+    Colleague {
+        agency: AgencyId,
+        or_operator: bool,
+        except: Vec<UserId>,
+    },
 }
 
 /// A step, and who may take it.
@@ -79,6 +87,8 @@ pub(super) enum Action<'a> {
     VouchForRoots,
     /// With the time of the proposal.
     TrustRoots(&'a [Root], UnixMillis),
+    /// The second person's part in what the proposer asked for with an ordinary command.
+    Release(&'a Change),
 }
 
 impl By {
@@ -94,6 +104,10 @@ impl By {
         match self {
             Self::Operator => actor.agency.operator,
             Self::OneOf(users) => users.contains(&actor.profile.user),
+            Self::Colleague { agency, or_operator, except } => {
+                (actor.agency.id == *agency || (*or_operator && actor.agency.operator))
+                    && !except.contains(&actor.profile.user)
+            }
         }
     }
 }
@@ -135,6 +149,8 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
                     return Err(unfit(RefusalCode::SecondPerson, text));
                 }
                 steps.push((By::OneOf(others), Action::Agree));
+            } else if waiting::is_guarded(view, proposal.proposed.at, proposer, user)? {
+                steps.push((second_for_reset(view, proposer, user)?, Action::Agree));
             }
             steps
         }
@@ -154,8 +170,20 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         Bundle::TrustRoots(roots) => {
             vec![(own(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
         }
+        Bundle::Change(change) => vec![(waiting::approvers(view, proposer, change)?, Action::Release(change))],
     };
     Ok(steps.into_iter().map(|(by, action)| Task { by, action, account: None }).collect())
+}
+
+/// Any control officer but the proposer and the holder, who would be agreeing to somebody else's link for themselves.
+fn second_for_reset(view: &dyn View, proposer: &UserId, user: &UserId) -> Step<By> {
+    let (holder, own) = (known(view, user)?, ground::agency(view, &known(view, proposer)?.agency)?);
+    let except = vec![proposer.clone(), user.clone()];
+    if own.operator && own.is_national(user) && own.national.iter().all(|it| except.contains(it)) && user != proposer {
+        let text = "no other national control officer can approve it; ask the holder to propose their own invitation";
+        return Err(unfit(RefusalCode::SecondPerson, text));
+    }
+    Ok(By::Colleague { agency: holder.agency, or_operator: true, except })
 }
 
 fn of_account<'a>(account: &'a Account, proposer: &UserId, other_administrator: &By) -> Vec<(By, Action<'a>)> {
@@ -246,6 +274,15 @@ impl Action<'_> {
             }
             Self::SetProfile(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
             Self::VouchForRoots | Self::TrustRoots(..) => (trust::FUNCTION, EventKind::TablePut),
+            Self::Release(change) => {
+                let kind = match change {
+                    Change::Policies(_) | Change::SourceLimit(_) => EventKind::Administration,
+                    Change::Classes(_) => EventKind::TablePut,
+                    Change::Grant(_) => EventKind::Grant,
+                    Change::Role(_) => EventKind::RolePut,
+                };
+                (change.function(), kind)
+            }
         }
     }
 
@@ -342,6 +379,7 @@ impl Action<'_> {
             }
             Self::Delegate => team::delegate(view, context, pair),
             Self::SetProfile(on) => team::set_profile(view, context, pair, on),
+            Self::Release(change) => waiting::apply(view, context, proposer, change),
         }
     }
 }

@@ -37,7 +37,7 @@ impl<'a> Signed<'a> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Need {
     pub function: Function,
-    /// Who could take the step. Empty: other members of the operating agency.
+    /// Who could take the step. Empty: other members of the operating agency, or of the agency concerned.
     pub users: Vec<UserId>,
 }
 
@@ -187,7 +187,7 @@ fn attempt(
                 stand_in.profile.user = UserId::new(&format!("(approver-{number})"))?;
                 let perform = |actor: &Actor| action.perform(&state, context, proposer, (actor, context.time));
                 let rehearsed = match &task.by {
-                    By::Operator => perform(&stand_in),
+                    By::Operator | By::Colleague { .. } => perform(&stand_in),
                     By::OneOf(users) => rehearse(view, users, (action.function(), context.time), perform),
                 };
                 rehearsed.map_err(|stop| match task.account {
@@ -242,7 +242,7 @@ fn noted(mut stop: Stop, note: &str) -> Stop {
 impl Run {
     fn need(&mut self, task: &Task<'_>, barred: Option<&UserId>) {
         let users = match &task.by {
-            By::Operator => Vec::new(),
+            By::Operator | By::Colleague { .. } => Vec::new(),
             By::OneOf(users) => users.iter().filter(|user| Some(*user) != barred).cloned().collect(),
         };
         let need = Need { function: task.action.function(), users };

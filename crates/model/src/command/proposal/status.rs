@@ -36,7 +36,8 @@ pub(super) fn concerns(
     functions: &BTreeSet<Function>,
     now: UnixMillis,
 ) -> Read<bool> {
-    let took_part = proposal.signers.iter().any(|it| it.user == person.user)
+    let took_part = proposal.proposed.by == person.user
+        || proposal.signers.iter().any(|it| it.user == person.user)
         || proposal.closed.as_ref().is_some_and(|it| it.stamp.by == person.user);
     Ok(person.is_active()
         && (took_part || (proposal.is_open(now) && has_step_for(view, proposal, person, functions, now)?)))
@@ -57,7 +58,7 @@ pub fn status(
         return Ok(Some(Status::default()));
     }
     // A node's clock may be behind the log's, and a rule refuses facts that are attested in the future.
-    let time = proposal.signers.iter().map(|it| it.at).fold(now, UnixMillis::max);
+    let time = proposal.signers.iter().map(|it| it.at).fold(now.max(proposal.proposed.at), UnixMillis::max);
     let context = Context { group: GroupId::Directory, index: 0, time };
     let signed = counting(view, proposal)?;
     let (needs, problem) = match run(view, context, proposal, &signed) {

@@ -11,7 +11,7 @@ use crate::records::record::{RecordHeader, RecordKind};
 use crate::storage::Slotted;
 use crate::storage::expiry::Filed;
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{EXPIRY, EXPIRY_BUILD, IMAGES, PENDING_EDITS, RECORDS, VERSIONS};
+use crate::storage::tables::{EXPIRY, EXPIRY_BUILD, FIRST_REQUESTS, IMAGES, PENDING_EDITS, RECORDS, VERSIONS};
 use crate::storage::view::{Read, View, Write};
 
 /// The writes that erase these records.
@@ -25,6 +25,10 @@ pub(super) fn erase(view: &dyn View, records: &[RecordHeader]) -> Read<Vec<Write
         writes.extend((1..=version).map(|version| VERSIONS.delete(&(dataset, Slotted(id), version))));
         if kind == RecordKind::Image {
             writes.push(IMAGES.delete(&(dataset, Slotted(id))));
+        }
+        if kind == RecordKind::TravelDocument {
+            let key = (Slotted(id), crate::command::loosen::REPORT);
+            writes.extend(FIRST_REQUESTS.read(view, &key)?.map(|_| FIRST_REQUESTS.delete(&key)));
         }
         if kind == RecordKind::Lookout {
             writes.extend(PENDING_EDITS.read(view, &Slotted(id))?.map(|_| PENDING_EDITS.delete(&Slotted(id))));

@@ -1,5 +1,5 @@
-//! Changes that one person makes elsewhere, but that take two under the small-team profile, because an administrator
-//! could otherwise act as a second person or get around one. Both send the same request. The first is refused, so that
+//! Changes that take two people because one could otherwise act as a second person or get around one: new credentials
+//! of an approver, and more under the small-team profile. Both send the same request. The first is refused, so that
 //! no client shows a secret that does not work, and is kept as consent to the second.
 
 use serde::Serialize;
@@ -7,14 +7,18 @@ use serde::Serialize;
 use crate::access::function::Function;
 use crate::access::governance::DAY_MS;
 use crate::access::team::Consent;
+use crate::access::two_person::approves;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{RecordId, Token, UserId};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::Command;
 use crate::command::envelope::Envelope;
+use crate::command::people::api_key::IssueApiKey;
 use crate::command::people::ground::{Done, Step, Stop, content};
 use crate::command::people::memorandum::{MemorandumStep, is_party};
 use crate::command::people::user::{ChangeUser, Grant, UserChange};
+use crate::command::proposal::is_guarded;
 use crate::command::source::{ChangeSource, SourceChange};
 use crate::records::record::Stamp;
 use crate::storage::tables::{CONSENTS, SOURCES};
@@ -40,6 +44,11 @@ pub fn check(view: &dyn View, now: UnixMillis, envelope: &Envelope, done: Done) 
     match agreement(view, now, envelope) {
         Ok(Agreement::NotNeeded) => (Ok(done), None),
         Ok(Agreement::Complete(spent)) => (Ok(done), Some(spent)),
+        Ok(Agreement::Begun(kept)) if !view.state().team().is_ok_and(|team| team.small_team) => {
+            let text = "whoever does this can act as a second person, so it takes two. Your consent is recorded; it takes \
+                        effect when another person who may do it makes the same request within a day";
+            (refuse(text), Some(kept))
+        }
         Ok(Agreement::Begun(kept)) => {
             let text = "the small-team profile needs two people for this. Your consent is recorded; it takes effect \
                         when another administrator makes the same request within a day";
@@ -64,7 +73,11 @@ enum Agreement {
 
 fn agreement(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Step<Agreement> {
     let Some(caller) = &envelope.caller else { return Ok(Agreement::NotNeeded) };
-    let Some(Sensitive { subject, content }) = takes_two(view, envelope)? else { return Ok(Agreement::NotNeeded) };
+    let sensitive = match gives_identity(view, now, &caller.user, &envelope.command)? {
+        None => takes_two(view, envelope)?,
+        some => some,
+    };
+    let Some(Sensitive { subject, content }) = sensitive else { return Ok(Agreement::NotNeeded) };
     if let Some(Consent { content: agreed, given }) = CONSENTS.read(view, &subject)?
         && agreed == content
         && given.by != caller.user
@@ -80,6 +93,26 @@ fn agreement(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Step<Agre
     }
     let given = Stamp { by: caller.user.clone(), at: now };
     Ok(Agreement::Begun(CONSENTS.put(&subject, &Consent { content, given })?))
+}
+
+/// In every profile: a password, signing key or API key with which the caller could act as a second person.
+fn gives_identity(view: &dyn View, now: UnixMillis, caller: &UserId, command: &Command) -> Step<Option<Sensitive>> {
+    match command {
+        Command::ChangeUser(ChangeUser { user, change, .. }) => match change {
+            UserChange::Enrol(_) if is_guarded(view, now, caller, user)? => sensitive("enrol", user, &()),
+            UserChange::SigningKey(key) if is_guarded(view, now, caller, user)? => sensitive("signing-key", user, key),
+            _ => Ok(None),
+        },
+        Command::IssueApiKey(IssueApiKey { terms, .. }) if view.level()? >= Level::INTEGRITY => {
+            let agreements = view.agreements(&terms.agency)?;
+            let mut links = agreements.iter().filter(|it| it.terms.systems.iter().any(|it| it.system == terms.system));
+            match links.any(|it| it.terms.functions.iter().copied().any(approves)) {
+                true => sensitive("api-key", format!("{} {}", terms.agency, terms.system), &terms.purpose),
+                false => Ok(None),
+            }
+        }
+        _ => Ok(None),
+    }
 }
 
 fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {

@@ -46,7 +46,9 @@ fn with_account_for_a_third() -> Office {
     let mut office = Office::new(true);
     office.request("ann", ("cy", "CBP"), BuiltInRole::Administrator);
     assert_eq!(office.change("bob", "cy", UserChange::Approve(())), None);
-    assert_eq!(office.change("ann", "cy", UserChange::Grant(Grant::Role(role_id("administrator")))), None);
+    for (who, outcome) in [("ann", Some(SecondPerson)), ("bob", None)] {
+        assert_eq!(office.change(who, "cy", UserChange::Grant(Grant::Role(role_id("administrator")))), outcome);
+    }
     office
 }
 
@@ -156,8 +158,7 @@ fn a_lost_signing_key_is_replaced_by_its_holder_and_the_other_administrator() {
     for small_team in [false, true] {
         let mut office = Office::new(small_team);
         let own = office.change_of("bob", new_key("new"));
-        let refusal = if small_team { SecondPerson } else { SignatureRefused };
-        assert_eq!(code(&office.send_signed("bob", "new", own)), Some(refusal));
+        assert_eq!(code(&office.send_signed("bob", "new", own)), Some(SecondPerson));
         assert_eq!(office.change("ann", "bob", new_key("new")), None);
         let certify = office.change_of("ann", UserChange::Certify(()));
         assert_eq!(office.send("bob", certify.clone()), Some(SignatureRefused));

@@ -6,6 +6,7 @@ use crate::access::people::{AccountState, Profile, SigningKey};
 use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::Command;
 use crate::command::people::ground::{Step, unfit};
 use crate::command::people::user::{ChangeUser, StandingFact, UserChange};
@@ -57,7 +58,7 @@ pub fn may_close(state: &State<'_>, user: &UserId) -> Step<()> {
     Ok(())
 }
 
-/// Returns the caller's registered key, which verifies their signature. An administrator who asks to replace their
+/// Returns the caller's registered key, which verifies their signature. A control officer who asks to replace their
 /// own key may sign with the new one, since another person must sign for the same key.
 pub fn verifying_key(
     state: &State<'_>,
@@ -68,7 +69,7 @@ pub fn verifying_key(
     if let Command::ChangeUser(ChangeUser { user, change: UserChange::SigningKey(key), .. }) = command
         && user == statement.user
         && let Some(signature) = signature
-        && state.is_small_team_administrator(user)?
+        && (state.level()? >= Level::INTEGRITY || state.is_small_team_administrator(user)?)
         && signature.holds(key, statement)
     {
         let enrolled = Stamp { by: user.clone(), at: signature.at };

@@ -69,7 +69,7 @@ const RULES: [(&str, Standard, Attempt); 23] = [
     ("password", Standard::One, password),
     ("signing key", Standard::One, signing_key),
     ("ncic-query", Standard::One, ncic),
-    ("import limit", Standard::One, import_limit),
+    ("import limit", Standard::Two, import_limit),
     ("held import of the refresh", Standard::One, held_import_of_another),
     ("API key", Standard::Others, api_key),
     ("agency into the department", Standard::Others, internal_agency),

@@ -37,6 +37,42 @@ crate::coded! {
     }
 }
 
+crate::coded! {
+    /// A notice of a step that could clear a listed traveller. From feature level 15.
+    #[doc(hidden)]
+    pub enum Review {
+        1 "override-recorded" => OverrideRecorded,
+        2 "override-submitted" => OverrideSubmitted,
+        3 "override-approved" => OverrideApproved,
+        4 "release-requested" => ReleaseRequested,
+        5 "lift-requested" => LiftRequested,
+    }
+}
+
+impl Review {
+    /// [`NoticeKind`] is released and cannot grow. No other notice of this kind has a change.
+    pub(crate) fn stored(self) -> (NoticeKind, ChangeKind) {
+        let change = match self {
+            Self::OverrideRecorded => ChangeKind::Created,
+            Self::OverrideSubmitted => ChangeKind::Submitted,
+            Self::OverrideApproved => ChangeKind::Approved,
+            Self::ReleaseRequested => ChangeKind::Released,
+            Self::LiftRequested => ChangeKind::Updated,
+        };
+        (NoticeKind::Queried, change)
+    }
+
+    /// What a notice tells, if it is one of these.
+    pub fn of(notice: &Notice) -> Option<Self> {
+        Self::ALL.iter().copied().find(|it| Some(it.stored()) == notice.change.map(|change| (notice.kind, change)))
+    }
+
+    /// Whether a second person has to act.
+    pub(crate) fn waits(self) -> bool {
+        !matches!(self, Self::OverrideRecorded | Self::OverrideApproved)
+    }
+}
+
 /// Of which questions whoever created a lookout wishes to hear (F46).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Wishes {

@@ -3,9 +3,12 @@
 //!
 //! The content is encrypted like a lookout's. `rule.rs` says when it applies, and `stored.rs` how it is stored.
 
+#[doc(hidden)]
+pub mod approval;
 mod rule;
 mod stored;
 
+pub(crate) use rule::words as name_words;
 pub use rule::{Mark, MarkTold, may_be_told_apart};
 pub use stored::{OverrideDraft, OverrideHeader, StoredOverride};
 

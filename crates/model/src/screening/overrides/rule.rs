@@ -94,13 +94,13 @@ fn meets(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
 }
 
 /// The day, if the date is exact.
-fn whole_day(date: BirthDate) -> Option<PartialDate> {
+pub(super) fn whole_day(date: BirthDate) -> Option<PartialDate> {
     (date.to.is_none() && !date.circa && date.from.day().is_some()).then_some(date.from)
 }
 
 /// Whether a day could be the listed person's date of birth: within its range, or with day and month swapped. 1 January
 /// counts as the whole year.
-fn may_be(own: BirthDate, day: PartialDate) -> bool {
+pub(super) fn may_be(own: BirthDate, day: PartialDate) -> bool {
     let is_within = |date| is_within(date, day);
     is_within(own) || (birth_date::is_impossible(own) && birth_date::readings(own).into_iter().any(is_within))
 }
@@ -130,7 +130,7 @@ fn is_within(own: BirthDate, day: PartialDate) -> bool {
 
 /// The words of a name in any order, in their own script, without case, accents or punctuation. This is stricter than
 /// matching: a name that only sounds like the cleared person's is not cleared.
-fn words(name: &str) -> Vec<String> {
+pub(crate) fn words(name: &str) -> Vec<String> {
     use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
     // Accents of Latin, Greek and Cyrillic; marks of other scripts are letters of a word.
     let accent = |c: &char| matches!(c, '\u{300}'..='\u{36f}');

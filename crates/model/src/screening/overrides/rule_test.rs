@@ -217,3 +217,39 @@ proptest! {
         prop_assert!(!may_be(own.parse().expect("date"), PartialDate::new(year + 5, Some(month), day.day()).expect("date")));
     }
 }
+
+#[test]
+fn without_approval_only_a_plainly_different_date_of_birth_is_cleared() {
+    use crate::screening::overrides::approval::Opened;
+    let content = Override {
+        name: "Ivan Petrov".into(),
+        nationality: None,
+        birth_date: None,
+        documents: vec!["BG123456".into()],
+        reason: "another man".into(),
+        expires: UnixMillis(2),
+    };
+    let [alone, approved] = [false, true].map(|is_approved| Opened { content: content.clone(), is_approved });
+    for (listed, shown, is_cleared) in [
+        (&["1970-05-19"][..], "1985-06-07", true),
+        (&["1970"], "1985-06-07", true),
+        (&["1970-05-19"], "1970-05-19", false),
+        (&["1970-05-19"], "1970-05-18", false),
+        (&["1970-05-19"], "1979-05-19", false),
+        (&["1970-05-06"], "1970-06-05", false),
+        (&["1970-05-19"], "1970-01-01", false),
+        (&["1970-05-19"], "1985", false),
+        (&["1970-05-19"], "", false),
+        (&["1970-05-19", "1985"], "1985-06-07", false),
+        (&[], "1985-06-07", false),
+    ] {
+        let (lookout, query) = (wanted(listed, &[]), asks("Ivan Petrov", shown, "BG123456"));
+        assert_eq!(alone.applies(&lookout, &query, UnixMillis(1)), is_cleared, "{listed:?} {shown}");
+        assert!(
+            approved.applies(&lookout, &query, UnixMillis(1)) && alone.waits(&lookout) && !approved.waits(&lookout)
+        );
+    }
+    for opened in [alone, approved] {
+        assert_eq!(Opened::decode(&opened.encode().expect("encodes")).expect("decodes"), opened);
+    }
+}

@@ -82,6 +82,12 @@ pub fn confirmation(answer: &Value) -> String {
     match text(&answer["change"]) {
         "unchanged" => "Nothing was changed.".into(),
         "off-primary" => "The lookout was taken off primary.".into(),
+        "submitted" if answer["warnings"][0]["field"] == "release" => {
+            "The release was requested. The hold stays until another supervisor also releases it.".into()
+        }
+        "submitted" if answer["warnings"][0]["field"] == "document.status" => {
+            "The document stays reported until another supervisor makes the same change.".into()
+        }
         "submitted" if !items(&answer["warnings"]).is_empty() => {
             "Saved as a pending edit. The approved lookout stays in force until a second person approves it.".into()
         }

@@ -56,6 +56,7 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/records/{kind}/{id}/links/{link}/end", &[RecordRemove], links::end)
         .get("/records/{kind}/{id}/overrides", &[OverrideList], overrides::show)
         .post("/records/{kind}/{id}/overrides", &[OverrideRecord], overrides::create)
+        .post("/records/{kind}/{id}/overrides/{override}/approve", &[LookoutApprove], overrides::approve)
         .post("/records/{kind}/{id}/overrides/{override}/end", &[OverrideEnd], overrides::end)
         .get("/records/{kind}/{id}/notes", &[RecordView], notes::show)
         .post("/records/{kind}/{id}/notes", &[RecordView], notes::report)

@@ -32,11 +32,25 @@ pub async fn create(cx: Cx) -> Reply {
         request[field] = json!(form.get(field));
     }
     match cx.call(rpc::overrides::RECORD, request).await {
-        Ok(_) => cx.done(&format!("{}/overrides", record.url()), "The false match was recorded."),
+        Ok(answer) => {
+            let waits = "The false match was recorded. It waits for a supervisor's approval.";
+            let text = if answer["change"] == "submitted" { waits } else { "The false match was recorded." };
+            cx.done(&format!("{}/overrides", record.url()), text)
+        }
         Err(error) => {
             let error = rename_field(error, |field| field.split('[').take(1).collect());
             page::failed(&cx, PAGE, load(&cx, &record), error).await
         }
+    }
+}
+
+pub async fn approve(cx: Cx) -> Reply {
+    let record = Record::of_kind(&cx, Kind::Lookout)?;
+    let version = cx.form().number("version")?;
+    let request = json!({ "lookout": record.id, "id": cx.param("override"), "expected_version": version });
+    match cx.call(rpc::override_approvals::APPROVE, request).await {
+        Ok(_) => cx.done(&format!("{}/overrides", record.url()), "The override was approved."),
+        Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }
 }
 

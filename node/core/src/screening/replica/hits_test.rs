@@ -350,7 +350,8 @@ fn innocent(judge: &Judge, n: u8) -> StoredOverride {
         expires: UnixMillis(NOW.0 + 1_000),
     };
     let own = OverrideId([n; 16]);
-    let draft = judge.records.override_draft(id(n), own, &content).expect("seals");
+    let opened = model::screening::overrides::approval::Opened { content: content.clone(), is_approved: true };
+    let draft = judge.records.override_draft(id(n), own, &opened).expect("seals");
     let header = OverrideHeader {
         id: own,
         dataset: DATASET,

@@ -61,11 +61,11 @@ impl Judge {
         told: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in there {
-            let content = self.records.open_override(&stored)?;
-            let applies = question.variants(query).all(|query| content.applies(lookout, &query, question.at));
+            let opened = self.records.open_override(&stored)?;
+            let applies = question.variants(query).all(|query| opened.applies(lookout, &query, question.at));
             if applies || planted(KnownBug::OverrideOfAnybody) {
                 let OverrideHeader { id, recorded, agency, .. } = stored.header;
-                let Override { reason, expires, .. } = content;
+                let Override { reason, expires, .. } = opened.content;
                 let told = told.then_some(MarkTold { reason, recorded_by: recorded.by, agency });
                 return Ok(Some(Mark { id, expires, told }));
             }

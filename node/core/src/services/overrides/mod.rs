@@ -1,4 +1,4 @@
-//! Overrides of lookouts: record, end, list. They live in the group of their lookout.
+//! Overrides of lookouts: record, approve, end, list. They live in the group of their lookout.
 
 use std::sync::Arc;
 
@@ -10,13 +10,17 @@ use model::base::date::BirthDate;
 use model::base::error::Invalid;
 use model::base::ids::{OverrideId, RecordId};
 use model::base::time::UnixMillis;
-use model::command::Command;
+use model::cluster::level::Level;
+use model::command::approve_override::ApproveOverride;
 use model::command::end_override::EndOverride;
+use model::command::later::Later;
 use model::command::record_override::RecordOverride;
+use model::command::{Command, Outcome};
 use model::identity::birth_date::is_doubtful;
 use model::identity::ssn;
 use model::records::lookout::Lookout;
 use model::records::record::{RecordHeader, RecordState};
+use model::screening::overrides::approval::Opened;
 use model::screening::overrides::{StoredOverride, check_expiry};
 use proto::convert::override_from;
 use proto::v1 as message;
@@ -30,7 +34,7 @@ use crate::services::reading::{RecordReader, require_visible};
 use crate::services::requests::terms::AuditTerms;
 use crate::services::requests::{Call, Requests, request_id};
 use crate::services::shards::Shards;
-use crate::services::writing::{RecordWriter, change_answer};
+use crate::services::writing::{RecordWriter, change_answer, if_waiting};
 
 fn lookout_id(text: &str) -> Result<RecordId, ApiError> {
     text.parse::<RecordId>().map_err(|error| Invalid::new("lookout", error.reason).into())
@@ -59,12 +63,31 @@ rpcs! { overrides_server::Overrides for OverrideService, |service, admitted, cal
         => service.list_overrides(admitted, it).await;
 } }
 
+rpcs! { override_approvals_server::OverrideApprovals for OverrideService, |service, admitted, call, it| {
+    approve as APPROVE: Call::new("override_approve", EventKind::OverrideRecord, Function::LookoutApprove),
+        audit ["lookout" = it.lookout.clone(), "id" = it.id.clone(), "step" = "approve".into()]
+        => service.approve_override(admitted, it).await;
+} }
+
+const WAITS: &str = "this may be the listed person, so the override waits until a supervisor of the lookout's agency \
+                     approves it; until then it clears only a traveller who shows a plainly different date of birth";
+
 impl OverrideService {
-    pub async fn record_override(
+    async fn record_override(
         &self,
         admitted: &Admitted,
         request: message::RecordOverrideRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let (outcome, warnings) = self.propose_override(admitted, request).await?;
+        change_answer(outcome, warnings)
+    }
+
+    /// Records an override, with a warning if it waits for approval. A refusal is an error.
+    pub async fn propose_override(
+        &self,
+        admitted: &Admitted,
+        request: message::RecordOverrideRequest,
+    ) -> Result<(Outcome, Vec<message::Warning>), ApiError> {
         let id = request_id(&request.request_id)?;
         let lookout = lookout_id(&request.lookout)?;
         let content = override_from(&request)?;
@@ -76,21 +99,56 @@ impl OverrideService {
         let seen_version = if request.expected_version == 0 { version } else { request.expected_version };
         // A retry gets the log's stored outcome, whatever the lookout and clock say now. The log itself refuses and
         // audits an inactive lookout or a version conflict.
+        let is_approved = self.writer.level()? < Level::INTEGRITY || record.get().header.is_private();
+        let (opened, mut waits) = (Opened { content, is_approved }, false);
         if !remembered {
+            let content = &opened.content;
             check_expiry(content.expires, admitted.at)?;
             if content.birth_date.is_some_and(|date| is_doubtful(BirthDate::exact(date))) {
                 let reason = "is a placeholder or of another calendar; identify the person by a document";
                 return Err(model::base::error::Invalid::new("birth_date", reason.into()).into());
             }
             if state == RecordState::Active && version == seen_version {
-                content.check_distinct(&self.records.open(record.get())?)?;
+                let listed = self.records.open(record.get())?;
+                content.check_distinct(&listed)?;
+                waits = opened.waits(&listed);
             }
         }
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let draft = self.records.override_draft(lookout, OverrideId::of_request(id), &content)?;
+        let draft = self.records.override_draft(lookout, OverrideId::of_request(id), &opened)?;
         let event = self.writer.change_event(admitted, RECORD.kind, id)?;
-        let command = Command::RecordOverride(RecordOverride { draft, seen_version, event });
-        change_answer(self.writer.propose_about(lookout, admitted, id, command).await?, Vec::new())
+        let record = RecordOverride { draft, seen_version, event };
+        let command =
+            if waits { Later::SubmitOverride(Box::new(record)).into() } else { Command::RecordOverride(record) };
+        match self.writer.propose_about(lookout, admitted, id, command).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            outcome => Ok((outcome.clone(), if_waiting(&outcome, "birth_date", WAITS))),
+        }
+    }
+
+    async fn approve_override(
+        &self,
+        admitted: &Admitted,
+        request: message::ApproveOverrideRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let (request_id, lookout) = (request_id(&request.request_id)?, lookout_id(&request.lookout)?);
+        let id = request.id.parse::<OverrideId>().map_err(|error| Invalid::new("id", error.reason))?;
+        let store = self.shards.fresh(admitted, lookout).await?;
+        let (there, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
+        let record = require_visible(&admitted.visibility, record)?;
+        let stored = there.iter().find(|it| it.header.id == id).ok_or(ApiError::NoRecord)?;
+        let header = &record.get().header;
+        // The lookout's creator may approve; the override's may not.
+        let object = Object { creator: stored.header.recorded.by.clone(), ..Object::of(header) };
+        self.gate.may(admitted, Act::Approve, object)?;
+        let approved = Opened { is_approved: true, ..self.records.open_override(stored)? };
+        self.records.keys().ready_for(DATASET, admitted.left()?).await?;
+        let command = Later::ApproveOverride(Box::new(ApproveOverride {
+            draft: self.records.override_draft(lookout, id, &approved)?,
+            seen_version: if request.expected_version == 0 { header.version } else { request.expected_version },
+            event: self.writer.change_event(admitted, APPROVE.kind, request_id)?,
+        }));
+        change_answer(self.writer.propose_about(lookout, admitted, request_id, command.into()).await?, Vec::new())
     }
 
     async fn end_override(
@@ -142,13 +200,14 @@ impl OverrideService {
         lookout: &Lookout,
         at: UnixMillis,
     ) -> Result<message::OverrideRecord, ApiError> {
-        let content = self.records.open_override(stored)?;
-        let header = &stored.header;
+        let opened = self.records.open_override(stored)?;
+        let (waits, content, header) = (opened.waits(lookout), opened.content, &stored.header);
         let void = content.check_distinct(lookout).err();
         let state = match (&header.ended, &void) {
             (Some(_), _) => "ended",
             (None, _) if !header.in_force(at) => "expired",
             (None, Some(_)) => "void",
+            (None, None) if waits => "waiting",
             (None, None) => "in-force",
         };
         let ended = header.ended.as_ref();

@@ -7,8 +7,11 @@ use model::access::admit::Visible;
 use model::base::ids::{RecordId, RequestId};
 use model::command::Command;
 use model::command::create::CreateRecord;
+use model::command::loosen::Loosening;
 use model::command::update::UpdateRecord;
 use model::records::record::{RecordHeader, StoredRecord};
+use model::records::source::Harm;
+use model::records::travel_document::TravelDocument;
 use proto::convert::warnings_to;
 use proto::v1 as message;
 
@@ -19,7 +22,7 @@ use crate::records::{Heading, RecordType, Records};
 use crate::runtime::error::ApiError;
 use crate::services::reading::RecordReader;
 use crate::services::requests::Call;
-use crate::services::writing::{RecordWriter, change_answer, record_id};
+use crate::services::writing::{RecordWriter, change_answer, if_waiting, record_id};
 
 /// The result of a handler.
 pub type Reply<T> = Result<Released<T>, ApiError>;
@@ -71,6 +74,29 @@ impl Handlers<'_> {
             self.service.writer.changing(self.admitted, T::KIND, record_id(id)?, expected_version).await?;
         let body = edit(&newest.header, before.map(|before| self.service.records.open_as(&before)).transpose()?)?;
         self.write(request, (Heading::after(newest.header), Some(expected_version)), &body).await
+    }
+
+    /// Replaces a version of a travel document. Lifting its report takes two people.
+    pub async fn change_document(
+        self,
+        request: RequestId,
+        (id, expected_version): (&str, u64),
+        after: &TravelDocument,
+    ) -> Reply<message::ChangeResponse> {
+        let (Self { service: RecordHandlers { records, writer, .. }, call, admitted }, id) = (self, record_id(id)?);
+        let (newest, before) = writer.changing(admitted, TravelDocument::KIND, id, expected_version).await?;
+        let (heading, before) = (Heading::after(newest.header), before.map(|it| records.open_as(&it)).transpose()?);
+        // A version that is missing here may exist by the time that the log decides.
+        if before.is_some_and(|before| !Harm::to_document(&before, Some(after)).lifted) {
+            return self.write(request, (heading, Some(expected_version)), after).await;
+        }
+        records.keys().ready_for(heading.dataset, admitted.left()?).await?;
+        let (draft, event) = (records.encrypt(heading, after)?, writer.change_event(admitted, call.kind, request)?);
+        let command = writer.loosening(admitted, Loosening::Lift(UpdateRecord { draft, expected_version, event }))?;
+        let outcome = writer.propose_about(id, admitted, request, command).await?;
+        let text = "the document stays reported until a supervisor makes the same update, within seven days";
+        let warnings = [if_waiting(&outcome, "document.status", text), warnings_to(after.warnings())].concat();
+        change_answer(outcome, warnings)
     }
 
     /// Stores a first version, or the one after an expected version. The caller has checked access.

@@ -11,14 +11,20 @@ use std::sync::Arc;
 use access::{Act, Object};
 use model::access::admit::{Hidden, Visible};
 use model::access::denial::Denial;
+use model::access::function::Function;
 use model::access::labels;
 use model::access::labels::Labels;
+use model::access::principal::Category;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
-use model::base::ids::{RecordId, RequestId};
+use model::base::ids::{GroupId, RecordId, RequestId};
+use model::cluster::level::Level;
+use model::command::later::Later;
+use model::command::loosen::{Loosen, Loosening};
 use model::command::removal::RequestRemoval;
 use model::command::remove::RemoveRecord;
 use model::command::{Command, Outcome};
+use model::records::change::ChangeKind;
 use model::records::record::{AccessLevel, Dataset, RecordKind, StoredRecord};
 use proto::convert::subjects::Writer;
 use proto::v1 as message;
@@ -83,6 +89,12 @@ pub fn change_answer(
     }
 }
 
+/// A warning if the change waits for a second person.
+pub fn if_waiting(outcome: &Outcome, field: &str, text: &str) -> Vec<message::Warning> {
+    let waits = matches!(outcome, Outcome::Changed(changed) if changed.change == Some(ChangeKind::Submitted));
+    Vec::from_iter(waits.then(|| message::Warning { field: field.into(), text: text.into() }))
+}
+
 /// Checks changes and proposes them to their groups.
 #[derive(Clone)]
 pub struct RecordWriter {
@@ -96,6 +108,26 @@ pub struct RecordWriter {
 }
 
 impl RecordWriter {
+    /// The feature level of this node's directory replica.
+    pub fn level(&self) -> Result<Level, ApiError> {
+        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())?)
+    }
+
+    /// The command for a change that protects less. From feature level 15 it takes two people, the second a supervisor.
+    pub fn loosening(&self, admitted: &Admitted, change: Loosening) -> Result<Command, ApiError> {
+        if self.level()? < Level::INTEGRITY {
+            return Ok(match change {
+                Loosening::Release(hold) => Command::ChangeHold(hold),
+                Loosening::Lift(update) => Command::UpdateRecord(update),
+            });
+        }
+        let may_approve = admitted.authorised.as_ref().is_none_or(|on| {
+            self.gate.may_use(admitted, Function::LookoutApprove)
+                && on.known.as_holder_of(Function::LookoutApprove).category == Category::Supervisor
+        });
+        Ok(Later::Loosen(Box::new(Loosen { change, may_approve })).into())
+    }
+
     pub fn change_event(
         &self,
         admitted: &Admitted,

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use model::base::ids::SourceList;
 use model::base::wording::plain_answer;
 use model::records::lookout::Lookout;
-use model::screening::overrides::{Override, may_be_told_apart};
+use model::screening::overrides::approval::Opened;
+use model::screening::overrides::may_be_told_apart;
 use model::screening::primary::{Cause, VEHICLE, of_document};
 use model::screening::screen::Score;
 use node_core::screening::question::{ScreeningQuery, Search};
@@ -42,7 +43,7 @@ pub(super) struct OnPrimary<'a> {
     lookout: &'a Lookout,
     prepared: PreparedRecord,
     list: Option<&'a SourceList>,
-    overrides: &'a [Override],
+    overrides: &'a [Opened],
     tables: &'a Tables,
 }
 
@@ -50,7 +51,7 @@ impl<'a> OnPrimary<'a> {
     pub fn new(
         lookout: &'a Lookout,
         list: Option<&'a SourceList>,
-        overrides: &'a [Override],
+        overrides: &'a [Opened],
         tables: &'a Tables,
     ) -> Self {
         Self { lookout, prepared: PreparedRecord::new(lookout, tables), list, overrides, tables }
@@ -90,8 +91,7 @@ impl<'a> OnPrimary<'a> {
 
     fn is_overridden(&self, question: &ScreeningQuery, search: &Search) -> bool {
         let query = &search.probe.query;
-        let applies =
-            |it: &Override| question.variants(query).all(|query| it.applies(self.lookout, &query, question.at));
+        let applies = |it: &Opened| question.variants(query).all(|query| it.applies(self.lookout, &query, question.at));
         may_be_told_apart(query) && self.overrides.iter().any(applies)
     }
 }

@@ -10,7 +10,7 @@ use model::base::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX};
 use model::base::time::UnixMillis;
 use model::records::lookout::Lookout;
 use model::records::record::{RecordHeader, RecordKind, StoredRecord};
-use model::screening::overrides::Override;
+use model::screening::overrides::approval::Opened;
 use model::screening::primary::Cause;
 use node_core::gate::{Admitted, PRIMARY};
 use node_core::records::DATASET;
@@ -82,7 +82,7 @@ struct Change {
     before: Option<Lookout>,
     after: Option<Lookout>,
     stored: Option<RecordHeader>,
-    overrides: Vec<Override>,
+    overrides: Vec<Opened>,
 }
 
 impl Change {

@@ -8,8 +8,11 @@ use crate::access::governance::Item;
 use crate::access::proposal::{Account, Bundle, Eligibility, Partner, When, fingerprint};
 use crate::access::team::BuiltInRole;
 use crate::access::trust_roots::Root;
+use crate::access::waiting::{self, Power};
 use crate::base::ids::{RecordId, to_hex};
 use crate::command::governance::Change;
+use crate::command::people::ground::content;
+use crate::screening::policy::{Policy, Weighing};
 use crate::storage::proposals::Proposal;
 
 // Like all statements, these texts can never change: entries are verified again whenever they are applied again.
@@ -74,7 +77,51 @@ impl Act {
                     act.with(verb, format!("{} {state} {name}", to_hex(fingerprint)))
                 })
             }
+            Bundle::Change(change) => self.waiting(change),
         }
+    }
+
+    fn waiting(self, change: &waiting::Change) -> Self {
+        use waiting::Change as C;
+        match change {
+            C::Policies(it) => {
+                let act = self.with("change", "set the matching policies").with("version", it.version);
+                it.policies.iter().fold(act, Self::matching_policy)
+            }
+            C::Classes((entries, version)) => self
+                .with("change", "replace the classes of admission")
+                .with("from version", version)
+                .with("classes", entries.len())
+                .each("digest", content(entries).ok().map(|digest| to_hex(&digest.0))),
+            C::SourceLimit((agency, source, percent)) => self
+                .with("change", "raise the change limit of a source")
+                .with("agency", agency)
+                .with("source", source)
+                .with("percent", percent),
+            C::Grant((user, power)) => {
+                let act = self.with("change", "grant access").with("user", user);
+                match power {
+                    Power::Role(role) => act.with("role", role),
+                    Power::Function(function) => act.with("function", function),
+                    Power::Assignment((function, from, to)) => act.window(*function, *from, *to),
+                }
+            }
+            C::Role((role, functions, version)) => {
+                self.with("change", "widen a role").part(Self::put_role(role, functions, *version))
+            }
+        }
+    }
+
+    fn matching_policy(self, policy: &Policy) -> Self {
+        let Policy { name, lists, purposes, threshold, weighing: Weighing { birth_date, nationality, weak_aliases } } =
+            policy;
+        self.with("policy", name)
+            .any("  lists", lists)
+            .any("  purposes", purposes)
+            .with("  threshold in millionths", threshold.parts())
+            .with("  birth date", birth_date)
+            .with("  nationality", nationality)
+            .with("  weak aliases", weak_aliases)
     }
 
     /// A line of codes, unless there are none.

@@ -1,0 +1,64 @@
+//! Changes to the directory that one person asked for, and that wait for a second (decision 141).
+
+use std::collections::BTreeSet;
+
+use crate::access::function::Function;
+use crate::access::reference::Entry;
+use crate::base::ids::{AgencyId, RoleId, SourceList, UserId};
+use crate::base::time::UnixMillis;
+use crate::screening::policy::Policies;
+
+crate::numbered! {
+    /// What an ordinary command would have changed.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Change {
+        1 => Policies(Policies),
+        /// The table of classes of admission, and the version that it replaces.
+        2 => Classes((Vec<Entry>, u64)),
+        /// In percent.
+        3 => SourceLimit((AgencyId, SourceList, u8)),
+        4 => Grant((UserId, Power)),
+        /// All functions of a role, and the version that they replace.
+        5 => Role((RoleId, BTreeSet<Function>, u64)),
+    }
+}
+
+crate::numbered! {
+    /// What an account is to be granted.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Power {
+        1 => Role(RoleId),
+        2 => Function(Function),
+        /// From the first time until the second.
+        3 => Assignment((Function, UnixMillis, UnixMillis)),
+    }
+}
+
+impl Change {
+    /// Its code in the API.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Self::Policies(_) => "matching-policies",
+            Self::Classes(_) => "reference-table",
+            Self::SourceLimit(_) => "source-limit",
+            Self::Grant(_) => "grant",
+            Self::Role(_) => "role",
+        }
+    }
+
+    /// The function that both people need.
+    pub fn function(&self) -> Function {
+        match self {
+            Self::Policies(_) => Function::MatchingPolicies,
+            Self::Classes(_) => Function::ReferenceTables,
+            Self::SourceLimit(_) => Function::LookoutApprove,
+            Self::Grant(_) => Function::FunctionGrant,
+            Self::Role(_) => Function::AccessPolicies,
+        }
+    }
+
+    /// The account that it changes.
+    pub fn user(&self) -> Option<&UserId> {
+        if let Self::Grant((user, _)) = self { Some(user) } else { None }
+    }
+}

@@ -1,0 +1,118 @@
+//! Changes to a record that protect less, and so take two people: one asks, and a supervisor sends the same request.
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::proposal::VALID_MS;
+use crate::access::team::Consent;
+use crate::base::error::Refusal;
+use crate::base::ids::{RecordId, Token};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::hold::{self, ChangeHold};
+use crate::command::people::ground::content;
+use crate::command::remember::{once, stamp};
+use crate::command::update::{self, UpdateRecord};
+use crate::command::{Changed, notices};
+use crate::records::change::ChangeKind;
+use crate::records::life::notice::Review;
+use crate::records::record::RecordHeader;
+use crate::storage::Slotted;
+use crate::storage::tables::FIRST_REQUESTS;
+use crate::storage::view::{Effects, Read, View, Write};
+
+/// The subject of a request to lift a document's report.
+pub(super) const REPORT: Token = Token([0; 16]);
+
+crate::numbered! {
+    /// The ordinary command for the change.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    #[allow(clippy::large_enum_variant, reason = "it is only held in a box")]
+    pub enum Loosening {
+        /// Releases a hold on a lookout.
+        1 => Release(ChangeHold),
+        /// Lifts the report that a document is lost, stolen or revoked. Only a node can read that it does.
+        2 => Lift(UpdateRecord),
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Loosen {
+    pub change: Loosening,
+    /// Whether the caller is a supervisor, who can be the second person.
+    pub may_approve: bool,
+}
+
+type Decided = Result<(Vec<Write>, Changed), Refusal>;
+
+pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Loosen) -> Read<Effects> {
+    let Loosen { change, may_approve } = command;
+    let (dataset, id, request, event) = match change {
+        Loosening::Release(it) => (it.dataset, it.id, it.request(), &it.event),
+        Loosening::Lift(it) => (it.draft.dataset, it.draft.id, it.draft.content, &it.event),
+    };
+    once(view, context, envelope, (id, Some(request)), event, || {
+        let alone = match change {
+            Loosening::Release(it) => hold::change(view, context, envelope, it)?,
+            Loosening::Lift(it) => update::change(view, context, envelope, it)?,
+        };
+        let takes_two = |header: &RecordHeader| !header.is_private();
+        match (alone, view.record(dataset, id)?) {
+            (Ok(done), Some(before)) if done.1.change.is_some() && takes_two(&before.header) => {
+                let asked = Asked { before: &before.header, change, may_approve: *may_approve };
+                asked.agree(view, context, envelope, done)
+            }
+            (alone, _) => Ok(alone),
+        }
+    })
+}
+
+/// A request that its own rule allows.
+struct Asked<'a> {
+    before: &'a RecordHeader,
+    change: &'a Loosening,
+    may_approve: bool,
+}
+
+impl Asked<'_> {
+    /// The subject of the request, and a digest that changes when the request no longer means the same.
+    fn identity(&self) -> Read<(Token, Token)> {
+        Ok(match self.change {
+            Loosening::Release(it) => {
+                let placed = self.before.life.holds.iter().find(|hold| hold.matter == it.matter).map(|it| &it.placed);
+                (Token(RecordId::of_object("hold", it.matter.as_str()).0), content(&placed)?)
+            }
+            Loosening::Lift(it) => (REPORT, content(&(it.draft.content, it.expected_version))?),
+        })
+    }
+
+    /// Makes the change if somebody else has asked for it, and otherwise keeps the request.
+    fn agree(
+        &self,
+        view: &dyn View,
+        context: Context,
+        envelope: &Envelope,
+        (mut writes, changed): (Vec<Write>, Changed),
+    ) -> Read<Decided> {
+        let given = match stamp(context, envelope) {
+            Ok(stamp) => stamp,
+            Err(refusal) => return Ok(Err(refusal)),
+        };
+        let (subject, content) = self.identity()?;
+        let key = (Slotted(self.before.id), subject);
+        let agrees = |first: Consent| {
+            first.content == content && first.given.by != given.by && given.at.since(first.given.at) < VALID_MS
+        };
+        if self.may_approve && FIRST_REQUESTS.read(view, &key)?.is_some_and(agrees) {
+            writes.push(FIRST_REQUESTS.delete(&key));
+            return Ok(Ok((writes, changed)));
+        }
+        let mut writes = match self.change {
+            Loosening::Release(_) => {
+                notices::of_review(view, (context, envelope), self.before, Review::ReleaseRequested)?
+            }
+            Loosening::Lift(_) => notices::of_review(view, (context, envelope), self.before, Review::LiftRequested)?,
+        };
+        writes.push(FIRST_REQUESTS.put(&key, &Consent { content, given })?);
+        Ok(Ok((writes, Changed { version: self.before.version, change: Some(ChangeKind::Submitted), ..changed })))
+    }
+}

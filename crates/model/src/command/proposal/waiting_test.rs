@@ -1,0 +1,229 @@
+//! Ordinary commands that wait for a second person.
+
+use crate::access::function::Function;
+use crate::access::proposal::FUNCTIONS;
+use crate::access::reference::{Entry, TableName, built_in};
+use crate::access::team::BuiltInRole;
+use crate::base::error::RefusalCode::{self, NotEntitled, SecondPerson, SeparationOfDuties, WrongState};
+use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
+use crate::command::Command;
+use crate::command::later::Later;
+use crate::command::people::role::PutRole;
+use crate::command::people::testing::{agency, an_account, by, role_id, user};
+use crate::command::people::user::{Assignment, Grant, UserChange};
+use crate::command::proposal::{ApproveProposal, Propose, Signing};
+use crate::command::put_table::PutTable;
+use crate::command::signed::Act;
+use crate::command::source::{ChangeSource, SourceChange, effective_limit};
+use crate::command::team::testing::{Office, public_key};
+use crate::command::testing::{event, list};
+use crate::screening::policy::{Policies, Policy, Weighing};
+use crate::screening::screen::Score;
+use crate::storage::proposals::Proposal;
+use crate::storage::tables::{CREDENTIALS, PROPOSALS, SIGNING_KEYS};
+use crate::storage::view::{View, Write};
+
+fn open(office: &Office) -> Vec<Proposal> {
+    office.world.all(PROPOSALS).into_values().filter(|it| it.is_open(office.world.time)).collect()
+}
+
+fn signing() -> Signing {
+    Signing { functions: FUNCTIONS.into(), step_event: event() }
+}
+
+/// Approves the only open proposal.
+fn approve(office: &mut Office, who: &str) -> Option<RefusalCode> {
+    let [proposal] = &open(office)[..] else { panic!("{:?}", open(office)) };
+    let (id, text) = (proposal.id, Act::proposal_text(proposal));
+    office.send(
+        who,
+        Later::ApproveProposal(Box::new(ApproveProposal { id, text, signing: signing(), event: event() })).into(),
+    )
+}
+
+fn threshold(version: u64, threshold: f64) -> Command {
+    let (lists, purposes, threshold) = ([].into(), [].into(), Score::from_fraction(threshold));
+    let policy = Policy { name: "all".into(), lists, purposes, threshold, weighing: Weighing::ALL };
+    Command::PutPolicies(Policies { version, policies: vec![policy] })
+}
+
+fn policy_version(office: &Office) -> u64 {
+    office.world.policies().expect("reads").map_or(0, |it| it.version)
+}
+
+fn grant(role: &str) -> UserChange {
+    UserChange::Grant(Grant::Role(role_id(role)))
+}
+
+fn holds(office: &Office, who: &str, role: &str) -> bool {
+    office.world.account(who).roles.contains_key(&role_id(role))
+}
+
+/// With `lee` in every dataset, so that they can be granted any role of their category.
+fn office(small_team: bool) -> Office {
+    let mut office = Office::new(small_team);
+    office.world.edit("lee", |lee| lee.datasets = BuiltInRole::Analyst.datasets());
+    office
+}
+
+#[test]
+fn looser_matching_waits_for_another_person_and_stricter_matching_does_not() {
+    for small_team in [false, true] {
+        let mut office = office(small_team);
+        assert_eq!(office.send("ann", threshold(1, 0.6)), None);
+        for _ in 0..2 {
+            assert_eq!(office.send("ann", threshold(2, 0.9)), Some(SecondPerson));
+        }
+        assert_eq!(approve(&mut office, "ann"), Some(SeparationOfDuties));
+        assert!(approve(&mut office, "lee").is_some());
+        assert_eq!(policy_version(&office), 1);
+        assert_eq!(approve(&mut office, "bob"), None);
+        assert_eq!((policy_version(&office), open(&office).len()), (2, 0));
+
+        assert_eq!(office.send("ann", threshold(3, 1.0)), Some(SecondPerson));
+        assert_eq!(office.send("bob", threshold(3, 1.0)), None, "the same request is an approval");
+        assert_eq!((policy_version(&office), open(&office).len()), (3, 0));
+    }
+}
+
+#[test]
+fn a_waiting_change_does_not_outlive_its_proposer_or_the_version_that_it_replaces() {
+    let mut office = office(false);
+    assert_eq!(office.send("sco", threshold(1, 0.9)), Some(SecondPerson));
+    assert_eq!(office.send("ann", threshold(1, 0.5)), None);
+    assert_eq!(approve(&mut office, "bob"), Some(RefusalCode::StaleVersion));
+
+    let mut office = self::office(false);
+    assert_eq!(office.send("sco", threshold(1, 0.9)), Some(SecondPerson));
+    assert_eq!(office.change("ann", "sco", UserChange::Close(())), None);
+    assert_eq!(approve(&mut office, "bob"), Some(WrongState));
+    assert_eq!((office.send("bob", threshold(1, 0.9)), policy_version(&office)), (Some(SecondPerson), 0));
+}
+
+#[test]
+fn only_the_operating_agency_changes_what_every_port_uses() {
+    let mut office = office(false);
+    let agent = an_account("agent", "FBI", BuiltInRole::DataManager.category(), &[], office.world.time);
+    office.world.write(vec![Write::PutProfile(Box::new(agent))]);
+    let entries = vec![Entry::new("2404", "A port")];
+    let table = PutTable { table: TableName::Ports, entries, expected_version: 0, event: event() };
+    for command in [threshold(1, 0.5), Command::PutTable(table)] {
+        assert_eq!(office.send("agent", command.clone()), Some(NotEntitled));
+        assert_eq!(office.send("ann", command), None);
+    }
+}
+
+#[test]
+fn a_class_of_admission_is_loosened_only_by_two() {
+    for (class, field, value, waits) in [
+        ("B2", "i94-term", "30 days", false),
+        ("B2", "stay-limit", "90 days in 180", false),
+        ("X9", "i94-term", "10 days", false),
+        ("B2", "i94-term", "12 months", true),
+        ("B2", "i94-term", "D/S", true),
+        ("B2", "i94-form", "none", true),
+        ("B2", "i94-exempt", "RUS", true),
+        ("B2", "visa-classes", "none", true),
+        ("X9", "i94-form", "none", true),
+    ] {
+        let (mut office, table) = (office(true), TableName::ClassesOfAdmission);
+        let mut entries = built_in(table).entries;
+        entries.retain(|it| it.code != class);
+        entries.push(Entry::new(class, "A class").with(field, value));
+        let put = Command::PutTable(PutTable { table, entries, expected_version: 0, event: event() });
+        assert_eq!(office.send("ann", put), waits.then_some(SecondPerson), "{class} {field} {value}");
+        if waits {
+            assert_eq!(office.world.table(table), Ok(None));
+            assert_eq!(approve(&mut office, "bob"), None);
+        }
+        assert_eq!(office.world.table(table).expect("reads").map(|it| it.version), Some(1));
+    }
+}
+
+#[test]
+fn a_higher_change_limit_waits_and_a_lower_one_does_not() {
+    let mut office = office(true);
+    let set = |percent| {
+        Command::ChangeSource(ChangeSource { source: list(), change: SourceChange::Limit(percent), event: event() })
+    };
+    let limit = |office: &Office| effective_limit(&office.world, &agency("CBP"), &list());
+    assert_eq!(office.send("ann", set(5)), None);
+    assert_eq!((office.send("ann", set(100)), limit(&office)), (Some(SecondPerson), Ok(5)));
+    assert_eq!((approve(&mut office, "bob"), limit(&office)), (None, Ok(100)));
+}
+
+#[test]
+fn nobody_alone_makes_an_account_a_second_person() {
+    for small_team in [false, true] {
+        let mut office = office(small_team);
+        assert_eq!(office.change("ann", "lee", UserChange::Grant(Grant::Function(Function::RecordList))), None);
+        assert_eq!(office.change("ann", "lee", grant("analyst")), Some(SecondPerson));
+        assert_eq!(approve(&mut office, "ann"), Some(SeparationOfDuties));
+        assert!(!holds(&office, "lee", "analyst"));
+        assert_eq!(office.change("ann", "lee", UserChange::Enrol([1; 32])), Some(SecondPerson), "while it waits");
+        assert_eq!(approve(&mut office, "bob"), None);
+        assert_eq!(office.world.account("lee").roles[&role_id("analyst")].by, user("ann"));
+
+        let mut office = self::office(small_team);
+        let (function, from) = (Function::LookoutRemove, office.world.time);
+        let for_a_while = UserChange::OpenTransaction(Assignment { function, from, to: UnixMillis(from.0 + 60_000) });
+        for change in [UserChange::Grant(Grant::Function(function)), for_a_while] {
+            assert_eq!(office.change("ann", "lee", change), Some(SecondPerson));
+        }
+        // Such an account only asks, which helps nobody but an administrator who can approve.
+        assert_eq!(office.change("ann", "lee", grant("secondary-officer")), small_team.then_some(SecondPerson));
+    }
+}
+
+#[test]
+fn a_role_with_holders_gains_an_approvers_function_only_by_two() {
+    let mut office = office(true);
+    let mut functions = BuiltInRole::Officer.functions();
+    functions.insert(Function::LookoutRemove);
+    let put = PutRole { role: role_id("officer"), functions, expected_version: 1, event: event() };
+    assert_eq!(office.send("ann", Command::PutRole(put)), Some(SecondPerson));
+    assert!(!office.principal("lee").functions.contains(&Function::LookoutRemove));
+    assert_eq!(approve(&mut office, "bob"), None);
+    assert!(office.principal("lee").functions.contains(&Function::LookoutRemove));
+}
+
+#[test]
+fn in_the_standard_profile_nobody_alone_takes_over_an_approver() {
+    let mut office = office(false);
+    let now = office.world.time;
+    office.world.edit("lee", |lee| {
+        lee.roles.insert(role_id("analyst"), by("ann", now));
+        lee.frozen = true;
+    });
+    let keys = office.world.all(SIGNING_KEYS);
+    for whom in ["ann", "bob", "sco", "lee"] {
+        for change in [UserChange::Enrol([1; 32]), UserChange::SigningKey(public_key("mine"))] {
+            for _ in 0..2 {
+                assert_eq!(office.change("ann", whom, change.clone()), Some(SecondPerson), "{whom}");
+            }
+        }
+    }
+    let invite = |whom| {
+        let bundle = crate::access::proposal::Bundle::Invitation((user(whom), [2; 32]));
+        Later::Propose(Box::new(Propose { bundle, personal: Vec::new(), signing: signing(), event: event() })).into()
+    };
+    assert_eq!(office.send("ann", invite("bob")), Some(SecondPerson));
+    assert_eq!(office.send("ann", invite("sco")), None);
+    assert!(approve(&mut office, "sco").is_some(), "the holder does not agree to somebody else's link");
+    assert!(office.world.all(CREDENTIALS).is_empty());
+    assert_eq!(office.world.all(SIGNING_KEYS), keys);
+    assert_eq!(approve(&mut office, "bob"), None);
+    assert_eq!(office.world.all(CREDENTIALS).into_keys().collect::<Vec<_>>(), [user("sco")]);
+}
+
+#[test]
+fn below_feature_level_15_one_person_makes_these_changes() {
+    let mut office = office(false);
+    office.world.write(vec![Write::PutLevel(Level::NATIONAL)]);
+    assert_eq!(office.send("ann", threshold(1, 0.9)), None);
+    assert_eq!(office.change("ann", "lee", grant("analyst")), None);
+    assert_eq!(office.change("ann", "bob", UserChange::Enrol([1; 32])), None);
+    assert_eq!(office.change("ann", "ann", UserChange::Enrol([1; 32])), Some(SeparationOfDuties));
+    assert!(open(&office).is_empty());
+}

@@ -1,0 +1,107 @@
+//! Tells the approver of a waiting change what it does to the present state.
+
+use std::collections::BTreeSet;
+
+use model::access::function::Function;
+use model::access::reference::{Entry, TableName, built_in};
+use model::access::two_person::approves;
+use model::access::waiting::{Change, Power};
+use model::screening::loosening::Replacement;
+use model::screening::policy::{Policy, Weighing};
+use raft::machine::State;
+use raft::storage::Result;
+
+use super::shown::joined;
+
+/// More sentences than this would not be read.
+const SENTENCES_MAX: usize = 20;
+
+pub(super) fn summary(change: &Change) -> String {
+    match change {
+        Change::Policies(it) => format!("Loosen the matching policies (version {})", it.version),
+        Change::Classes(_) => "Loosen the classes of admission".into(),
+        Change::SourceLimit((_, source, 100..)) => format!("Remove the change limit of {source}"),
+        Change::SourceLimit((_, source, percent)) => format!("Raise the change limit of {source} to {percent}%"),
+        Change::Grant((user, Power::Role(role))) => format!("Grant {user} the role {role}"),
+        Change::Grant((user, Power::Function(function))) => format!("Grant {user} the function {function}"),
+        Change::Grant((user, Power::Assignment((function, _, to)))) => {
+            format!("Grant {user} the function {function} until {}", to.rfc3339_seconds())
+        }
+        Change::Role((role, ..)) => format!("Add functions to the role {role}"),
+    }
+}
+
+pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> {
+    let mut sentences = match change {
+        Change::Policies(next) => {
+            state.0.policies()?.unwrap_or_default().loosenings(next).iter().map(replaced).collect()
+        }
+        Change::Classes((entries, _)) => of_classes(state, entries)?,
+        Change::SourceLimit((_, _, percent)) => {
+            vec![format!("One importer can then remove or weaken {percent}% of its entries a day without approval.")]
+        }
+        Change::Grant((user, power)) => {
+            let functions = match power {
+                Power::Role(id) => state.0.role(id)?.map(|role| role.functions).unwrap_or_default(),
+                Power::Function(function) | Power::Assignment((function, ..)) => [*function].into(),
+            };
+            let mut sentences = gains(user.as_str(), &functions);
+            sentences.push(format!("Check with {user} that they set their own password."));
+            sentences
+        }
+        Change::Role((id, functions, _)) => {
+            let before = state.0.role(id)?.map(|role| role.functions).unwrap_or_default();
+            gains("Every holder of the role", &(functions - &before))
+        }
+    };
+    if sentences.len() > SENTENCES_MAX {
+        let more = sentences.split_off(SENTENCES_MAX).len();
+        sentences.push(format!("WARNING: there are {more} more such changes."));
+    }
+    Ok(sentences)
+}
+
+fn gains(who: &str, functions: &BTreeSet<Function>) -> Vec<String> {
+    let second = Vec::from_iter(functions.iter().copied().filter(|it| approves(*it)));
+    let warning = format!("WARNING: {who} can then be the second person for {}.", joined(&second, ", "));
+    [format!("{who} gains {}.", joined(functions, ", "))]
+        .into_iter()
+        .chain((!second.is_empty()).then_some(warning))
+        .collect()
+}
+
+fn replaced(Replacement { before, after }: &Replacement<'_>) -> String {
+    format!("WARNING: matches may be lost where {} gives way to {}.", described(*before), described(*after))
+}
+
+fn described(policy: Option<&Policy>) -> String {
+    let Some(Policy { name, lists, purposes, threshold, weighing }) = policy else {
+        return "the default policy".into();
+    };
+    let Weighing { birth_date, nationality, weak_aliases } = *weighing;
+    let lists = if lists.is_empty() { "all lookouts".into() } else { joined(lists, " and ") };
+    let purposes = if purposes.is_empty() { "all purposes".into() } else { joined(purposes, " and ") };
+    let ignored = [(birth_date, "birth dates"), (nationality, "nationalities"), (weak_aliases, "weak aliases")];
+    let ignored = ignored.into_iter().filter(|(is_weighed, _)| !is_weighed).map(|(_, field)| format!(", no {field}"));
+    format!("the policy {name} ({lists}, {purposes}, threshold {}{})", threshold.fraction(), String::from_iter(ignored))
+}
+
+fn of_classes(state: State<'_>, entries: &[Entry]) -> Result<Vec<String>> {
+    let name = TableName::ClassesOfAdmission;
+    let before = state.0.table(name)?.unwrap_or_else(|| built_in(name));
+    let mut sentences = Vec::new();
+    for (code, fields) in before.loosened_classes(entries) {
+        let (old, new) = (before.entry(&code), entries.iter().find(|it| it.code.eq_ignore_ascii_case(&code)));
+        for field in fields {
+            let value = |entry: Option<&Entry>| {
+                entry.and_then(|it| it.fields.get(field)).cloned().unwrap_or_else(|| "its built-in value".into())
+            };
+            sentences.push(format!(
+                "WARNING: in the class {code}, {field} goes from {} to {}.",
+                value(old),
+                value(new)
+            ));
+        }
+    }
+    Ok(sentences)
+}

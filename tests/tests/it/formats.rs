@@ -92,6 +92,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::cluster::slots => SlotMap;
         model::cluster::time => TimeRecord;
         model::records::source => JournalEntry, RunNumber, SourceState;
+        model::records::source::limit => SourceGuard;
+        model::records::source::review => SourceReview;
         model::storage => HistoryRow, Tallied;
         model::records::subject => Discrepancy, SubjectRecord;
         model::crypto::totp => CodeSecret;

@@ -42,6 +42,8 @@ crate::numbered! {
         601 => RewindLog(()),
         602 => ReinstateLookouts(super::time::ReinstateLookouts),
         620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
+        640 => LimitImport(Box<super::source_limit::LimitImport>),
+        641 => LimitedSweep(Box<super::source_limit::LimitedSweep>),
     }
 }
 
@@ -63,6 +65,8 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
         Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
         Later::TakeBack(command) => super::recovery::take_back::decide(view, context, command),
+        Later::LimitImport(command) => super::source_limit::decide(view, context, envelope, command),
+        Later::LimitedSweep(command) => super::source_limit::sweep(view, context, envelope, command),
         Later::CarryChanges(command) => super::carry_changes::decide(command),
         Later::ChangeTrust(command) => super::trust::decide(view, context, envelope, command),
         Later::ChangeTime(change) => super::time::change(view, context, change),

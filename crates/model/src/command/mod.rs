@@ -60,6 +60,8 @@ pub mod root_key;
 pub mod scale;
 pub mod signed;
 pub mod source;
+#[doc(hidden)]
+pub mod source_limit;
 pub mod spec;
 pub mod spread_events;
 pub mod sweep;

@@ -1,19 +1,24 @@
 //! The directory's commands about a source: its settings, approvals, and the progress of its imports.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventDraft;
 use crate::base::error::{Invalid, Refusal, RefusalCode};
-use crate::base::ids::{ImportId, RecordId, SourceList};
+use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList, UserId};
+use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, Stop, content, directory, unfit};
 use crate::command::remember::stamp;
 use crate::command::{Changed, Outcome};
 use crate::records::record::Stamp;
+use crate::records::source::limit::LimitedSource;
+use crate::records::source::review::SourceReview;
 use crate::records::source::{ImportChange, LARGE_PERCENT, Plan, Run, SourceState, Validator, check_urls};
-use crate::storage::tables::SOURCES;
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::tables::{SOURCE_GUARDS, SOURCE_REVIEWS, SOURCES};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 /// A user's change to a source of their agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,11 +73,55 @@ pub enum ImportStep {
     },
 }
 
-fn object(state: &SourceState) -> RecordId {
+/// All that the directory stores of a source.
+pub(super) struct Rows {
+    pub source: LimitedSource,
+    pub review: SourceReview,
+    stored_review: Option<SourceReview>,
+}
+
+impl Rows {
+    pub(super) fn read(view: &dyn View, state: SourceState) -> Read<Self> {
+        let stored_review = SOURCE_REVIEWS.read(view, &(state.agency.clone(), state.source.clone()))?;
+        let review = stored_review.clone().unwrap_or_else(|| SourceReview::first(&state));
+        Ok(Self { source: view.state().limited(state).map_err(unreadable)?, review, stored_review })
+    }
+
+    pub(super) fn writes(&self) -> Read<Vec<Write>> {
+        let LimitedSource { state, guard, is_guarded } = &self.source;
+        let (key, mut writes) = ((state.agency.clone(), state.source.clone()), vec![stored(state)?]);
+        if *is_guarded {
+            writes.push(SOURCE_GUARDS.put(&key, guard)?);
+            if self.stored_review.as_ref() != Some(&self.review) {
+                writes.push(SOURCE_REVIEWS.put(&key, &self.review)?);
+            }
+        }
+        Ok(writes)
+    }
+}
+
+/// A source with its limit. One that is not stored has the default.
+pub(in crate::command) fn limited(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<LimitedSource> {
+    let new = || SourceState::new(agency.clone(), source.clone(), UnixMillis(0));
+    let state = SOURCES.read(view, &(agency.clone(), source.clone()))?.unwrap_or_else(new);
+    view.state().limited(state).map_err(unreadable)
+}
+
+/// The limit in percent that was set, or else the default. 100: none.
+pub(in crate::command) fn effective_limit(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<u8> {
+    Ok(limited(view, agency, source)?.percent())
+}
+
+/// Who caused the held change: its importer, and whoever set the source's URLs. Empty if none is held.
+pub(in crate::command) fn causers(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<BTreeSet<UserId>> {
+    Ok(limited(view, agency, source)?.causers())
+}
+
+pub(super) fn object(state: &SourceState) -> RecordId {
     RecordId::of_object("source", &format!("{} {}", state.agency, state.source))
 }
 
-fn load(
+pub(super) fn load(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
@@ -83,40 +132,44 @@ fn load(
     Ok(Some((SOURCES.read(view, &(caller.agency.clone(), source.clone()))?.unwrap_or_else(new), stamp)))
 }
 
-fn without_caller() -> Effects {
+pub(super) fn without_caller() -> Effects {
     Effects::refused(RefusalCode::Invalid, "a change of a source needs a caller")
 }
 
 pub fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeSource) -> Read<Effects> {
-    let Some((mut state, stamp)) = load(view, context, envelope, &command.source)? else { return Ok(without_caller()) };
+    let Some((state, stamp)) = load(view, context, envelope, &command.source)? else { return Ok(without_caller()) };
     let id = object(&state);
     directory(view, context, envelope, (id, content(&command.change)?), &command.event, || {
-        apply(&mut state, command.change.clone(), stamp)?;
-        state.version += 1;
-        let version = state.version;
-        Ok(Done::new(stored(&state)?, id, version))
+        let mut rows = Rows::read(view, state)?;
+        apply(view, &mut rows, command.change.clone(), stamp)?;
+        rows.source.state.version += 1;
+        let state = &rows.source.state;
+        Ok(Done { writes: rows.writes()?, ..Done::new(stored(state)?, id, state.version) })
     })
 }
 
-fn apply(state: &mut SourceState, change: SourceChange, stamp: Stamp) -> Step<()> {
+fn apply(view: &dyn View, rows: &mut Rows, change: SourceChange, stamp: Stamp) -> Step<()> {
+    let state = &mut rows.source.state;
     match change {
         SourceChange::Configure { urls, max_age_hours } => {
-            if let Some(urls) = urls.filter(|urls| *urls != state.urls) {
-                check_urls(&urls)?;
-                (state.urls, state.validators, state.refresh_error) = (urls, Vec::new(), None);
-            }
             state.max_age_hours = max_age_hours.or(state.max_age_hours);
+            if let Some(urls) = urls {
+                set_urls(rows, urls, stamp.by)?;
+            }
         }
         SourceChange::Limit(101..) => return Err(Stop::from(Invalid::new("percent", "must be 0 to 100".into()))),
         SourceChange::Limit(percent) => state.limit_percent = Some(percent),
         SourceChange::Review { import, harmed, approve } => {
-            let Some(plan) = state.held().filter(|plan| (plan.import, plan.change.harmed) == (import, harmed)) else {
+            let held = rows.source.held().filter(|plan| (plan.import, plan.change.harmed) == (import, harmed));
+            let Some(plan) = held.cloned() else {
                 return Err(unfit(RefusalCode::WrongState, "this change is not held; see `portcullis source list`"));
             };
-            if approve && plan.requested.by == stamp.by {
-                return Err(unfit(RefusalCode::SeparationOfDuties, "another user must approve your import"));
+            if approve {
+                check_approver(view, &rows.source.state, &plan, &stamp.by)?;
+                rows.source.approve(&mut rows.review, plan, stamp);
+            } else {
+                rows.source.release(&mut rows.review);
             }
-            state.plan = approve.then(|| Plan { approved: Some(stamp), ..plan.clone() });
         }
         SourceChange::Refreshed(validators) => {
             (state.validators, state.refresh_error, state.fresh) = (validators, None, Some(stamp.at))
@@ -124,6 +177,35 @@ fn apply(state: &mut SourceState, change: SourceChange, stamp: Stamp) -> Step<()
         SourceChange::RefreshFailed(error) => state.refresh_error = Some(error),
     }
     Ok(())
+}
+
+fn set_urls(Rows { source, review, .. }: &mut Rows, urls: Vec<String>, by: UserId) -> Step<()> {
+    if urls == source.state.urls {
+        if !source.knows_causers() {
+            source.guard.url_set_by = Some(by);
+        }
+        return Ok(());
+    }
+    check_urls(&urls)?;
+    let state = &mut source.state;
+    (state.urls, state.validators, state.refresh_error) = (urls, Vec::new(), None);
+    if source.is_guarded {
+        // Otherwise whoever set the old URLs could approve what came from them, and an approver could choose the file.
+        source.release(review);
+        (source.guard.url_set_by, review.approval) = (Some(by), None);
+    }
+    Ok(())
+}
+
+fn check_approver(view: &dyn View, state: &SourceState, plan: &Plan, approver: &UserId) -> Step<()> {
+    if !causers(view, &state.agency, &state.source)?.contains(approver) {
+        return Ok(());
+    }
+    let text = match plan.requested.by == *approver {
+        true => "another user must approve your import",
+        false => "you set this source's URL, so another user must approve its changes",
+    };
+    Err(unfit(RefusalCode::SeparationOfDuties, text))
 }
 
 pub fn track(view: &dyn View, context: Context, envelope: &Envelope, command: &TrackImport) -> Read<Effects> {
@@ -152,18 +234,26 @@ pub fn track(view: &dyn View, context: Context, envelope: &Envelope, command: &T
 }
 
 fn begin(state: &mut SourceState, import: ImportId, undoes: Option<u64>, stamp: Stamp) -> Result<(), Refusal> {
-    let plan = state.plan.clone().filter(|plan| plan.import == import);
-    match &plan {
+    match state.plan.as_ref().filter(|plan| plan.import == import) {
         Some(plan) if state.holds(import, &plan.change) => return Err(held(state, &plan.change)),
-        None if state.limit().is_some() => {
-            let text = format!(
-                "source `{}` has a change limit, so an import needs a preview first; run `portcullis import` again",
-                state.source
-            );
-            return Err(Refusal::new(RefusalCode::ImportHeld, text));
-        }
+        None if state.limit().is_some() => return Err(needs_preview(state)),
         _ => {}
     }
+    open_run(state, import, undoes, &stamp);
+    begin_plan(state, import, stamp);
+    Ok(())
+}
+
+pub(super) fn needs_preview(state: &SourceState) -> Refusal {
+    let text = format!(
+        "source `{}` has a change limit, so an import needs a preview first; run `portcullis import` again",
+        state.source
+    );
+    Refusal::new(RefusalCode::ImportHeld, text)
+}
+
+/// Starts a run, unless this import has one that was interrupted.
+pub(super) fn open_run(state: &mut SourceState, import: ImportId, undoes: Option<u64>, stamp: &Stamp) {
     if !state.last.as_ref().is_some_and(|run| run.import == import && run.ended.is_none()) {
         // From the log's time, so that numbers also grow when a source's name passes to another agency.
         let number = state.last.as_ref().map_or(0, |run| run.number + 1).max(stamp.at.0);
@@ -175,13 +265,17 @@ fn begin(state: &mut SourceState, import: ImportId, undoes: Option<u64>, stamp: 
             None => state.validators.clear(),
         }
     }
+}
+
+/// Gives the run the counts and columns of its preview, if it had one.
+pub(super) fn begin_plan(state: &mut SourceState, import: ImportId, stamp: Stamp) {
+    let plan = state.plan.take().filter(|plan| plan.import == import);
     state.fields = plan.as_ref().map(|plan| plan.fields.clone()).unwrap_or_default();
     progress(state, import, plan.as_ref().map(|plan| plan.change).unwrap_or_default(), false, stamp);
     state.plan = plan.map(|plan| Plan { begun: true, ..plan });
-    Ok(())
 }
 
-fn progress(state: &mut SourceState, import: ImportId, change: ImportChange, ended: bool, stamp: Stamp) {
+pub(super) fn progress(state: &mut SourceState, import: ImportId, change: ImportChange, ended: bool, stamp: Stamp) {
     if change.is_large() {
         state.large_change = Some(stamp.at);
     }

@@ -247,6 +247,8 @@ specify! { Later, it;
     Pointers: Level::NATIONAL, Reapplied, if matches!(**it, super::pointers::Change::Add(_)) { Bulk } else { Small }, [],
         unsigned;
     TakeBack: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    LimitImport: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    LimitedSweep: Level::INTEGRITY, Reapplied, Small, [], unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
     // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
     ChangeTrust: Level::NATIONAL, Remembered, Small, [], unsigned;

@@ -67,6 +67,8 @@ use crate::records::life::{Mailbox, PendingEdit};
 use crate::records::record::{Dataset, RecordHeader, StoredRecord};
 use crate::records::retention::{AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone};
 use crate::records::source::ImportState;
+use crate::records::source::limit::SourceGuard;
+use crate::records::source::review::SourceReview;
 use crate::records::source::{JournalEntry, RunNumber, SourceState};
 use crate::screening::calibration::ListSize;
 use crate::screening::overrides::StoredOverride;
@@ -121,6 +123,9 @@ declare! {
     // Sources and search.
     [0x17] IMPORTS: SourceList => ImportState, Group, Plain, Always;
     [0x7e] SOURCES: (AgencyId, SourceList) => SourceState, Group, Plain, Always;
+    /// From feature level 15, as is the next.
+    [0xc1] SOURCE_GUARDS: (AgencyId, SourceList) => SourceGuard, Group, Plain, Always;
+    [0xca] SOURCE_REVIEWS: (AgencyId, SourceList) => SourceReview, Group, Plain, Always;
     /// The run under which a source's changes are journalled.
     [0x7f] IMPORT_RUNS: SourceList => RunNumber, Group, Plain, Always;
     /// By log index, the version of a lookout that the entry made. From feature level 2.

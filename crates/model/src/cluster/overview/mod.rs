@@ -14,7 +14,8 @@ pub use reports::{NodeCondition, NodeReport, PassCounts, RecordCounts, SelfTestR
 
 use super::ailment::Ailments;
 use super::placement::Site;
-use crate::base::ids::{GroupId, NodeId};
+use crate::base::ids::{GroupId, NodeId, SourceList};
+use crate::records::source::limit::Trouble;
 
 /// A backup of this age has stopped following its group.
 pub const BACKUP_OLD_MS: u64 = 30 * 60_000;
@@ -110,6 +111,8 @@ pub struct Observed {
     pub stale_revocations: Vec<String>,
     /// Whether the observing node cannot read the trust store.
     pub is_trust_unreadable: bool,
+    /// The sources of all agencies that need attention.
+    pub sources: Vec<(Trouble, SourceList)>,
 }
 
 /// The verdict on one group.

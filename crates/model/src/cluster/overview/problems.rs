@@ -7,6 +7,7 @@ use std::fmt::Display;
 
 use super::{BACKUP_OLD_MS, Backup, GroupOverview, NodeState, Observed, ObservedNode, Overview, RepairState};
 use crate::base::ids::{GroupId, NodeId};
+use crate::records::source::limit::Trouble;
 
 /// A sentence names at most this many groups or nodes.
 const NAMED_MAX: usize = 8;
@@ -70,6 +71,7 @@ pub(super) fn find(observed: &Observed, overview: &Overview) -> Vec<Problem> {
     let all = replication(observed, overview).into_iter().chain(nodes(observed, overview));
     let all = all.chain(backups(observed, overview));
     let mut problems: Vec<Problem> = all.flatten().chain(paused_repair(observed)).chain(trust(observed)).collect();
+    problems.extend(Trouble::ALL.into_iter().filter_map(|trouble| sources(observed, trouble)));
     let is_serving = problems.iter().all(|problem| problem.severity < State::Unavailable);
     problems.extend(super::conditions::find(observed, is_serving));
     problems.sort_by_key(|problem| Reverse(problem.severity));
@@ -124,6 +126,26 @@ fn trust(observed: &Observed) -> Option<Problem> {
     };
     let (groups, nodes) = (Vec::new(), Vec::new());
     Some(Problem { severity: State::Warning, code: code.into(), groups, nodes, text, next_step: next_step.to_string() })
+}
+
+fn sources(observed: &Observed, trouble: Trouble) -> Option<Problem> {
+    let names = Vec::from_iter(observed.sources.iter().filter(|(it, _)| *it == trouble).map(|(_, name)| name));
+    let (what, step) = match trouble {
+        Trouble::Held => (
+            "Sources whose removals and weakenings are held",
+            "Check the file, then run `portcullis source approve NAME` or `reject`",
+        ),
+        Trouble::Failed => ("Sources whose last refresh failed", "Run `portcullis source` for the reason"),
+        Trouble::Stale => ("Stale sources", "Run `portcullis source refresh`, or import them again"),
+    };
+    (!names.is_empty()).then(|| Problem {
+        severity: State::Warning,
+        code: format!("source-{}", trouble.code()).into(),
+        groups: Vec::new(),
+        nodes: Vec::new(),
+        text: format!("{what}: {}", named(&names)),
+        next_step: step.to_string(),
+    })
 }
 
 fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {

@@ -15,7 +15,7 @@ use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, Stop, content};
 use crate::command::people::memorandum::{MemorandumStep, is_party};
 use crate::command::people::user::{ChangeUser, Grant, UserChange};
-use crate::command::source::{ChangeSource, SourceChange};
+use crate::command::source::{ChangeSource, SourceChange, limited};
 use crate::records::record::Stamp;
 use crate::storage::tables::{CONSENTS, SOURCES};
 use crate::storage::view::{View, Write};
@@ -140,12 +140,12 @@ fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {
                 false => Ok(None),
             }
         }
-        // The refresh imports under its own name from whatever URL the same administrator has set.
+        // The refresh imports under its own name. Unless it is known who set its URL, that may be the same administrator.
         Command::ChangeSource(ChangeSource { source, change, .. })
             if matches!(change, SourceChange::Review { approve: true, .. }) =>
         {
-            let state = SOURCES.read(view, &(caller.agency.clone(), source.clone()))?;
-            match state.and_then(|it| it.plan).is_some_and(|plan| !is_listed(&plan.requested.by)) {
+            let it = limited(view, &caller.agency, source)?;
+            match !it.knows_causers() && it.state.plan.is_some_and(|plan| !is_listed(&plan.requested.by)) {
                 true => sensitive("held-import", source, change),
                 false => Ok(None),
             }

@@ -70,7 +70,7 @@ const RULES: [(&str, Standard, Attempt); 23] = [
     ("signing key", Standard::One, signing_key),
     ("ncic-query", Standard::One, ncic),
     ("import limit", Standard::One, import_limit),
-    ("held import of the refresh", Standard::One, held_import_of_another),
+    ("held import of the refresh", Standard::Two, held_import_of_another),
     ("API key", Standard::Others, api_key),
     ("agency into the department", Standard::Others, internal_agency),
     ("own role", Standard::Others, own_role),
@@ -263,11 +263,25 @@ fn held_import(office: &mut Office, first: &str, second: &str) -> bool {
 }
 
 fn held_import_of_another(office: &mut Office, first: &str, second: &str) -> bool {
+    assert_eq!(office.send(first, set_url()), None);
     assert!(!import_half(office, "lee"));
-    for who in [first, second] {
-        office.send(who, source(SourceChange::Review { import: IMPORT, harmed: 50, approve: true }));
-    }
+    office.send(second, source(SourceChange::Review { import: IMPORT, harmed: 50, approve: true }));
     import_half(office, "lee")
+}
+
+fn set_url() -> Command {
+    source(SourceChange::Configure { urls: Some(vec!["https://example.org/list".into()]), max_age_hours: None })
+}
+
+#[test]
+fn both_administrators_approve_a_refresh_whose_url_was_set_by_someone_unknown() {
+    let office = &mut Office::new(true);
+    assert_eq!(office.send("ann", set_url()), None);
+    office.world.clear(crate::storage::tables::SOURCE_GUARDS);
+    assert!(!import_half(office, "lee"));
+    let approval = || source(SourceChange::Review { import: IMPORT, harmed: 50, approve: true });
+    assert!(office.send("ann", approval()).is_some() && !import_half(office, "lee"));
+    assert!(office.send("bob", approval()).is_none() && import_half(office, "lee"));
 }
 
 fn import_limit(office: &mut Office, first: &str, second: &str) -> bool {

@@ -107,7 +107,7 @@ pub struct ImportChange {
     pub replaced: u64,
     pub downgraded: u64,
     pub lifted: u64,
-    /// Entries with any of the last four.
+    /// Entries with any of the last four, or weakened in another way.
     pub harmed: u64,
 }
 
@@ -161,7 +161,8 @@ impl ImportChange {
 /// The harm, such as `3 removed, 1 downgraded (of 40 entries)`.
 impl fmt::Display for ImportChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let harms = self.harms().into_iter().filter(|(count, _)| *count > 0);
+        let others = self.harms().iter().fold(self.harmed, |rest, (count, _)| rest.saturating_sub(*count));
+        let harms = self.harms().into_iter().chain([(others, "weakened")]).filter(|(count, _)| *count > 0);
         let harms: Vec<String> = harms.map(|(count, what)| format!("{count} {what}")).collect();
         write!(
             f,

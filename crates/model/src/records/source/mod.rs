@@ -1,6 +1,10 @@
 //! Sources: the lists and document feeds that an agency imports, with their settings and the result of the last import.
 
 mod change;
+#[doc(hidden)]
+pub mod limit;
+#[doc(hidden)]
+pub mod review;
 
 use serde::{Deserialize, Serialize};
 

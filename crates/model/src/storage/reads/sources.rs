@@ -1,7 +1,10 @@
 //! Reads of sources, their marks and their journals.
 
 use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList};
+use crate::cluster::level::Level;
 use crate::records::source::ImportState;
+use crate::records::source::limit::LimitedSource;
+use crate::records::source::review::SourceReview;
 use crate::records::source::{JournalEntry, SourceState};
 use crate::storage::tables::*;
 use crate::storage::{Page, Result, Scan, State, Value};
@@ -43,6 +46,26 @@ impl State<'_> {
     /// The sources of all agencies.
     pub fn sources(&self) -> Result<Vec<SourceState>> {
         SOURCES.scan(self).values(usize::MAX)
+    }
+
+    /// A source with its limit.
+    #[doc(hidden)]
+    pub fn limited(&self, state: SourceState) -> Result<LimitedSource> {
+        let guard = SOURCE_GUARDS.get(self, &(state.agency.clone(), state.source.clone()))?.unwrap_or_default();
+        Ok(LimitedSource { state, guard, is_guarded: self.level()? >= Level::INTEGRITY })
+    }
+
+    /// The sources of all agencies, with their limits.
+    #[doc(hidden)]
+    pub fn limited_sources(&self) -> Result<Vec<LimitedSource>> {
+        self.sources()?.into_iter().map(|state| self.limited(state)).collect()
+    }
+
+    /// The held and approved weakenings of a source.
+    #[doc(hidden)]
+    pub fn source_review(&self, state: &SourceState) -> Result<SourceReview> {
+        let stored = SOURCE_REVIEWS.get(self, &(state.agency.clone(), state.source.clone()))?;
+        Ok(stored.unwrap_or_else(|| SourceReview::first(state)))
     }
 
     /// The latest import of each source after a name.

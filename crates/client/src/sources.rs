@@ -29,6 +29,11 @@ impl Client {
         }
     }
 
+    /// The sources that need attention.
+    pub async fn source_alerts(&self) -> Result<v1::SourceAlertsResponse, ClientError> {
+        self.unary(self.read(), v1::SourceAlertsRequest {}, rpc::sources::ALERTS).await
+    }
+
     /// Sets a source's URLs and maximum age.
     pub async fn configure_source(
         &self,

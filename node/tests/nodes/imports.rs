@@ -80,6 +80,27 @@ async fn stored(channel: &Channel, row: u64) -> v1::LookoutRecord {
         .into_inner()
 }
 
+fn is_held(answer: Result<Counts, Status>) -> bool {
+    answer.is_err_and(|status| status.metadata().get(proto::metadata::CODE).unwrap() == "import-held")
+}
+
+/// Approves the held change as a supervisor, and returns how many entries it harms.
+async fn approve(channel: &Channel) -> u64 {
+    let mut sources = SourcesClient::new(channel.clone());
+    let mut list = sources.list(asked(v1::ListSourcesRequest::default())).await.unwrap().into_inner();
+    let held = list.sources.remove(0).pending.unwrap();
+    let harmed = held.change.unwrap().harmed;
+    let review = v1::ReviewImportRequest {
+        request_id: new_id().to_string(),
+        source: SOURCE.into(),
+        import_id: held.import_id,
+        harmed,
+        approve: true,
+    };
+    sources.review(asked_by(("supervisor", "CBP", "test"), review)).await.unwrap();
+    harmed
+}
+
 async fn log_entries(cluster: &Cluster) -> u64 {
     let mut entries = 0;
     for group in cluster.node(1).groups().records() {
@@ -129,6 +150,70 @@ fn a_repeated_import_skips_the_log_and_still_restores_delists_and_yields_to_a_la
         let counts = racing.answer().await.unwrap();
         let name = stored(&channel, rest[0]).await.lookout.unwrap().names.remove(0).full;
         assert!(matches!((counts, name.as_str()), ([10, 1, 0, 0], NAME) | ([10, 0, 1, 0], OTHER)), "{counts:?} {name}");
+    });
+}
+
+fn born(rows: &[u64], date: &str) -> Step {
+    let Step::Batch(mut sent) = batch(rows, NAME) else { unreachable!() };
+    for entry in &mut sent.entries {
+        entry.lookout.as_mut().unwrap().birth_dates = vec![date.into()];
+    }
+    Step::Batch(sent)
+}
+
+#[test]
+fn the_default_limit_holds_an_import_without_a_preview_and_lets_its_additions_through() {
+    Cluster::start().run(1, async |channel| {
+        let (rows, finish) = (Vec::from_iter(0..400), || Step::Finish(v1::ImportFinish {}));
+        let dates = async |row: u64| stored(&channel, row).await.lookout.unwrap().birth_dates;
+        let mut first = Import::begin(&channel, "a").await;
+        first.step(born(&rows[..100], "1970-03-14")).await.unwrap();
+        first.step(finish()).await.unwrap();
+
+        // The new entries do not enlarge the allowance of ten, and the last five of the first list are missing.
+        let second = async || {
+            let mut import = Import::begin(&channel, "b").await;
+            for step in [
+                batch(&rows[100..300], OTHER),
+                born(&rows[..10], "1931-11-27"),
+                born(&rows[10..12], "1931-11-27"),
+                born(&rows[12..95], "1970-03-14"),
+            ] {
+                import.step(step).await.unwrap();
+            }
+            import.step(finish()).await
+        };
+        assert!(is_held(second().await));
+        assert_eq!(dates(0).await, ["1931-11-27"]);
+        assert_eq!(dates(10).await, ["1970-03-14", "1931-11-27"]);
+        for row in [99, 299] {
+            assert_eq!(stored(&channel, row).await.state, "active");
+        }
+        let answer = SourcesClient::new(channel.clone()).alerts(asked(v1::SourceAlertsRequest {})).await.unwrap();
+        let alerts = Vec::from_iter(answer.into_inner().alerts.into_iter().map(|it| (it.kind, it.entries, it.users)));
+        assert_eq!(
+            alerts,
+            [("held".to_string(), 0, vec![]), ("weakened".to_string(), 10, vec!["officer".to_string()])]
+        );
+
+        assert_eq!(approve(&channel).await, 7);
+        assert_eq!(second().await.unwrap(), [0, 0, 0, 5]);
+        assert_eq!(dates(10).await, ["1931-11-27"]);
+
+        // An undo that is held restores what was removed, and removes nothing.
+        let undo = async |run: u64| {
+            let request = asked(v1::UndoImportRequest { source: SOURCE.into(), run });
+            SourcesClient::new(channel.clone()).undo(request).await.map(tonic::Response::into_inner)
+        };
+        let planned = undo(0).await.unwrap();
+        assert!(planned.held && is_held(undo(planned.run).await.map(|_| [0; 4])));
+        for row in [99, 299] {
+            assert_eq!(stored(&channel, row).await.state, "active");
+        }
+        assert_eq!(approve(&channel).await, 212);
+        assert!(undo(planned.run).await.unwrap().done);
+        assert_eq!(stored(&channel, 299).await.state, "removed");
+        assert_eq!(dates(0).await, ["1970-03-14"]);
     });
 }
 
@@ -255,8 +340,14 @@ fn followers_index_an_import_from_the_rows_that_the_leader_prepared() {
     cluster.run(1, async |channel| {
         // A follower whose leader is slow prepares its own rows, so it may take several editions.
         for edition in 1..10 {
-            let rows = Vec::from_iter(100 * edition..101 * edition + 60);
-            import(&channel, &edition.to_string(), &rows, 256).await;
+            let (rows, id) = (Vec::from_iter(100 * edition..101 * edition + 60), edition.to_string());
+            if edition > 1 {
+                let mut replacing = Import::begin(&channel, &id).await;
+                replacing.step(batch(&rows, NAME)).await.unwrap();
+                assert!(is_held(replacing.step(Step::Finish(v1::ImportFinish {})).await));
+                approve(&channel).await;
+            }
+            import(&channel, &id, &rows, 256).await;
             let holds_them = |node| sum(node, "portcullis_index_records") == rows.len() as u64;
             until("every index has this edition alone", async || (1..=3).all(holds_them)).await;
             if edition > 1 && (1..=3).any(|node| sum(node, "portcullis_index_shared_records_total") > 0) {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use model::audit::event::EventKind;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::overview::{Backup, GroupOverview, Observed, ObservedNode, Overview, Problem};
+use model::records::source::limit::Trouble;
 use model::storage::tables::REPAIR;
 use node_core::audit::Released;
 use node_core::audit::island::Island;
@@ -64,6 +65,11 @@ impl OverviewService {
             observed.nodes.iter_mut().filter(|(id, _)| **id != router.me()).for_each(|(_, node)| node.report = None);
         }
         observed.lacks_signers = !directory.read(can_be_approved)?;
+        let now = router.clock().now();
+        for source in directory.read(|state| state.limited_sources())? {
+            let troubles = Trouble::ALL.into_iter().filter(|trouble| source.has(*trouble, now));
+            observed.sources.extend(troubles.map(|trouble| (trouble, source.state.source.clone())));
+        }
         let (repair, applied) =
             directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;
         let repair = message::OverviewRepair {

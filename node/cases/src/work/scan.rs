@@ -169,11 +169,10 @@ impl Scanner {
     /// 1 for an import that is held, and 0 for one that is approved and waits to be run again.
     fn held_imports(&self, agency: &AgencyId) -> Result<BTreeMap<String, u32>, ApiError> {
         let mut marks = BTreeMap::new();
-        for source in self.groups.get(GroupId::Directory)?.read(|state| state.sources())? {
+        for source in self.groups.get(GroupId::Directory)?.read(|state| state.limited_sources())? {
             let is_held = source.held().is_some();
-            let plan = source.plan.as_ref().filter(|plan| is_held || (plan.approved.is_some() && !plan.begun));
-            if let Some(plan) = plan.filter(|_| source.agency == *agency) {
-                marks.insert(format!("{} {}", source.source, plan.import), u32::from(is_held));
+            if let Some(plan) = source.held().or(source.approved()).filter(|_| source.state.agency == *agency) {
+                marks.insert(format!("{} {}", source.state.source, plan.import), u32::from(is_held));
             }
         }
         Ok(marks)

@@ -5,6 +5,7 @@ use model::audit::event::ChangeKind;
 use model::base::error::Invalid;
 use model::command::interface::receive::Incoming;
 use model::records::case::{Case, CaseFile, CaseState};
+use model::records::life::weakening;
 use model::records::record::{Draft, RecordState, StoredRecord};
 use model::records::retention::Basis;
 use model::records::source::Harm;
@@ -68,14 +69,14 @@ impl InterfaceService {
         let active = stored.as_ref().filter(|it| it.header.state == RecordState::Active);
         let is_as_sent = active.is_some_and(|it| it.header.is_as_listed(it.header.content));
         self.records.keys().ready_for(dataset, link.admitted.left()?).await?;
-        let (draft, harm) = match (&item.body, active) {
-            (Some(_), _) if is_repeat && (is_as_sent || is_purged) => (None, Harm::default()),
+        let (draft, harms) = match (&item.body, active) {
+            (Some(_), _) if is_repeat && (is_as_sent || is_purged) => (None, false),
             (Some(body), _) => {
-                let (draft, harm) = self.inbound_draft(link, item, body, active).await?;
-                (Some(Draft { level: link.declaration.level, source: Some(item.source.clone()), ..draft }), harm)
+                let (draft, harms) = self.inbound_draft(link, item, body, active).await?;
+                (Some(Draft { level: link.declaration.level, source: Some(item.source.clone()), ..draft }), harms)
             }
             (None, Some(active)) => self.inbound_deletion(item, active)?,
-            (None, None) => (None, Harm::default()),
+            (None, None) => (None, false),
         };
         let at = match &item.body {
             Some(Body::Crossing(_, at) | Body::Case(_, Some(at))) => Some(*at),
@@ -84,7 +85,7 @@ impl InterfaceService {
         let replaces = stored.as_ref().map_or(0, |it| it.header.version);
         let incoming = Incoming { dataset, id, received: new, replaces, draft, at };
         let change = incoming.change(stored.as_ref());
-        Ok(Plan::Write(Box::new(Planned { incoming, change, harms: harm != Harm::default() })))
+        Ok(Plan::Write(Box::new(Planned { incoming, change, harms })))
     }
 
     async fn inbound_draft(
@@ -93,13 +94,12 @@ impl InterfaceService {
         item: &Item,
         body: &Body,
         active: Option<&StoredRecord>,
-    ) -> Result<(Draft, Harm)> {
-        let (records, id, owner, mut harm) =
-            (&self.records, item.id, link.declaration.partner.clone(), Harm::default());
+    ) -> Result<(Draft, bool)> {
+        let (records, id, owner, mut harms) = (&self.records, item.id, link.declaration.partner.clone(), false);
         let draft = match body {
             Body::Lookout(lookout) => {
                 if let Some(active) = active {
-                    harm = Harm::to_lookout(&records.open(active)?, Some(&**lookout));
+                    harms = !weakening::split(&records.open(active)?, lookout).weakened.is_empty();
                 }
                 records.draft(id, lookout, owner, (link.declaration.level, Vec::new()), None)?
             }
@@ -110,7 +110,7 @@ impl InterfaceService {
                     if !has_status {
                         document.keep_report_of(&before).map_err(|error| error.within("data"))?;
                     }
-                    harm = Harm::to_document(&before, Some(&document));
+                    harms = Harm::to_document(&before, Some(&document)) != Harm::default();
                 }
                 records.encrypt(Heading::new(id, &document, owner), &document)?
             }
@@ -124,11 +124,11 @@ impl InterfaceService {
                 Box::pin(self.case_writer.file_draft(&link.admitted, Heading::new(id, &**case, owner), &file)).await?
             }
         };
-        Ok((draft, harm))
+        Ok((draft, harms))
     }
 
     /// A deleted case also becomes void, since that is the state that its readers see.
-    fn inbound_deletion(&self, item: &Item, active: &StoredRecord) -> Result<(Option<Draft>, Harm)> {
+    fn inbound_deletion(&self, item: &Item, active: &StoredRecord) -> Result<(Option<Draft>, bool)> {
         if !active.header.life.holds.is_empty() {
             return Err(Invalid::new("operation", "the record is on hold and cannot be deleted yet".into()).into());
         }
@@ -138,6 +138,6 @@ impl InterfaceService {
             let void = Case { state: CaseState::Void, ..self.records.open_as::<Case>(active)? };
             draft = Some(self.records.encrypt(Heading::after(active.header.clone()), &void)?);
         }
-        Ok((draft, Harm { removed, ..Harm::default() }))
+        Ok((draft, removed))
     }
 }

@@ -1,5 +1,5 @@
 //! Writes one batch of an import. A changed entry is sealed, an unchanged one is marked, and one that already has the
-//! import's mark does not reach the log.
+//! import's mark does not reach the log. Of an entry whose weakening is held, only the additions are written.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use model::base::ids::{GroupId, RecordId};
 use model::command::import::{ImportBatch, Seen};
 use model::command::{Command, Imported, Outcome};
 use model::records::record::{Dataset, Draft, Source};
+use model::records::source::limit::HELD_FIELD;
 use node_core::gate::Admitted;
 use node_core::records::{DATASET, Heading};
 use node_core::runtime::error::ApiError;
@@ -16,7 +17,7 @@ use node_core::services::writing::propose::unexpected;
 use proto::v1 as message;
 
 use crate::imports::{ActiveImport, Entry, ImportKind, ImportService, LEVEL, add, fitting};
-use crate::sources::compare::{Body, Compared, Listed, Tally, Unchanged};
+use crate::sources::compare::{Body, Compared, Listed, Tally, Unchanged, Weakened};
 
 /// One group's part of a batch.
 #[derive(Default)]
@@ -37,9 +38,20 @@ impl ImportService {
         let parked = admitted.park();
         let (mut total, mut tally) = (running.tally.lock().await, Tally::default());
         drop(parked);
-        let Compared { changed, unchanged, kept, rejected, .. } =
+        let Compared { mut changed, weakened, unchanged, mut kept, mut rejected, .. } =
             self.runs.compare_batch(admitted, running, batch, &mut tally).await?;
-        self.runs.count_batch(admitted, running, &mut total, &tally.change).await?;
+        let is_allowed = self.runs.count_batch(admitted, running, &mut total, &tally).await?;
+        for Weakened { row, listed, at_once } in weakened {
+            let Some(refusal) = total.held.as_ref().filter(|_| !is_allowed) else {
+                changed.push(listed);
+                continue;
+            };
+            rejected.push(message::ImportRejection { row, field: HELD_FIELD.into(), reason: refusal.text.clone() });
+            match at_once {
+                Some(lookout) => changed.push(Listed { body: Body::Lookout(lookout), ..listed }),
+                None => kept.push(listed.id),
+            }
+        }
         let drafts = self.seal_listed(admitted, running, changed).await?;
         if running.brings == ImportKind::Lookouts && !drafts.is_empty() {
             let _parked = admitted.park();

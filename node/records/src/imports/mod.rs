@@ -18,7 +18,6 @@ use model::base::error::Invalid;
 use model::base::ids::{ImportId, SourceList};
 use model::base::limits::DEADLINE_MAX_MS;
 use model::command::Imported;
-use model::command::source::ImportStep;
 use model::records::record::{AccessLevel, Draft};
 use model::records::travel_document::{feed_of, source_of};
 use model::storage::tables::INTERFACES;
@@ -281,8 +280,8 @@ impl ImportService {
                 self.remove_unnamed(admitted, running).await?
             }
         };
-        let change = *running.tally.lock().await;
-        self.runs.track(admitted, running, ImportStep::Progress { change, ended: true }).await?;
+        let change = running.tally.lock().await.change;
+        self.runs.end_run(admitted, running, change).await?;
         Ok(progress)
     }
 

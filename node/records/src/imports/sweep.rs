@@ -6,8 +6,11 @@ use std::time::Duration;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
 use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::level::Level;
 use model::cluster::slots::SlotSet;
 use model::command::import::ImportSweep;
+use model::command::later::Later;
+use model::command::source_limit::LimitedSweep;
 use model::command::{Command, Outcome};
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
@@ -28,15 +31,16 @@ impl ImportService {
             let text = "the list is empty and probably broken, so nothing is removed";
             return Err(Invalid::new("entries", text.into()).into());
         }
-        self.runs.count_sweep(admitted, running).await?;
-        self.sweep_groups(admitted, running).await
+        let counted = self.runs.count_sweep(admitted, running).await?;
+        self.sweep_groups(admitted, running, counted).await
     }
 
-    /// Removes the records without the import's mark, and ends the import in every group.
+    /// Removes the records without the import's mark, but no more than were counted, and ends the import in every group.
     pub(super) async fn sweep_groups(
         &self,
         admitted: &Admitted,
         running: &ActiveImport,
+        counted: u64,
     ) -> Result<message::ImportProgress, ApiError> {
         let mut progress = message::ImportProgress::default();
         // A sweep skips slots that are moving, so a slot is done only once it has stayed in one group for a whole
@@ -45,7 +49,7 @@ impl ImportService {
         while let Some(first) = left.iter().next() {
             let before = self.shards.writable(&renewed(), &[first]).await?;
             for group in left.iter().filter_map(|slot| before.taker(slot)).collect::<BTreeSet<_>>() {
-                self.sweep(admitted, running, group, &mut progress).await?;
+                self.sweep(admitted, running, group, counted, &mut progress).await?;
             }
             let after = self.shards.current(&renewed()).await?;
             let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
@@ -60,21 +64,28 @@ impl ImportService {
         admitted: &Admitted,
         running: &ActiveImport,
         group: GroupId,
+        counted: u64,
         progress: &mut message::ImportProgress,
     ) -> Result<(), ApiError> {
         let mut after = None;
         loop {
             after = self.skip_named(running, group, after).await?;
             let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
-            let command = ImportSweep {
+            let sweep = ImportSweep {
                 source: running.source.clone(),
                 import: running.import,
                 dataset: DATASET,
                 after,
                 event: self.import_event(&admitted, running)?,
             };
+            let command = if self.groups.get(group)?.machine().level() >= Level::INTEGRITY {
+                let most = counted.saturating_sub(progress.removed);
+                Command::from(Later::LimitedSweep(Box::new(LimitedSweep { sweep, most })))
+            } else {
+                Command::ImportSweep(sweep)
+            };
             let request = self.gate.request_id();
-            match self.writer.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
+            match self.writer.propose(group, &admitted, request, command).await? {
                 Outcome::Imported(imported) => {
                     add(progress, &imported);
                     after = imported.next;

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use model::audit::event::Term;
 use model::base::ids::RecordId;
-use model::command::source::ImportStep;
 use model::records::source::ImportChange;
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
@@ -45,8 +44,8 @@ impl ImportService {
         }
         self.audit_step(admitted, running, "batch", change.unchanged).await?;
         // This removes nothing. It ends the import in each group, and is refused if a later one has begun.
-        self.sweep_groups(admitted, running).await?;
-        self.runs.track(admitted, running, ImportStep::Progress { change, ended: true }).await?;
+        self.sweep_groups(admitted, running, 0).await?;
+        self.runs.end_run(admitted, running, change).await?;
         self.audit_step(admitted, running, "finish", 0).await?;
         Ok(true)
     }

@@ -8,8 +8,10 @@ use model::base::error::Invalid;
 use model::base::ids::{GroupId, ImportId, RecordId, SourceList, Token, check_code};
 use model::base::limits::IMPORT_BATCH_MAX;
 use model::command::import::list_of_another;
+use model::records::life::weakening::{Split, split};
 use model::records::lookout::Lookout;
 use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::records::source::review::Weakenings;
 use model::records::source::{Harm, ImportChange};
 use model::records::travel_document::TravelDocument;
 use node_core::gate::Admitted;
@@ -32,15 +34,20 @@ pub(super) const COUNT_MAX: u64 = 2_000_000;
 #[derive(Default)]
 pub struct Tally {
     pub change: ImportChange,
+    pub weakenings: Weakenings,
     pub reports_kept: u64,
     pub examples: Vec<(RecordId, message::PreviewExample)>,
 }
 
 impl Tally {
-    fn add(&mut self, header: &RecordHeader, harm: Harm) {
+    /// Counts a weakening, which need not be of a kind that [`Harm`] names.
+    fn add(&mut self, header: &RecordHeader, harm: Harm, print: u64) {
         self.change.add(harm);
+        self.change.harmed += u64::from(harm == Harm::default());
+        self.weakenings.add(print);
+        let change = harm.worst().unwrap_or("weakened");
         // Enhanced documents are read at primary only.
-        if let Some((source, change)) = header.source.as_ref().zip(harm.worst())
+        if let Some(source) = &header.source
             && header.kind != RecordKind::EnhancedDocument
             && self.examples.len() < EXAMPLES_MAX
         {
@@ -67,10 +74,26 @@ pub struct Unchanged {
     pub is_marked: bool,
 }
 
+/// What a new body, or a removal, does to a stored entry.
+pub enum Effect {
+    Harmless,
+    /// With the stored lookout and the new body's additions, if it has any.
+    Weakens(Option<Box<Lookout>>),
+}
+
+/// An entry that is written as listed only within the source's limit.
+pub struct Weakened {
+    pub row: u64,
+    pub listed: Listed,
+    /// What is written otherwise.
+    pub at_once: Option<Box<Lookout>>,
+}
+
 /// A batch, sorted by what an import must do.
 #[derive(Default)]
 pub struct Compared {
     pub changed: Vec<Listed>,
+    pub weakened: Vec<Weakened>,
     pub unchanged: Vec<Unchanged>,
     pub kept: Vec<RecordId>,
     pub rejected: Vec<message::ImportRejection>,
@@ -142,20 +165,36 @@ impl SourceRuns {
         tally: &mut Tally,
         stored: Option<&StoredRecord>,
         after: Option<&Body>,
-    ) -> Result<(), ApiError> {
+    ) -> Result<Effect, ApiError> {
         let Some(stored) = stored.filter(|stored| stored.header.state == RecordState::Active) else {
             tally.change.created += u64::from(after.is_some());
-            return Ok(());
+            return Ok(Effect::Harmless);
         };
         tally.change.updated += u64::from(after.is_some());
-        let harm = match (self.body(stored)?, after) {
-            (Body::Lookout(before), Some(Body::Lookout(after))) => Harm::to_lookout(&before, Some(after)),
-            (Body::Lookout(before), _) => Harm::to_lookout(&before, None),
-            (Body::Document(before), Some(Body::Document(after))) => Harm::to_document(&before, Some(after)),
-            (Body::Document(before), _) => Harm::to_document(&before, None),
+        let (harm, at_once) = match (self.body(stored)?, after) {
+            (Body::Lookout(before), Some(Body::Lookout(after))) => {
+                let Split { at_once, weakened, .. } = split(&before, after);
+                if weakened.is_empty() {
+                    return Ok(Effect::Harmless);
+                }
+                (Harm::to_lookout(&before, Some(after)), (at_once != *before).then(|| Box::new(at_once)))
+            }
+            (Body::Lookout(before), _) => (Harm::to_lookout(&before, None), None),
+            (Body::Document(before), Some(Body::Document(after))) => match Harm::to_document(&before, Some(after)) {
+                harm if harm == Harm::default() => return Ok(Effect::Harmless),
+                harm => (harm, None),
+            },
+            (Body::Document(before), _) => (Harm::to_document(&before, None), None),
         };
-        tally.add(&stored.header, harm);
-        Ok(())
+        tally.add(&stored.header, harm, self.print(stored.header.id, after)?);
+        Ok(Effect::Weakens(at_once))
+    }
+
+    /// Identifies a weakening in an approval. It is keyed, so that nobody can look for another with the same.
+    fn print(&self, id: RecordId, after: Option<&Body>) -> Result<u64, ApiError> {
+        let content = after.map(|body| self.body_digest(body)).transpose()?.map_or([0; 16], |digest| digest.0);
+        let digest = self.records.keys().ring().content(&[id.0, content].concat());
+        Ok(u128::from_be_bytes(digest.0) as u64)
     }
 
     /// Checks and counts the entries of a batch.
@@ -224,7 +263,7 @@ impl SourceRuns {
         &self,
         admitted: &Admitted,
         running: &ActiveImport,
-        (id, Entry { reference, content, .. }): (RecordId, Entry),
+        (id, Entry { row, reference, content }): (RecordId, Entry),
         stored: Option<StoredRecord>,
         compared: &mut Compared,
         tally: &mut Tally,
@@ -237,10 +276,10 @@ impl SourceRuns {
                 tally.change.unchanged += 1;
                 compared.unchanged.push(Unchanged { listed, content: header.content, is_marked: false });
             }
-            _ => {
-                self.count_change(tally, stored.as_ref(), Some(&listed.body))?;
-                compared.changed.push(listed);
-            }
+            _ => match self.count_change(tally, stored.as_ref(), Some(&listed.body))? {
+                Effect::Harmless => compared.changed.push(listed),
+                Effect::Weakens(at_once) => compared.weakened.push(Weakened { row, listed, at_once }),
+            },
         }
         compared.known.extend(stored.map(|_| id));
         Ok(())

@@ -7,6 +7,7 @@ use model::base::ids::{GroupId, ImportId};
 use model::base::time::UnixMillis;
 use model::command::import::ImportState;
 use model::records::record::Stamp;
+use model::records::source::limit::{LimitedSource, NO_LIMIT};
 use model::records::source::{ImportChange, SourceState};
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::Admitted;
@@ -33,12 +34,16 @@ impl SourceService {
         }
     }
 
+    pub(super) fn may_read_sources(&self, admitted: &Admitted) -> bool {
+        self.gate.authority().is_none() || READERS.iter().any(|function| self.gate.may_use(admitted, *function))
+    }
+
     pub(super) async fn list_sources(
         &self,
         admitted: &Admitted,
         after: &str,
     ) -> Result<Released<message::ListSourcesResponse>, ApiError> {
-        if self.gate.authority().is_some() && !READERS.iter().any(|function| self.gate.may_use(admitted, *function)) {
+        if !self.may_read_sources(admitted) {
             return Err(admitted.also_needs(Function::ListImport));
         }
         self.shards.current(admitted).await?;
@@ -56,7 +61,8 @@ impl SourceService {
         for state in states.into_values().take(PAGE) {
             let is_own = self.is_own_source(admitted, &state.source).await?;
             let entries = if is_own { self.runs.source_size(&state.source, COUNT_MAX).await? } else { 0 };
-            sources.push(info(state, entries, admitted.at));
+            let source = self.groups.get(GroupId::Directory)?.read(|directory| directory.limited(state))?;
+            sources.push(info(source, entries, admitted.at));
         }
         let answer = message::ListSourcesResponse { sources, next, audit: None };
         self.requests
@@ -102,8 +108,8 @@ fn run(import: ImportId, stamp: &Stamp, result: &str, change: ImportChange) -> m
     }
 }
 
-fn info(state: SourceState, entries: u64, now: UnixMillis) -> message::SourceInfo {
-    let last = state.last.as_ref().map(|last| {
+fn info(source: LimitedSource, entries: u64, now: UnixMillis) -> message::SourceInfo {
+    let last = source.state.last.as_ref().map(|last| {
         let result = match (last.undoes, last.ended) {
             (None, Some(_)) => "imported",
             (None, None) => "incomplete",
@@ -112,8 +118,10 @@ fn info(state: SourceState, entries: u64, now: UnixMillis) -> message::SourceInf
         };
         run(last.import, &last.begun, result, last.change)
     });
-    let approved = state.plan.as_ref().filter(|plan| plan.approved.is_some() && !plan.begun);
-    let pending = state.held().map(|plan| (plan, "held")).or(approved.map(|plan| (plan, "approved")));
+    let pending = source.held().map(|plan| (plan, "held")).or(source.approved().map(|plan| (plan, "approved")));
+    let pending = pending.map(|(plan, result)| run(plan.import, &plan.requested, result, plan.change));
+    let percent = source.percent();
+    let state = source.state;
     message::SourceInfo {
         source: state.source.to_string(),
         entries,
@@ -121,9 +129,9 @@ fn info(state: SourceState, entries: u64, now: UnixMillis) -> message::SourceInf
         age_seconds: state.fresh.map(|fresh| now.since(fresh) / 1000),
         stale: state.is_stale(now),
         max_age_hours: state.max_age(),
-        limit_percent: state.limit().map(u32::from),
+        limit_percent: (percent < NO_LIMIT).then_some(u32::from(percent)),
         last,
-        pending: pending.map(|(plan, result)| run(plan.import, &plan.requested, result, plan.change)),
+        pending,
         urls: state.urls,
         refresh_error: state.refresh_error.unwrap_or_default(),
         validators: state

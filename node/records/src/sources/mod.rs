@@ -1,5 +1,6 @@
 //! The Sources service: settings, approvals, previews and undo of an agency's lists and document feeds.
 
+pub(crate) mod alerts;
 pub(crate) mod compare;
 pub(crate) mod list;
 pub(crate) mod preview;
@@ -77,6 +78,9 @@ rpcs! { sources_server::Sources for SourceService, |service, admitted, call, it|
     list as LIST: Call { name: "source_list", kind: EventKind::Administration, need: Need::Session },
         audit ["operation" = "source_list".into(), "after" = it.after.clone()]
         => service.list_sources(admitted, &it.after).await;
+    alerts as ALERTS: Call { name: "source_alerts", kind: EventKind::Report, need: Need::Session },
+        audit ["report" = "source-alerts".to_string()]
+        => service.source_alerts(admitted).await;
     configure: importers_call("source_configure", &it.source),
         audit [
             "source" = it.source.clone(),

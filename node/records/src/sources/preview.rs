@@ -2,8 +2,7 @@
 
 use crate::sources::compare::COUNT_MAX;
 use model::base::ids::check_code;
-use model::command::source::held;
-use model::records::source::{FIELDS_MAX, LARGE_PERCENT};
+use model::records::source::FIELDS_MAX;
 use std::collections::BTreeSet;
 use std::pin::Pin;
 
@@ -12,7 +11,6 @@ use model::audit::beside::Beside;
 use model::audit::event::{EventPayload, Term, Verdict};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
-use model::command::source::ImportStep;
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
@@ -153,12 +151,9 @@ impl SourceService {
         };
         let change = tally.change;
         if !dry_run {
-            self.runs
-                .track(admitted, &running, ImportStep::Plan { change, fields: fields.clone(), default_limit })
-                .await?;
+            self.runs.plan(admitted, &running, &tally, fields.clone(), default_limit).await?;
         }
-        let mut state = self.runs.source_state(admitted, source).await?;
-        state.limit_percent = state.limit_percent.or((dry_run && default_limit).then_some(LARGE_PERCENT));
+        let ruling = self.runs.rule(admitted, &running, &tally, dry_run && default_limit).await?;
         let may_complete = complete_unchanged && removes && !dry_run;
         let completed = may_complete && self.imports.complete_unchanged(admitted, &running, &named, change).await?;
         let (ids, examples) = tally.examples.into_iter().unzip();
@@ -166,9 +161,9 @@ impl SourceService {
         payload.terms.push(Term { field: "change".into(), value: change.to_string() });
         Ok(PreviewResponse {
             change: Some(change.into()),
-            held: if state.holds(running.import, &change) { held(&state, &change).text } else { String::new() },
-            approved: state.is_approved(running.import, &change),
-            missing_fields: state
+            held: ruling.held.map(|refusal| refusal.text).unwrap_or_default(),
+            approved: ruling.is_approved,
+            missing_fields: ruling
                 .fields
                 .into_iter()
                 .filter(|field| !fields.is_empty() && !fields.contains(field))

@@ -7,7 +7,6 @@ use model::audit::event::Verdict;
 use model::base::error::Invalid;
 use model::base::ids::{ImportId, RecordId, SourceList};
 use model::base::limits::IMPORT_BATCH_MAX;
-use model::command::source::ImportStep;
 use model::command::undo_import::{Reversal, UndoImport};
 use model::command::{Command, Outcome};
 use model::records::source::{ImportChange, JournalEntry};
@@ -23,12 +22,22 @@ use tokio::time::Instant;
 
 use crate::imports::{ActiveImport, ImportKind};
 use crate::sources::SourceService;
-use crate::sources::compare::{COUNT_MAX, Tally, check_owner};
+use crate::sources::compare::{COUNT_MAX, Effect, Tally, check_owner};
 
 /// One call writes for this long, and the client calls again.
 const WORK_MAX: Duration = Duration::from_secs(15);
 
 type Journal = Vec<(RecordId, JournalEntry)>;
+
+/// What an undo would do.
+#[derive(Default)]
+struct Counted {
+    tally: Tally,
+    /// Records that were changed since.
+    skipped: u64,
+    /// Records that it removes or weakens.
+    weakened: BTreeSet<RecordId>,
+}
 
 impl SourceService {
     pub(super) async fn undo_import(
@@ -64,19 +73,20 @@ impl SourceService {
         };
         let mut answer = message::UndoImportResponse { run, ..Default::default() };
         let is_planned = resumed.is_some() && state.plan.as_ref().is_some_and(|plan| plan.import == import);
-        if request.run == 0 || !is_planned {
-            let change;
-            (change, answer.skipped) = self.count_undo(admitted, &running.source, &journal).await?;
-            (answer.change, answer.held) = (Some(change.into()), state.holds(import, &change));
+        let size = self.runs.source_size(&running.source, COUNT_MAX).await?;
+        // Under the daily limit, an undo that has begun may still be held.
+        if request.run == 0 || !is_planned || self.runs.is_guarded(admitted).await? {
+            let Counted { mut tally, skipped, .. } = self.count_undo(admitted, &running.source, &journal).await?;
+            tally.change.before = size;
+            (answer.change, answer.skipped) = (Some(tally.change.into()), skipped);
+            answer.held = self.runs.rule(admitted, &running, &tally, false).await?.held.is_some();
             if request.run != 0 {
-                self.runs
-                    .track(admitted, &running, ImportStep::Plan { change, fields: Vec::new(), default_limit: false })
-                    .await?;
+                self.runs.plan(admitted, &running, &tally, Vec::new(), false).await?;
             }
         }
         if request.run != 0 {
             self.runs.begin_run(admitted, &running, Some(run)).await?;
-            answer.done = self.revert(admitted, &running, run, &journal).await?;
+            answer.done = self.revert(admitted, &running, run, &journal, size).await?;
         }
         let mut header = admitted.event(call.kind);
         header.verdict = if request.run == 0 { Verdict::Unchanged } else { Verdict::Changed }.number();
@@ -111,14 +121,13 @@ impl SourceService {
         Ok((run, journal))
     }
 
-    /// What the undo changes, and how many records it skips.
     async fn count_undo(
         &self,
         admitted: &Admitted,
         source: &SourceList,
-        journal: &Journal,
-    ) -> Result<(ImportChange, u64), ApiError> {
-        let (mut tally, mut skipped) = (Tally::default(), 0);
+        journal: &[(RecordId, JournalEntry)],
+    ) -> Result<Counted, ApiError> {
+        let mut counted = Counted::default();
         for page in journal.chunks(IMPORT_BATCH_MAX) {
             let mut wanted = Vec::from_iter(page.iter().map(|(id, _)| (DATASET, *id, None)));
             wanted.extend(page.iter().map(|(id, entry)| (DATASET, *id, Some(entry.before))));
@@ -127,17 +136,40 @@ impl SourceService {
             for (((_, entry), current), before) in page.iter().zip(newest).zip(earlier) {
                 check_owner(admitted, source, current.as_ref())?;
                 let Some(current) = current else { continue };
-                match Reversal::of(entry, &current, before) {
-                    Reversal::Skip => skipped += 1,
-                    Reversal::Remove => self.runs.count_change(&mut tally, Some(&current), None)?,
-                    Reversal::Restore(before) => {
-                        self.runs.count_change(&mut tally, Some(&current), Some(&self.runs.body(&before)?))?
+                let after = match Reversal::of(entry, &current, before) {
+                    Reversal::Skip => {
+                        counted.skipped += 1;
+                        continue;
                     }
+                    Reversal::Remove => None,
+                    Reversal::Restore(before) => Some(self.runs.body(&before)?),
+                };
+                if let Effect::Weakens(_) =
+                    self.runs.count_change(&mut counted.tally, Some(&current), after.as_ref())?
+                {
+                    counted.weakened.insert(current.header.id);
                 }
                 tokio::task::coop::consume_budget().await;
             }
         }
-        Ok((ImportChange { before: self.runs.source_size(source, COUNT_MAX).await?, ..tally.change }, skipped))
+        Ok(counted)
+    }
+
+    /// The records of a part of the journal that the source's limit keeps from being reverted.
+    async fn withheld(
+        &self,
+        admitted: &Admitted,
+        running: &ActiveImport,
+        chunk: &[(RecordId, JournalEntry)],
+        size: u64,
+    ) -> Result<BTreeSet<RecordId>, ApiError> {
+        if !self.runs.is_guarded(admitted).await? {
+            return Ok(BTreeSet::new());
+        }
+        let Counted { tally, weakened, .. } = self.count_undo(admitted, &running.source, chunk).await?;
+        let mut counts = running.tally.lock().await;
+        let is_allowed = self.runs.claim(admitted, running, &mut counts, size, &tally).await?;
+        Ok(if is_allowed { BTreeSet::new() } else { weakened })
     }
 
     /// Returns whether it reached the end.
@@ -147,15 +179,17 @@ impl SourceService {
         running: &ActiveImport,
         run: u64,
         journal: &Journal,
+        size: u64,
     ) -> Result<bool, ApiError> {
         let until = Instant::now() + WORK_MAX.min(admitted.left()? / 2);
         for chunk in journal.chunks(IMPORT_BATCH_MAX) {
             self.replicas.pace_import().await;
+            let withheld = self.withheld(admitted, running, chunk, size).await?;
             let slots: Vec<_> = chunk.iter().map(|(id, _)| id.slot()).collect();
             let routing = self.shards.writable(admitted, &slots).await?;
             // Every group hears of it, so that none takes it for an import that never ended.
             let mut shares: BTreeMap<_, _> = routing.shares().map(|share| (share.id(), BTreeSet::new())).collect();
-            for (id, _) in chunk {
+            for (id, _) in chunk.iter().filter(|(id, _)| !withheld.contains(id)) {
                 shares.entry(routing.holder(id.slot())?.id()).or_default().insert(*id);
             }
             let mut reverted = 0;
@@ -172,9 +206,7 @@ impl SourceService {
                 return Ok(false);
             }
         }
-        self.runs
-            .track(admitted, running, ImportStep::Progress { change: ImportChange::default(), ended: true })
-            .await?;
+        self.runs.end_run(admitted, running, ImportChange::default()).await?;
         Ok(true)
     }
 }

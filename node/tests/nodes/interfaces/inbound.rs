@@ -208,4 +208,6 @@ fn guards(site: &Site) {
     let weaker = item("lookout", "Osk", 2, with(lookout("Osk Meyer"), json!({"action": "information-only"})));
     let new = item("", "new", 0, lookout("Lev Arden"));
     site.send(json!([deletion(&one, 2), weaker, new]), &["removed", "refused", "created"]);
+    let dated = item("lookout", "Osk", 3, with(lookout("Osk Meyer"), json!({"birth_dates": ["1931-11-27"]})));
+    site.send(json!([dated]), &["refused"]);
 }

@@ -126,7 +126,7 @@ impl Metrics {
             sources: IntGaugeVec::new(
                 Opts::new(
                     "portcullis_sources",
-                    "Sources that are `stale`, have a `held` import, or had a `large-change` in the last day.",
+                    "Sources that are `stale`, have a `held` import or a `failed` refresh, or had a `large-change` in the last day.",
                 ),
                 &["state"],
             )?,

@@ -1,0 +1,53 @@
+//! The sources that need attention, for the start page.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use model::base::time::UnixMillis;
+use model::records::source::limit::{LimitedSource, Trouble};
+use node_core::audit::{Released, Unreleased};
+use node_core::gate::Admitted;
+use node_core::runtime::error::ApiError;
+use proto::v1 as message;
+
+use crate::sources::{ALERTS, SourceService};
+
+const ALERTS_MAX: usize = 1000;
+
+impl SourceService {
+    /// Any other caller gets none. That is no denial, so that a page can ask without knowing.
+    pub(super) async fn source_alerts(
+        &self,
+        admitted: &Admitted,
+    ) -> Result<Released<message::SourceAlertsResponse>, ApiError> {
+        let mut alerts = Vec::<message::SourceAlert>::new();
+        if self.may_read_sources(admitted) {
+            let sources = self.shards.directory(admitted, |state| state.limited_sources()).await?;
+            let own = sources.iter().filter(|source| source.state.agency == admitted.caller.agency);
+            alerts.extend(own.flat_map(|source| alerts_of(source, admitted.at)));
+        }
+        alerts.sort_by_key(|alert| (alert.entries > 0, Reverse(alert.entries)));
+        let more = alerts.len().saturating_sub(ALERTS_MAX) as u64;
+        alerts.truncate(ALERTS_MAX);
+        let answer = message::SourceAlertsResponse { alerts, more, audit: None };
+        self.requests
+            .release(admitted, Unreleased::new(answer, None, admitted.event(ALERTS.kind), admitted.payload()))
+            .await
+    }
+}
+
+fn alerts_of(source: &LimitedSource, now: UnixMillis) -> Vec<message::SourceAlert> {
+    let alert = |kind: &str| message::SourceAlert {
+        source: source.state.source.to_string(),
+        kind: kind.into(),
+        ..Default::default()
+    };
+    let troubles = Trouble::ALL.into_iter().filter(|trouble| source.has(*trouble, now));
+    let weakened = source.losses(now).map(|loss| loss.last.at).max().map(|at| message::SourceAlert {
+        entries: source.losses(now).map(|loss| loss.entries).sum(),
+        users: BTreeSet::from_iter(source.losses(now).map(|loss| loss.last.by.to_string())).into_iter().collect(),
+        at: at.rfc3339(),
+        ..alert("weakened")
+    });
+    troubles.map(|trouble| alert(trouble.code())).chain(weakened).collect()
+}

@@ -166,6 +166,7 @@ test("a list is previewed, imported, held and undone @full", async ({ page, sign
   await press(page, "Request approval");
   await expect(page.getByText("The import is held")).toBeVisible();
   expect(await (await page.request.get("/lists")).text()).toContain("A change to batch-local is held");
+  expect(await (await page.request.get("/")).text()).toMatch(/Lists that need attention[^]*batch-local/);
   await cluster.cli("source", "approve", "batch-local", "--as", "supervisor");
   await press(page, "Preview the change");
   await press(page, "Import this large change");

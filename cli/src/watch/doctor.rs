@@ -108,6 +108,7 @@ impl Diagnosis {
         }
         found.upkeep(cluster);
         found.trust(&cluster.seen);
+        found.sources(&cluster.seen);
         cluster.seen.iter().for_each(|seen| found.conditions(seen));
         found.findings.sort();
         found.findings.dedup();
@@ -414,6 +415,21 @@ impl Diagnosis {
             let what = format!("states with a stale revocation list, whose chips are undetermined: {stale}");
             let remedy = "`portcullis trust status` names them; import their current lists";
             self.warning("revocation-list-stale", None, what, remedy);
+        }
+    }
+
+    /// Lists and feeds that are not as their publishers have them.
+    fn sources(&mut self, seen: &[Seen]) {
+        for (state, code, what) in [
+            ("held", "source-held", "sources whose removals and weakenings wait for approval"),
+            ("failed", "source-failed", "sources whose last refresh failed"),
+            ("stale", "source-stale", "stale sources"),
+        ] {
+            let count = seen.iter().map(|it| it.now.samples.sum("sources", &[("state", state)])).fold(0.0, f64::max);
+            if count > 0.0 {
+                let remedy = "`portcullis status` names them, and `portcullis source` gives the details";
+                self.warning(code, None, format!("{what}: {count}"), remedy);
+            }
         }
     }
 

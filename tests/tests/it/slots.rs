@@ -91,6 +91,8 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     assert_eq!(now.iter().filter(|id| all.contains(id)).collect::<Vec<_>>(), all.iter().collect::<Vec<_>>());
     let shown = cli.json(&["audit", "shown", "--receipt", answered["audit"]["receipt"].as_str().unwrap()]);
     assert_eq!(shown["compared"], "same", "an answer of two groups is built again from three: {shown}");
+    cli.run(&["import", "--format", "csv", "--source", "wanted", &list(&playground, "200")]).fails(7, &["import-held"]);
+    cli.json(&["source", "approve", "wanted"]);
     let shorter = import(&playground, "200");
     let [unchanged, updated, removed] = ["unchanged", "updated", "removed"].map(|it| shorter[it].as_u64().unwrap());
     assert!(removed > 0 && unchanged + updated + removed == imported, "the marks of the list have moved: {shorter}");

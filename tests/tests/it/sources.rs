@@ -38,6 +38,11 @@ fn alerts(playground: &Playground, state: &str) -> bool {
     playground.http(1, "/metrics").1.contains(&format!("portcullis_sources{{state=\"{state}\"}} 1"))
 }
 
+/// Whether both `status` and `doctor` have this code.
+fn is_reported(cli: &Cli, code: &str) -> bool {
+    ["status", "doctor"].iter().all(|command| cli.run(&[*command]).stdout.contains(code))
+}
+
 #[test]
 fn a_large_change_is_previewed_reported_and_undone_after_a_restart_and_a_move() {
     let mut playground = one_node();
@@ -58,6 +63,7 @@ fn a_large_change_is_previewed_reported_and_undone_after_a_restart_and_a_move() 
     dry["seconds"] = ran.json()["seconds"].clone();
     assert_eq!(dry, ran.json());
     assert!(entries(&cli) != before && alerts(&playground, "large-change"));
+    cli.run(&["source"]).ok().says(&["csv: 3 removed or weakened without approval"]);
     // An import that changes nothing does not use up the undo.
     assert_eq!(cli.json(&["import", &other])["unchanged"], 3);
 
@@ -82,7 +88,7 @@ async fn the_node_holds_a_change_above_the_limit_until_it_is_approved() {
     cli.json(&["import", &list]);
     let before = entries(&cli);
     cli.run(&["--as", "officer", "source", "limit", "csv", "none"]).fails(7, &[]);
-    cli.json(&["source", "limit", "csv", "20"]);
+    cli.json(&["source", "limit", "csv", "10"]);
 
     // Neither without a preview, nor by removing more than the preview said.
     let id = "ab".repeat(16);
@@ -95,7 +101,10 @@ async fn the_node_holds_a_change_above_the_limit_until_it_is_approved() {
     assert_eq!(session.finish().await.unwrap_err().code, "import-held");
 
     cli.run(&["import", "--yes", &other]).fails(7, &["import-held", "source approve csv"]);
-    assert!(entries(&cli) == before && alerts(&playground, "held"));
+    let held = entries(&cli);
+    assert!(held["A"]["action"] == "armed-and-dangerous" && held["C"] == before["C"] && held.contains_key("D"));
+    assert_eq!(held["B"]["names"].as_array().unwrap().len(), 2, "the old name stays beside the new one");
+    assert!(alerts(&playground, "held") && is_reported(&cli, "source-held"));
     cli.json(&["source", "reject", "csv"]);
     assert!(!alerts(&playground, "held"));
     cli.run(&["import", &other]).fails(7, &["import-held"]);
@@ -195,6 +204,7 @@ fn a_source_is_refreshed_conditionally_and_a_failure_is_recorded() {
     assert_eq!(cli.json(&["source", "refresh", "csv"])["result"], "not-modified");
     cli.run(&["source", "refresh"]).fails(1, &["not refreshed: csv"]);
     assert_eq!(source(&cli)["refresh_error"], "the server answered 404 Not Found");
+    assert!(is_reported(&cli, "source-failed") && source(&cli)["limit_percent"] == 2);
     cli.run(&["source", "refresh", "--force"]).fails(1, &["not refreshed: csv"]);
     assert_eq!(source(&cli)["entries"], 3);
     assert_eq!(server.join().unwrap(), [false, false, true, true, false]);

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use client::rpc::{arrivals, secondary, work};
+use client::rpc::{arrivals, secondary, sources, work};
 use model::access::function::Function::{
-    self, CaseApprove, CaseWrite, IslandAuthorise, LookoutApprove, ManifestView, QueryHistory, RecordList, RedressCase,
-    SecondaryInspect,
+    self, CaseApprove, CaseWrite, DocumentFeed, IslandAuthorise, ListImport, LookoutApprove, ManifestView,
+    QueryHistory, RecordList, RedressCase, SecondaryInspect,
 };
 use serde_json::{Value, json};
 
@@ -50,8 +50,16 @@ async fn home(cx: Cx) -> Reply {
         return cx.page("home.html", json!({ "desk": desk(&cx).await? }));
     }
     let Some(account) = refresh(&cx).await? else { return cx.page("home.html", json!({ "offline": true })) };
-    let (approvals, found) = tokio::join!(count_waiting(&cx), desk(&cx));
-    cx.page("home.html", json!({ "account": account, "approvals": approvals, "desk": found? }))
+    let (approvals, found, alerts) = tokio::join!(count_waiting(&cx), desk(&cx), source_alerts(&cx));
+    let values = json!({ "account": account, "approvals": approvals, "desk": found?, "source_alerts": alerts? });
+    cx.page("home.html", values)
+}
+
+async fn source_alerts(cx: &Cx) -> Result<Value, Error> {
+    if ![ListImport, DocumentFeed, LookoutApprove].into_iter().any(|function| cx.may(function)) {
+        return Ok(json!({}));
+    }
+    section(cx, cx.call(sources::ALERTS, json!({}))).await
 }
 
 /// A section's answer. On a page that is already shown, a failure keeps the section as it is.

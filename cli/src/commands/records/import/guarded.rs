@@ -58,7 +58,7 @@ impl Job<'_> {
         self.run(move |options| open_documents_with(&path, options), begin).await
     }
 
-    /// Previews the file and, unless that is all or the change is held, imports it.
+    /// Previews the file and, unless that is all, imports it. Of a held change the node applies only the additions.
     async fn run<C: Content<Sent: Previewable + Default>>(
         &self,
         open: impl Fn(&ReadOptions) -> Result<Reader<C>, ImportError> + Clone + Send + 'static,
@@ -73,7 +73,7 @@ impl Job<'_> {
         let mut finish = v1::PreviewFinish {
             removes: false,
             dry_run: self.guards.dry_run,
-            // Sources in these formats may be fed by scripts that expect no approval.
+            // Small sources in these formats may be fed by scripts that expect no approval.
             default_limit: !matches!(first.format(), Format::OfacSdn | Format::UnXml | Format::Csv | Format::Ndjson),
             fields: findings.fields,
             complete_unchanged: true,
@@ -122,13 +122,16 @@ impl Job<'_> {
                 pass.summary.unchanged = preview.change.unwrap_or_default().unchanged;
                 report(pass, &self.manner, self.guards.checks, self.observer)?
             }
-            _ if !preview.held.is_empty() => return Err(held(preview.held)),
             mut pass => {
                 change.iter().try_for_each(|change| self.observer.allow(&change.counts))?;
                 if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
                     let notes =
                         pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
-                    confirm(&format!("{}Apply this change?", notes.collect::<String>()))?;
+                    let question = match preview.held.is_empty() {
+                        true => "Apply this change?",
+                        false => "This change needs approval. Apply its additions now?",
+                    };
+                    confirm(&format!("{}{question}", notes.collect::<String>()))?;
                 }
                 let (manner, checks) = (&self.manner, self.guards.checks);
                 let recording = pass.as_mut().and_then(Pass::take_recording);
@@ -258,6 +261,9 @@ async fn conclude<E: Entry>(
     pass.messages.drain(..).for_each(|text| observer.note(&text));
     if pass.ends(manner) {
         pass.summary.removed = session.finish().await?.removed;
+    }
+    if let Some(text) = pass.held.take() {
+        return Err(held(text));
     }
     if session.repeated() {
         observer.warn("some batches were retried: the created, updated and removed counts may be too low");

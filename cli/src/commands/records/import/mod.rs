@@ -80,8 +80,8 @@ const HELP: &str = r#"Examples:
   portcullis import --source stolen-vehicles --dry-run stolen.xlsx
 
 A bad row is reported with file, row, column and reason, and the other rows are imported. Nothing is removed if rows were
-rejected or the file is cut short. A large change gives a warning, and one above the source's limit is held for approval
-(exit code 7); see `portcullis source`. An interrupted import can be run again.
+rejected or the file is cut short. A large change gives a warning, and above the source's limit only its additions apply until
+it is approved (exit code 7); see `portcullis source`. An interrupted import can be run again.
 
 JSON: {"source","read","created","updated","unchanged","removed","rejected","seconds"} and, where they apply,
 "rejections":[{"file","row","column","reason","reference"}], "without_reference", "warnings", "notes", "columns" and

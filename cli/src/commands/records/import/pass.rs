@@ -6,6 +6,7 @@ use client::{Acknowledged, Batch, ClientError, Entry, ImportSession, Preview, Pr
 use lists::batches::{self, Piece};
 use lists::{Content, Format, ImportError, Reader, Rejection};
 use model::base::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
+use model::records::source::limit::HELD_FIELD;
 use tokio::sync::mpsc;
 
 use super::observer::{Meter, WARNING};
@@ -64,6 +65,8 @@ pub struct Pass {
     pub messages: Vec<String>,
     /// Why the file was not read to its end.
     pub error: Option<ImportError>,
+    /// Why the weakenings of some rows were left out.
+    pub held: Option<String>,
     /// Why the file seems to lack entries.
     incomplete: Option<String>,
     /// The batches of a preview, unless they were too many.
@@ -167,11 +170,13 @@ impl Pass {
 
     fn take<E: Entry>(&mut self, done: Acknowledged<E>) {
         let Acknowledged { entries, progress: step } = done;
-        self.accepted += entries.len().saturating_sub(step.rejected.len()) as u64;
+        let (mut held, rejected): (Vec<_>, Vec<_>) = step.rejected.into_iter().partition(|it| it.field == HELD_FIELD);
+        self.held = held.pop().map(|it| it.reason).or(self.held.take());
+        self.accepted += entries.len().saturating_sub(rejected.len()) as u64;
         self.summary.created += step.created;
         self.summary.updated += step.updated;
         self.summary.unchanged += step.unchanged;
-        for v1::ImportRejection { row, field, reason } in step.rejected {
+        for v1::ImportRejection { row, field, reason } in rejected {
             let reference = entries.iter().find(|entry| entry.row() == row).map(|entry| entry.reference().to_string());
             let column = (!field.is_empty()).then_some(field);
             self.reject(Rejection { file: self.file.clone(), row, column, reason, reference });

@@ -39,7 +39,7 @@ pub enum Command {
     Set(Settings),
     /// Download sources from their URLs, and import those that changed.
     Refresh(Box<refresh::Args>),
-    /// Hold imports for approval that remove, replace or weaken more than a share of the entries.
+    /// Set the share of the entries that imports may remove or weaken in a day without approval.
     Limit {
         source: String,
         /// 0 to 99, or `none`.
@@ -92,9 +92,7 @@ fn percent(text: &str) -> Result<u32, &'static str> {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let request_id = String::new();
     match args.command.unwrap_or(Command::List) {
-        Command::List => globals
-            .output
-            .show(&Sources::new(globals.client_for(Function::ListImport)?.sources().await?), Sources::to_text),
+        Command::List => list(globals).await,
         Command::Set(Settings { source, urls, no_url, max_age_hours }) => {
             refresh::check_urls(&urls)?;
             let client = importer(globals, &source)?;
@@ -120,6 +118,20 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         Command::Reject { source } => review(globals, Confirmed { source, yes: true }, false).await,
         Command::Undo { target, dry_run } => undo(globals, target, dry_run).await,
     }
+}
+
+async fn list(globals: &Globals) -> Result<(), CliError> {
+    let client = globals.client_for(Function::ListImport)?;
+    globals.output.show(&Sources::new(client.sources().await?), Sources::to_text)?;
+    let alerts = match client.source_alerts().await {
+        Err(error) if error.is_unknown_call() => Vec::new(),
+        answer => answer?.alerts,
+    };
+    for v1::SourceAlert { source, entries, users, .. } in alerts.into_iter().filter(|it| it.kind == "weakened") {
+        let users = users.join(", ");
+        note(format!("{source}: {entries} removed or weakened without approval in the last week, by {users}"));
+    }
+    Ok(())
 }
 
 fn importer(globals: &Globals, source: &str) -> Result<Client, CliError> {

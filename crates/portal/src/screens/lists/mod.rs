@@ -52,7 +52,8 @@ async fn undo(cx: Cx) -> Reply {
     let message = match cx.client()?.undo_import(source, cx.form().number("run")?).await {
         Ok(()) => format!("The last import of {source} was undone."),
         Err(error) if error.code == RefusalCode::ImportHeld.code() => {
-            "Approval was requested, and nothing has changed yet. Undo the import again once it is approved.".into()
+            "Approval was requested, and nothing was removed or weakened. Undo the import again once it is approved."
+                .into()
         }
         Err(error) => return Err(error.into()),
     };

@@ -29,7 +29,7 @@ pub async fn review(cx: Cx) -> Reply {
     let form = cx.form();
     let (approve, message) = match form.get("step") {
         "approve" => (true, "The import is approved. It takes effect when it is run again."),
-        "reject" => (false, "The import is rejected. The source is unchanged."),
+        "reject" => (false, "The import is rejected. Its removals and weakenings are not applied."),
         _ => return Err(Error::invalid("step", "must be approve or reject")),
     };
     let request = json!({

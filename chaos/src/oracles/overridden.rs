@@ -117,5 +117,5 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// By the workload's truth, which knows nothing of the rule: only namesakes have these documents and this date.
 fn is_namesake(message: &v1::ScreenRequest) -> bool {
-    message.document.starts_with("NAMESAKE") || message.birth_date == "1912-12-13"
+    message.document.starts_with("NAMESAKE") || message.birth_date == "1899-12-13"
 }

@@ -14,7 +14,7 @@ const VALID_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 /// Few namesakes, so that they meet.
 const NAMESAKES: u64 = 3;
 /// Born long before anybody on the list.
-const BORN: &str = "1912-12-13";
+const BORN: &str = "1899-12-13";
 
 pub(super) async fn work(mut desk: Desk, means: Means) {
     let world = desk.office.world.clone();

@@ -8,7 +8,7 @@ use super::rule::{may_be, whole_day};
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::date::{BirthDate, PartialDate};
 use crate::base::time::UnixMillis;
-use crate::identity::birth_date::is_doubtful;
+use crate::identity::birth_date::{is_doubtful, is_doubtful_in_record};
 use crate::records::lookout::Lookout;
 use crate::screening::screen::Query;
 
@@ -63,6 +63,6 @@ fn is_plainly_different(lookout: &Lookout, day: PartialDate) -> bool {
             || (same[0] && (day.month(), day.day()) == (Some(1), Some(1)))
     };
     let differs =
-        |listed: &BirthDate| !is_doubtful(*listed) && !may_be(*listed, day) && !whole_day(*listed).is_some_and(is_near);
+        |listed: &BirthDate| !is_doubtful_in_record(*listed) && !may_be(*listed, day) && !whole_day(*listed).is_some_and(is_near);
     !lookout.birth_dates.is_empty() && !is_doubtful(BirthDate::exact(day)) && lookout.birth_dates.iter().all(differs)
 }

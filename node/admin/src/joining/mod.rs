@@ -34,7 +34,7 @@ use raft::groups::Groups;
 pub(crate) use self::admit::Admitter;
 use self::rules::{Ground, Redemption, check_host, redeem};
 use self::state::{
-    AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, settings, tokens, work,
+    AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, last_recovery, settings, tokens, work,
 };
 use crate::cluster::ClusterService;
 
@@ -105,7 +105,8 @@ impl JoiningService {
             check_host("host", &request.host)?;
         }
         let expires = admitted.at.after(u64::from(request.valid_seconds) * 1_000);
-        let token = Token { expires, epoch: self.groups.router().epoch(), site, host: request.host, used: None };
+        let recovery = self.shards.directory(admitted, last_recovery).await?;
+        let token = Token { expires, epoch: self.groups.router().epoch(), recovery, site, host: request.host, used: None };
         let response = self.operations.administer(CREATE, admitted, self.put_token(admitted, &key, &token)).await?;
         Ok(Released::without_record_data(response))
     }
@@ -240,9 +241,12 @@ impl JoiningService {
         let joiners = joiners(&self.entries).await?;
         let known = self.shards.directory(admitted, |state| state.nodes()).await?;
         let given = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
+        // After the token: a recovery is ordered before its group answers again.
+        let recovery = self.shards.directory(admitted, last_recovery).await?;
         let ground = Ground {
             now: admitted.at,
             epoch: self.groups.router().epoch(),
+            recovery,
             members: self.groups.members()?,
             joiners,
             last_node: known.iter().map(|it| it.node).fold(given, NodeId::max),

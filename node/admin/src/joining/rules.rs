@@ -20,6 +20,8 @@ const VOTERS: (usize, usize) = (3, 7);
 pub(super) struct Ground {
     pub now: UnixMillis,
     pub epoch: Epoch,
+    /// As in [`Token`].
+    pub recovery: u64,
     /// With their addresses.
     pub members: BTreeMap<NodeId, String>,
     pub joiners: Vec<Joiner>,
@@ -47,6 +49,9 @@ pub(super) fn redeem(
     };
     if token.epoch != ground.epoch {
         return Err(refused("was made before the cluster was restored".into()));
+    }
+    if token.recovery != ground.recovery {
+        return Err(refused("was made before a group was recovered".into()));
     }
     if let Some(used) = &token.used {
         let joiner = ground.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
@@ -137,12 +142,13 @@ mod tests {
     const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
 
     fn token() -> Token {
-        Token { expires: NOW.after(1), epoch: Epoch::FOUNDED, site: Site::default(), host: String::new(), used: None }
+        let (site, host) = (Site::default(), String::new());
+        Token { expires: NOW.after(1), epoch: Epoch::FOUNDED, recovery: 0, site, host, used: None }
     }
 
     fn ground() -> Ground {
         let members = [(NodeId(1), "localhost:7000".to_string())].into();
-        Ground { now: NOW, epoch: Epoch::FOUNDED, members, joiners: Vec::new(), last_node: NodeId(0) }
+        Ground { now: NOW, epoch: Epoch::FOUNDED, recovery: 0, members, joiners: Vec::new(), last_node: NodeId(0) }
     }
 
     fn request() -> message::RedeemJoinTokenRequest {
@@ -212,6 +218,13 @@ mod tests {
         assert!(
             refusal(Some(&token()), &request(), &Ground { epoch: Epoch([1; 16]), ..ground() }).contains("restored")
         );
+    }
+
+    #[test]
+    fn a_token_that_looks_unused_after_a_recovery_is_refused() {
+        let recovered = Ground { recovery: 1 << 33, ..ground() };
+        assert!(refusal(Some(&token()), &request(), &recovered).contains("before a group was recovered"));
+        assert_eq!(new(&Token { recovery: 1 << 33, ..token() }, &request(), &recovered).node, NodeId(2));
     }
 
     #[test]

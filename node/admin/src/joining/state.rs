@@ -3,9 +3,11 @@
 
 use model::base::ids::{Epoch, NodeId, RecordId};
 use model::base::time::UnixMillis;
+use model::command::recovery::recoveries;
 use node_core::records::entries::{Collection, Entries, Entry};
 use node_core::runtime::error::ApiError;
 use proto::v1 as message;
+use raft::machine::State;
 use serde::{Deserialize, Serialize};
 
 /// How long a joiner may take to start, and how long an expired token is remembered so that its refusal can say why.
@@ -50,6 +52,11 @@ pub(super) async fn joiners(entries: &Entries) -> Result<Vec<Joiner>, ApiError> 
     Ok(joiners)
 }
 
+/// A number that grows with each recovery of a group; 0 before the first. Any group may have held the tokens.
+pub(super) fn last_recovery(directory: State<'_>) -> raft::storage::Result<u64> {
+    Ok(recoveries(directory.0)?.iter().map(|it| it.first).max().unwrap_or(0))
+}
+
 /// The process that issues certificates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Authority {
@@ -82,6 +89,9 @@ pub(super) struct Token {
     pub expires: UnixMillis,
     /// A restore must not revive a token that was used after the backup.
     pub epoch: Epoch,
+    /// [`last_recovery`] when it was made. A recovered group may have forgotten that the token was used or cancelled.
+    #[serde(default)]
+    pub recovery: u64,
     pub site: Site,
     /// Empty: the address that the joiner connects from.
     pub host: String,

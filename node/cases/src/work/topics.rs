@@ -146,6 +146,10 @@ impl Viewer {
         if topic == Topic::Flights && !is_operator(admitted) {
             return None;
         }
+        // A system may have the name of a mailbox's owner.
+        if topic == Topic::Notices && admitted.is_system() {
+            return None;
+        }
         let visibility_of = |function: Function| gate.also_as(admitted, function).map(|it| it.visibility);
         Some(Self {
             topic,

@@ -97,7 +97,12 @@ impl NoticeService {
         request: message::ListNoticesRequest,
     ) -> Result<Released<message::ListNoticesResponse>, ApiError> {
         let size = page_size(request.page_size)?;
-        let (found, dropped) = self.notices_for(admitted, request.read).await?;
+        // Mailboxes are found by name, and a system may have that of an account. It has only its subscriptions.
+        let (found, dropped) = match admitted.is_system() {
+            true if self.gate.also_as(admitted, Function::BatchVetting).is_none() => return Err(ApiError::NotAPerson),
+            true => (Vec::new(), 0),
+            false => self.notices_for(admitted, request.read).await?,
+        };
         let found = found.into_iter().filter(|one| !request.own || one.owner == admitted.caller.user);
         let reads_history = self.gate.also_as(admitted, Function::QueryHistory).is_some();
         let found: Vec<Found> = found
@@ -172,6 +177,9 @@ impl NoticeService {
                 Invalid::new(format!("ids[{at}]"), "is not a notice ID, such as records-0/7".to_string())
             })?;
             of_group.entry(group).or_default().push(number);
+        }
+        if admitted.is_system() && !of_group.is_empty() {
+            return Err(ApiError::NotAPerson);
         }
         if !of_subscriptions.is_empty() {
             self.subscriptions.read_subscription_notices(admitted, &of_subscriptions).await?;

@@ -12,6 +12,7 @@ mod follow_ups;
 mod hidden_visa;
 mod lagging;
 mod live;
+mod notices;
 mod offline;
 mod partners;
 mod party;

@@ -8,7 +8,7 @@ use channel::{Files, Secured, Settings};
 use cli_base::error::CliError;
 use cli_base::output::note;
 use cli_base::system::{SystemClock, SystemEntropy};
-use client::{Client, Config, Network, SessionFile, Tcp};
+use client::{Client, Config, Network, Tcp};
 use model::access::function::Function;
 use model::base::ids::ClusterId;
 use model::crypto::certificate::CertificateName;
@@ -17,6 +17,7 @@ use verify::receipts::ReceiptFile;
 
 use crate::identity::{Identity, another, chosen};
 use crate::install::consent;
+use crate::log_ons::Watched;
 use crate::{discovery, signing_key};
 
 /// The file's form, as `--help` shows it.
@@ -142,7 +143,7 @@ impl Context {
         let mut config = Config::new(endpoints.clone(), user, agency, port, purpose);
         config.acknowledges = consent::banner(self, path)?;
         config.signing_key = self.signing_key.as_deref().map(signing_key::read).transpose()?;
-        let sessions = Arc::new(SessionFile::beside(path, agency, user));
+        let sessions = Arc::new(Watched::beside(path, agency, user));
         if let Some(ms) = deadline_ms {
             config.deadline = Duration::from_millis(*ms);
         }

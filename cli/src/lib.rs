@@ -12,6 +12,7 @@ mod functions;
 pub mod identity;
 mod install;
 mod joining;
+mod log_ons;
 mod messages;
 mod paths;
 pub mod pki;

@@ -32,10 +32,12 @@ pub async fn run_invocation(Invocation { context, identity, output, action }: In
     crate::child::stop_with_parent();
     let globals =
         crate::install::site::with_default_context(Globals { context, identity, output: Output::new(output) });
-    match action {
-        Action::Released(command, flags) => run_released(globals, *command, flags).await,
-        Action::Added(command) => command.run(globals).await,
-    }
+    let result = match action {
+        Action::Released(command, flags) => run_released(globals.clone(), *command, flags).await,
+        Action::Added(command) => command.run(globals.clone()).await,
+    };
+    Box::pin(accounts::resets::announce(&globals)).await;
+    result
 }
 
 async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> Result<(), CliError> {

@@ -54,6 +54,16 @@ calls! { readiness:
     writes {}
 }
 
+calls! { resets:
+    reads {
+        /// The recent changes of the caller's password and signing key.
+        list_resets = LIST(ListResetsRequest) -> ListResetsResponse;
+        /// Who last issued an enrolment secret for an account.
+        last_reset = GET_LAST(GetLastResetRequest) -> LastResetResponse;
+    }
+    writes {}
+}
+
 calls! { agencies:
     reads {
         /// An agency.

@@ -84,6 +84,7 @@ impl Services {
             register: accounts.governance.register_server(),
             repair: admin.placement.repair_server(),
             reports: retention.report_service.reports_server(),
+            resets: accounts.users.resets_server(),
             retention: retention.retention.retention_server(),
             roles: accounts.users.roles_server(),
             safety_alerts: cases.alerts.safety_alerts_server(),

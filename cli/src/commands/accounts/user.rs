@@ -1,6 +1,7 @@
 //! `user`: accounts, their holders, eligibility and privileges.
 
 use cli_base::error::CliError;
+use cli_base::output::Form;
 use client::{convert, v1};
 use model::access::function::Function;
 
@@ -157,14 +158,24 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::CloseTransaction(args) => user_change::close_transaction(globals, args).await,
         Command::Affirm(args) => user_change::affirm(globals, args).await,
         Command::Assign(args) => user_change::assign(globals, args).await,
-        Command::Show { user } => {
-            let request = v1::GetUserRequest { user: user.clone() };
-            let found = globals.client_for(Function::UserView)?.get_user(request).await;
-            let user = User::from(found.map_err(|error| super::readiness::naming_user(error, &user))?);
-            globals.output.show(&user, User::to_text)
-        }
+        Command::Show { user } => show(globals, user).await,
         Command::List(args) => list(globals, args).await,
     }
+}
+
+async fn show(globals: &Globals, user: String) -> Result<(), CliError> {
+    let client = globals.client_for(Function::UserView)?;
+    let found = client.get_user(v1::GetUserRequest { user: user.clone() }).await;
+    let account = User::from(found.map_err(|error| super::readiness::naming_user(error, &user))?);
+    let issued = match globals.output.form() {
+        Form::Json => None,
+        Form::Text => match client.last_reset(v1::GetLastResetRequest { user }).await {
+            Err(error) if error.is_unknown_call() => None,
+            answer => answer?.issued,
+        },
+    };
+    let reset = issued.map(|it| format!("\nLast invitation or password reset: by {} at {}", it.by, it.at));
+    globals.output.show(&account, |it| format!("{}{}", it.to_text().trim_end(), reset.unwrap_or_default()))
 }
 
 async fn request(globals: &Globals, args: Request) -> Result<(), CliError> {

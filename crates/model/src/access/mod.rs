@@ -18,6 +18,8 @@ pub mod principal;
 #[doc(hidden)]
 pub mod proposal;
 pub mod reference;
+#[doc(hidden)]
+pub mod reset;
 pub mod session;
 #[doc(hidden)]
 pub mod single_sign_on;

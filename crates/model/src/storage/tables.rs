@@ -25,6 +25,7 @@ use crate::access::people::{
 use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
 use crate::access::reference::Table as ReferenceTable;
 use crate::access::reference::TableName;
+use crate::access::reset::Resets;
 use crate::access::session::Session;
 use crate::access::team::{Consent, Team};
 use crate::audit::archive::{Archive, Segment};
@@ -252,6 +253,8 @@ declare! {
     [0x70] SESSIONS: Hash => Session, Group, Plain, UntilRestore;
     [0x71] SESSIONS_BY_USER: (UserId, Hash) => (), Group, Plain, UntilRestore;
     [0x72] CREDENTIALS: UserId => Credential, Group, Rotated(factors), Always;
+    /// From feature level 15.
+    [0xc6] RESETS: UserId => Resets, Group, Plain, Always;
     [0x74] DISCLOSURE_CASES: RecordId => DisclosureCase, Group,
         Rotated(|it| vec![(Body::DisclosureCase(it.id), it.text)]), Always;
     [0x75] ACCOUNTING: () => Accounting, Group, Plain, Always;

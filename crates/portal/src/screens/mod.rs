@@ -21,6 +21,7 @@ mod persons;
 mod print;
 mod records;
 mod reports;
+mod resets;
 mod retention;
 mod search;
 mod signing_key;
@@ -30,6 +31,7 @@ mod trust;
 
 pub use self::lane::classes::Classes;
 pub use self::live::{EVENTS, Streams};
+pub use self::resets::announce_resets;
 use crate::web::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
@@ -53,6 +55,7 @@ pub fn routes(routes: Routes) -> Routes {
         accounts::routes,
         approvals::routes,
         signing_key::routes,
+        resets::routes,
         agreements::routes,
         interfaces::routes,
         audit::routes,

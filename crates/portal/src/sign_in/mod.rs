@@ -108,6 +108,7 @@ async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value
     note_access(&mut session, &account)?;
     *cx.visitor() = cx.portal.new_visitor(Some(session));
     cx.look_up_time_zone().await;
+    crate::screens::announce_resets(cx).await;
     Ok(())
 }
 

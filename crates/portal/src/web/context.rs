@@ -151,6 +151,8 @@ impl Cx {
             let mut visitor = self.visitor();
             (visitor.csrf.clone(), visitor.flash.take(), visitor.port_zone.clone())
         };
+        // The answer to a form may be a page that passes on by itself.
+        let new_resets = if self.head.method.is_safe() { std::mem::take(&mut self.visitor().resets) } else { Vec::new() };
         let settings = &self.portal.settings;
         let mut all = json!({
             "port_zone": port_zone, "display_zone": self.display_zone(),
@@ -159,7 +161,7 @@ impl Cx {
             "request_id": settings.client.new_request_id(), "idle_seconds": settings.idle_lock.as_secs(),
             "back": if self.head.method.is_safe() { self.url() } else { "/" },
             "playground": !settings.samples.is_empty(),
-            "drafts": self.drafts(),
+            "drafts": self.drafts(), "new_resets": new_resets,
         });
         if let (Value::Object(all), Value::Object(values)) = (&mut all, values) {
             all.extend(values);

@@ -24,6 +24,9 @@ pub struct Visitor {
     pub port_zone: String,
     #[serde(default)]
     pub prefers_utc: bool,
+    /// For the first page after signing in: recent changes of the user's credentials, as time and sentence.
+    #[serde(default)]
+    pub resets: Vec<[String; 2]>,
 }
 
 /// How a user signed in, and so how they re-authenticate.
@@ -70,6 +73,7 @@ impl Portal {
             signed_out: false,
             port_zone: String::new(),
             prefers_utc: false,
+            resets: Vec::new(),
         }
     }
 

@@ -12,6 +12,7 @@ pub(crate) mod policies;
 pub(crate) mod powers;
 pub(crate) mod readiness;
 pub(crate) mod register;
+pub(crate) mod resets;
 pub(crate) mod team;
 pub(crate) mod training;
 pub(crate) mod users;

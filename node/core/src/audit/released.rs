@@ -138,6 +138,7 @@ impl NoRecordDataHere for v1::CheckpointResponse {}
 impl NoRecordDataHere for v1::PublishedResponse {}
 impl NoRecordDataHere for v1::PoliciesResponse {}
 impl NoRecordDataHere for v1::BannerResponse {}
+impl NoRecordDataHere for v1::ListResetsResponse {}
 impl NoRecordDataHere for v1::ListTablesResponse {}
 impl NoRecordDataHere for v1::ReferenceTable {}
 impl NoRecordDataHere for v1::TrustImportResponse {}

@@ -3,10 +3,12 @@
 pub mod forward;
 
 use cli_base::error::CliError;
-use client::v1;
+use client::{Client, v1};
 use model::access::function::Function;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
+use serde::Serialize;
 
+use crate::commands::accounts::resets::{self, Reset};
 use crate::context::Globals;
 use crate::view::notice::{Notices, Read};
 
@@ -24,7 +26,8 @@ pub enum Command {
 
 const HELP: &str = r#"You are notified when another user changes your lookout or requests its removal, when it lacks approval, 30 days
 before it expires and when it expires. With --notify-on-query or --notify-on-encounter you also get the time and
-place of each match, but not the user. A match that secondary inspection confirms is always notified."#;
+place of each match, but not the user. A match that secondary inspection confirms is always notified.
+Changes of your password or signing key by others are listed for 30 days. They need no function, and cannot be marked read."#;
 
 /// Flags of `notice list`.
 #[derive(Debug, clap::Args)]
@@ -42,7 +45,8 @@ const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","b
 kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`),
 match-confirmed (by a secondary inspection), expires-soon, approval-missing, expired, new-hits (see `subscription`),
 or another user's action, such as updated, approved or removal-requested.
-"dropped" counts unread notices discarded because there were too many."#;
+"dropped" counts unread notices discarded because there were too many. "resets":[{"kind","by","at","text"}] is
+present if your password or signing key was changed."#;
 
 /// Flags of `notice read`.
 #[derive(Debug, clap::Args)]
@@ -58,8 +62,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List(List { read, limit }) => {
             let message = v1::ListNoticesRequest { read, page_size: limit, own: false };
-            let notices = Notices::from(client.list_notices(message).await?);
-            globals.output.show(&notices, Notices::to_text)
+            globals.output.show(&list(globals, &client, message).await?, Listed::to_text)
         }
         Command::Forward(args) => forward::run(globals, &client, args).await,
         Command::Read(ReadArgs { ids }) => {
@@ -67,4 +70,35 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             globals.output.show(&read, |read| format!("read: {}", read.read))
         }
     }
+}
+
+#[derive(Serialize)]
+struct Listed {
+    #[serde(flatten)]
+    notices: Notices,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    resets: Vec<Reset>,
+}
+
+impl Listed {
+    fn to_text(&self) -> String {
+        if self.resets.is_empty() {
+            return self.notices.to_text();
+        }
+        let resets = Vec::from_iter(self.resets.iter().map(Reset::to_line)).join("\n");
+        format!("Your account:\n{resets}\n{}\n\nLookouts and files:\n{}", resets::ADVICE, self.notices.to_text())
+    }
+}
+
+async fn list(globals: &Globals, client: &Client, request: v1::ListNoticesRequest) -> Result<Listed, CliError> {
+    let resets = match resets::own(client).await {
+        // A system has no password.
+        Err(error) if error.code == "not-a-person" => Vec::new(),
+        answer => answer?,
+    };
+    let of_records = match globals.has_function(client, Function::RecordList).await? {
+        true => client.list_notices(request).await?,
+        false => v1::ListNoticesResponse::default(),
+    };
+    Ok(Listed { notices: Notices::from(of_records), resets })
 }

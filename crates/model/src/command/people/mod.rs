@@ -13,6 +13,7 @@ pub(in crate::command) mod ground;
 pub mod memorandum;
 pub mod policy_bundle;
 pub mod request;
+mod resets;
 pub mod role;
 pub mod session;
 pub mod shown;

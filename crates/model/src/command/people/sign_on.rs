@@ -14,6 +14,7 @@ use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, at_home, content, denied, directory, settle, unfit};
+use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::{Changed, Outcome};
@@ -101,7 +102,10 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
         credential.set(command.password.clone(), command.codes.clone(), context.time)?;
         // Whoever knew the one before has no use of it.
         let of_password = view.sessions_of(&profile.user)?.into_iter().filter(|one| one.path == LogOnPath::Password);
-        let writes = of_password.map(|session| Write::DeleteSession(session.user, session.handle)).collect();
+        let mut writes = Vec::from_iter(of_password.map(|session| Write::DeleteSession(session.user, session.handle)));
+        if matches!(command.by, SetBy::Enrolment(_)) {
+            writes.extend(resets::of_use(view, &profile.user, context.time)?);
+        }
         let changed = Changed { id, version: credential.version, change: Some(ChangeKind::Updated) };
         Ok(Done { writes, changed, also: Vec::new(), floors: Vec::new() })
     })

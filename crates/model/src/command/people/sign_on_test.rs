@@ -6,11 +6,13 @@ use crate::access::people::founding::proof;
 use crate::access::people::profile::{Cause, INACTIVE_MS};
 use crate::access::people::{Ceremony, Credential, LogOnFault, Proven};
 use crate::access::principal::Category;
+use crate::access::reset::{ResetKind, SHOWN_MS};
 use crate::access::session::{FACTOR_FRESH_MS, IDLE_MAX_MS, LogOnPath, banner_digest};
 use crate::audit::event::EventKind;
 use crate::base::error::RefusalCode;
 use crate::base::ids::{PortId, Token};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::people::session::BeginSession;
 use crate::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSession, ProveSession, SetBy, SetPassword};
 use crate::command::people::testing::*;
@@ -18,7 +20,7 @@ use crate::command::people::user::UserChange;
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
 use crate::crypto::totp::{STEP_MS, step_of};
-use crate::storage::tables::{CREDENTIALS, SESSIONS};
+use crate::storage::tables::{CREDENTIALS, LEVEL, RESETS, SESSIONS};
 
 fn begin(number: u8, station: &str, proven: Proven) -> Command {
     let session = BeginSession {
@@ -109,6 +111,31 @@ fn a_secret_of_enrolment_sets_factors_once_and_is_issued_by_who_keeps_the_accoun
     done(world.ask("officer", set(by(), true)));
     assert_eq!(code(world.ask("officer", set(by(), true))), "log-on-refused", "once");
     assert!(told(&world, EventKind::PasswordLock) == 0, "what is not guessed is not counted");
+}
+
+#[test]
+fn a_reset_and_its_use_name_the_issuer_and_outlast_whatever_its_user_does() {
+    let mut world = enrolled();
+    let of_officer = |world: &World| world.all(RESETS).remove(&user("officer")).expect("recorded");
+    let resets = of_officer(&world);
+    let told = Vec::from_iter(resets.notices(world.time, true).into_iter().map(|it| (it.kind, it.by.clone())));
+    assert_eq!(told, [ResetKind::PasswordSet, ResetKind::PasswordReset].map(|kind| (kind, Some(user("sco")))));
+    assert_eq!(resets.last_enrolment, Some(by("sco", world.time.before(1))));
+
+    let (first, second) = (now(&world, 0), now(&world, 1));
+    done(world.ask("officer", begin(1, "2404", first)));
+    done(world.ask("officer", set(SetBy::Factors(second), false)));
+    assert_eq!(of_officer(&world), resets);
+    assert!(resets.notices(world.time.after(SHOWN_MS), true).is_empty());
+}
+
+#[test]
+fn no_reset_is_recorded_below_feature_level_15() {
+    let mut world = World::with_people();
+    world.set(LEVEL, (), Level::NATIONAL);
+    done(world.change("sco", "officer", UserChange::Enrol(Ceremony::of(b"secret").digest)));
+    done(world.ask("officer", set(SetBy::Enrolment(proof(b"secret")), true)));
+    assert!(world.all(RESETS).is_empty());
 }
 
 #[test]

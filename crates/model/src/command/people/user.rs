@@ -14,7 +14,7 @@ use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::personnel::history_of;
 use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, put_profile, target};
-use crate::command::people::{credential, grants, standing, superiors, suspension};
+use crate::command::people::{credential, grants, resets, standing, superiors, suspension};
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;
 use crate::records::change::ChangeKind;
@@ -185,6 +185,7 @@ pub(in crate::command) fn apply(view: &dyn View, actor: &Actor, before: &Profile
         done.writes.push(Write::PutScores(Scores::none(before.user.clone())));
     }
     done.writes.extend(credential::after(view, before, change, actor)?);
+    done.writes.extend(resets::of_change(view, before, change, actor.stamp())?);
     if let UserChange::Standing(fact) = change {
         done.writes.extend(history_of(view, actor, before, fact)?);
     }

@@ -19,7 +19,7 @@ use crate::records::change::ChangeKind;
 use crate::records::retention::{AccountRetention, Audience, Basis, Class, Schedule};
 use crate::storage::ledger::{self, Fact};
 use crate::storage::tables::{
-    ACCOUNT_RETENTION, CERTIFICATES, CREDENTIALS, PERSONNEL, PERSONNEL_HISTORY, PROFILES, PURGES, SCORES,
+    ACCOUNT_RETENTION, CERTIFICATES, CREDENTIALS, PERSONNEL, PERSONNEL_HISTORY, PROFILES, PURGES, RESETS, SCORES,
     SESSIONS_BY_USER,
 };
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
@@ -101,6 +101,7 @@ pub(super) fn erase(view: &dyn View, user: &UserId) -> Read<Vec<Write>> {
     let Some(account) = view.profile(user)? else { return Ok(Vec::new()) };
     let mut writes = vec![PROFILES.delete(user), CREDENTIALS.delete(user), SCORES.delete(user), PERSONNEL.delete(user)];
     writes.extend(account.certificates.iter().map(|name| CERTIFICATES.delete(&CertificateKey::of(name))));
+    writes.extend(RESETS.read(view, user)?.map(|_| RESETS.delete(user)));
     let (state, prefix) = (view.state(), (account.user,));
     let history = PERSONNEL_HISTORY.under(state, &prefix).keys(usize::MAX, |key| PERSONNEL_HISTORY.delete(&key));
     let sessions =

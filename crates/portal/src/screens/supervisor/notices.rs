@@ -18,6 +18,7 @@ async fn load(cx: &Cx) -> Result<Value, Error> {
     let (size, show) = (cx.form().number("size")?.max(ROWS as u64), cx.form().get("show"));
     let request = json!({ "page_size": size, "own": show == "own", "read": show == "all" });
     let mut values = cx.call(notices::LIST, request).await?;
+    values["resets"] = crate::screens::resets::own(cx).await?;
     values["longer"] = json!((size < PAGE_MAX as u64).then(|| (size * 4).min(PAGE_MAX as u64)));
     Ok(values)
 }

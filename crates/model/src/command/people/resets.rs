@@ -1,0 +1,41 @@
+//! Records each change of an account's password or signing key that its holder must be told of.
+
+use crate::access::people::Profile;
+use crate::access::reset::{ResetKind, Resets};
+use crate::base::ids::UserId;
+use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
+use crate::command::people::user::UserChange;
+use crate::records::record::Stamp;
+use crate::storage::tables::RESETS;
+use crate::storage::view::{Read, View, Write};
+
+/// The write that records a change of an account, if it is a reset.
+pub fn of_change(view: &dyn View, before: &Profile, change: &UserChange, stamp: Stamp) -> Read<Option<Write>> {
+    // A proposal opens an account and gives it credentials in one log entry.
+    let is_new = before.requested == stamp;
+    let kind = match change {
+        UserChange::Enrol(_) if is_new => ResetKind::Invited,
+        UserChange::Enrol(_) => ResetKind::PasswordReset,
+        UserChange::SigningKey(_) if is_new => ResetKind::KeyMade,
+        UserChange::SigningKey(key) if view.signing_key(&before.user)?.is_some_and(|old| old.key != *key) => {
+            ResetKind::KeyReplaced
+        }
+        _ => return Ok(None),
+    };
+    record(view, &before.user, |resets| resets.add(kind, stamp))
+}
+
+/// The write that records the use of an enrolment secret.
+pub fn of_use(view: &dyn View, user: &UserId, now: UnixMillis) -> Read<Option<Write>> {
+    record(view, user, |resets| resets.add_use(now))
+}
+
+fn record(view: &dyn View, user: &UserId, add: impl FnOnce(&mut Resets)) -> Read<Option<Write>> {
+    if view.level()? < Level::INTEGRITY {
+        return Ok(None);
+    }
+    let mut resets = RESETS.read(view, user)?.unwrap_or_default();
+    add(&mut resets);
+    RESETS.put(user, &resets).map(Some)
+}

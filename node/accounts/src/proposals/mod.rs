@@ -1,6 +1,7 @@
 //! Proposals: bundles of changes that one person proposes and others approve. The rules are in
 //! `crates/model/src/command/proposal/`; this adds what only a node knows, the verdict of the access policies.
 
+mod accounts;
 mod read;
 mod shown;
 mod typos;

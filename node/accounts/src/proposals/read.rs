@@ -23,6 +23,7 @@ use proto::convert::proposals::{holder_to, invitation_from};
 use proto::v1 as message;
 use raft::machine::State;
 
+use super::accounts::NewAccounts;
 use super::shown::proposal_to;
 use super::typos::Checker;
 use super::{GET, INVITATION, LIST, ProposalService};
@@ -46,7 +47,7 @@ impl Reading<'_> {
         let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
         let Some(status) = seen.map_err(|error| ApiError::Internal(error.to_string()))? else { return Ok(None) };
         let takes_two = self.takes_two(&proposal, &status)?;
-        let shown = proposal_to(&proposal, status, takes_two, self.now);
+        let shown = proposal_to(&proposal, &NewAccounts::read(self.state, &proposal)?, status, takes_two, self.now);
         Ok(Some((proposal, shown)))
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use model::access::interface::QueryService;
-use model::access::proposal::{Account, Bundle, Partner, When, fingerprint};
+use model::access::proposal::{Bundle, Partner, fingerprint};
 use model::access::trust_roots::Root;
 use model::base::time::UnixMillis;
 use model::command::proposal::{Need, Status};
@@ -13,7 +13,9 @@ use model::records::record::Stamp;
 use model::storage::proposals::{Proposal, Signer};
 use proto::v1 as message;
 
-fn joined<T: Display>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
+use super::accounts::NewAccounts;
+
+pub(super) fn joined<T: Display>(items: impl IntoIterator<Item = T>, separator: &str) -> String {
     items.into_iter().map(|it| it.to_string()).collect::<Vec<_>>().join(separator)
 }
 
@@ -30,7 +32,7 @@ pub(super) fn subjects(bundle: &Bundle) -> Vec<String> {
 }
 
 /// `takes_two`: its needs take two different people, even if there is only one need.
-pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, now: UnixMillis) -> message::Proposal {
+pub(super) fn proposal_to(proposal: &Proposal, new: &NewAccounts<'_>, status: Status, takes_two: bool, now: UnixMillis) -> message::Proposal {
     let Status { needs, problem, lapsed, may_approve, completes, may_reject, may_withdraw } = status;
     let (bundle, closed) = (&proposal.bundle, proposal.closed.as_ref());
     let signer = |it: &Signer| message::ProposalSigner {
@@ -50,8 +52,8 @@ pub(super) fn proposal_to(proposal: &Proposal, status: Status, takes_two: bool, 
         proposed: Some(stamp_to(&proposal.proposed)),
         expires: proposal.expires.rfc3339_seconds(),
         subjects: subjects(bundle),
-        summary: summary(bundle),
-        changes: changes(bundle),
+        summary: summary(bundle, new),
+        changes: changes(bundle, new),
         text: Act::proposal_text(proposal),
         signers: proposal.signers.iter().map(signer).collect(),
         needs: needs_to(&needs, takes_two),
@@ -89,12 +91,9 @@ fn need_to(Need { function, users }: &Need) -> message::ProposalNeed {
     }
 }
 
-fn summary(bundle: &Bundle) -> String {
+fn summary(bundle: &Bundle, new: &NewAccounts<'_>) -> String {
     match bundle {
-        Bundle::Accounts(accounts) => match accounts.as_slice() {
-            [account] => format!("Create the account {}{}", account.user, roles(account)),
-            _ => format!("Create {} accounts", accounts.len()),
-        },
+        Bundle::Accounts(_) => new.summary(),
         Bundle::Partner(it) => format!("Add the agreement {} with {}", it.agreement, it.agency.id),
         Bundle::SigningKey((user, _)) => format!("Register a signing key for {user}"),
         Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
@@ -107,9 +106,9 @@ fn summary(bundle: &Bundle) -> String {
     }
 }
 
-fn changes(bundle: &Bundle) -> Vec<String> {
+fn changes(bundle: &Bundle, new: &NewAccounts<'_>) -> Vec<String> {
     let consequence = match bundle {
-        Bundle::Accounts(accounts) => return of_accounts(accounts),
+        Bundle::Accounts(_) => return new.changes(),
         Bundle::Partner(partner) => return of_partner(partner),
         Bundle::TrustRoots(roots) => return of_roots(roots),
         Bundle::SigningKey((user, key)) => {
@@ -120,7 +119,7 @@ fn changes(bundle: &Bundle) -> Vec<String> {
         Bundle::Profile(true) => "Two administrators are then enough for every two-person rule.".into(),
         Bundle::Profile(false) => "Administrators then lose the duties of registrars and supervisors.".into(),
     };
-    vec![format!("{}. {consequence}", summary(bundle))]
+    vec![format!("{}. {consequence}", summary(bundle, new))]
 }
 
 fn of_roots(roots: &[Root]) -> Vec<String> {
@@ -135,31 +134,6 @@ fn of_roots(roots: &[Root]) -> Vec<String> {
     let reinstated = roots.iter().filter(|root| root.reinstates).count();
     if reinstated > 0 {
         sentences.push(format!("WARNING: this ends the distrust of {reinstated} of them."));
-    }
-    sentences
-}
-
-fn roles(account: &Account) -> String {
-    let built_in = account.built_in_role.iter().map(ToString::to_string);
-    let roles: Vec<String> = built_in.chain(account.roles.iter().map(ToString::to_string)).collect();
-    if roles.is_empty() { String::new() } else { format!(" as {}", roles.join(" and ")) }
-}
-
-fn of_accounts(accounts: &[Account]) -> Vec<String> {
-    let sentence = |it: &Account| {
-        let stations =
-            if it.stations.is_empty() { String::new() } else { format!(" at {}", joined(&it.stations, ", ")) };
-        let invitation = if it.invitation.is_some() { ", with an invitation" } else { "" };
-        let Account { user, agency, control_officer, .. } = it;
-        format!("Create the account {user} of {agency}{}{stations}, under {control_officer}{invitation}.", roles(it))
-    };
-    let is_attested = |Account { eligibility: it, .. }: &Account| {
-        [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
-    };
-    let mut sentences: Vec<String> = accounts.iter().map(sentence).collect();
-    if accounts.iter().any(is_attested) {
-        let text = "The signer who records standing attests investigation, course and nationality as of that day.";
-        sentences.push(text.into());
     }
     sentences
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::pair;
 use crate::access::denial::Denial;
+use crate::access::function::Function;
 use crate::access::people::{Agency, Profile, Role};
 use crate::access::principal::Category;
 use crate::access::team::{BuiltInRole, Team, every_right};
@@ -43,6 +44,15 @@ pub(in crate::command) fn role_for(view: &dyn View, job: BuiltInRole, put: &Stam
          `portcullis role built-in` lists"
     );
     Err(unfit(RefusalCode::WrongState, text))
+}
+
+/// The functions that a grant of a built-in role would give. The cluster may have adapted the role.
+pub fn functions_of_job(state: &State<'_>, job: BuiltInRole, asked: &Stamp) -> Read<BTreeSet<Function>> {
+    match role_for(&Overlay::new(state), job, asked) {
+        Ok((role, _)) => Ok(role.functions),
+        Err(Stop::Refused(..)) => Ok(job.functions()),
+        Err(Stop::View(error)) => Err(error),
+    }
 }
 
 /// Records the founders who have an administrator's role and rights.

@@ -13,7 +13,7 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod two_person_test;
 
-pub use delegation::preview_delegation;
+pub use delegation::{functions_of_job, preview_delegation};
 pub(in crate::command) use delegation::{appoint, delegate, founded, role_for};
 pub use recovery::verifying_key;
 

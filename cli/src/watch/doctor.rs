@@ -532,6 +532,19 @@ impl Diagnosis {
         self.findings.sort();
     }
 
+    /// Adds a finding if accounts have nobody to certify them.
+    pub(crate) fn orphans(&mut self, found: &v1::ListOrphansResponse) {
+        const NAMED_MAX: usize = 10;
+        if found.accounts.is_empty() {
+            return;
+        }
+        let named = found.accounts.iter().take(NAMED_MAX).map(|it| format!("{} under {}", it.user, it.control_officer));
+        let what = format!("accounts with a closed control officer: {}, such as {}", found.total, Vec::from_iter(named).join(", "));
+        let remedy = "run `portcullis user superiors NAME --control-officer USER`, who then runs `portcullis user affirm NAME`";
+        self.warning("closed-control-officer", None, what, remedy);
+        self.findings.sort();
+    }
+
     /// How many of the findings are faults.
     pub fn faults(&self) -> usize {
         self.findings.iter().filter(|finding| finding.severity == Severity::Fault).count()

@@ -10,6 +10,11 @@ impl Client {
         self.unary(self.read(), v1::GetTeamRequest {}, rpc::team::GET).await
     }
 
+    /// The open accounts whose control officer is closed.
+    pub async fn orphaned_accounts(&self) -> Result<v1::ListOrphansResponse, ClientError> {
+        self.unary(self.read(), v1::ListOrphansRequest {}, rpc::team::LIST_ORPHANS).await
+    }
+
     /// What making two national control officers administrators would change.
     pub async fn preview_delegation(
         &self,

@@ -152,12 +152,17 @@ async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliEr
         Some((node, report)) if report.status.ready => node.team().await.ok(),
         _ => None,
     };
+    let orphans = match best.filter(|_| team.is_some()) {
+        Some((node, _)) => node.orphaned_accounts().await.unwrap_or_default(),
+        None => v1::ListOrphansResponse::default(),
+    };
     let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
     let cluster = Cluster { seen, silent, placement, list_days };
     let mut diagnosis = Diagnosis::of_cluster(&cluster);
     if let Some(team) = team {
         diagnosis.accounts(&cluster.seen, &team);
     }
+    diagnosis.orphans(&orphans);
     let groups = best.iter().flat_map(|(_, report)| &report.status.groups);
     let few = Vec::from_iter(groups.filter(|it| matches!(it.voters.len(), 1 | 2)).map(|it| it.group.as_str()));
     if !few.is_empty() && diagnosis.faults() == 0 {

@@ -7,7 +7,7 @@ use model::access::standing::standing_denials;
 use model::access::team::{REFRESH_USER, renew_by};
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
-use model::base::ids::UserId;
+use model::base::ids::{GroupId, UserId};
 use model::base::time::UnixMillis;
 use model::command::team::preview_delegation;
 use node_core::gate::{Admitted, Need};
@@ -21,6 +21,8 @@ use raft::machine::{Facts, State};
 
 use crate::people::users::UserService;
 
+const ORPHANS_MAX: usize = 100;
+
 rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
     get as GET: Call { name: "team_get", kind: EventKind::WhoAmI, need: Need::Session },
         audit ["list" = "team".into()]
@@ -28,6 +30,9 @@ rpcs! { team_server::Team for UserService, |service, admitted, call, it| {
     preview_delegation as PREVIEW: Call::new("team_preview_delegation", EventKind::UserView, Function::UserView),
         audit ["users" = it.users.join(", ")]
         => service.delegation_preview(admitted, it).await;
+    list_orphans as ORPHANS: Call { name: "team_list_orphans", kind: EventKind::WhoAmI, need: Need::Session },
+        audit ["list" = "orphans".into()]
+        => service.orphans(admitted).await;
 } }
 
 fn shown(
@@ -49,11 +54,30 @@ fn shown(
 }
 
 impl UserService {
+    fn sees_all_accounts(&self, admitted: &Admitted) -> bool {
+        let caller = admitted.authorised.as_ref();
+        caller.is_none_or(|on| on.known.agency.operator && self.gate.may_use(admitted, Function::UserView))
+    }
+
+    async fn orphans(&self, admitted: &Admitted) -> Reply<message::ListOrphansResponse> {
+        let mut found = Vec::new();
+        if self.sees_all_accounts(admitted) {
+            let directory = self.groups.get(GroupId::Directory)?.clone();
+            directory.linearize(admitted.left()?).await?;
+            let read = move || directory.read(|state| state.0.orphaned_accounts());
+            found = self.work.run(read).await.ok_or_else(|| ApiError::Internal("reading accounts failed".into()))??;
+        }
+        let account = |(name, officer): &(UserId, UserId)| message::OrphanedAccount {
+            user: name.to_string(),
+            control_officer: officer.to_string(),
+        };
+        let accounts = found.iter().take(ORPHANS_MAX).map(account).collect();
+        let body = message::ListOrphansResponse { accounts, total: found.len() as u32, audit: None };
+        self.people.release_powers(ORPHANS, admitted, body, Vec::new()).await
+    }
+
     async fn get_team(&self, admitted: &Admitted) -> Reply<message::TeamResponse> {
-        let sees_accounts = admitted
-            .authorised
-            .as_ref()
-            .is_none_or(|on| on.known.agency.operator && self.gate.may_use(admitted, Function::UserView));
+        let sees_accounts = self.sees_all_accounts(admitted);
         // A system may have the name of an account.
         let is_person = admitted.authorised.is_none() || admitted.session().is_some();
         let refresh_user = UserId::new(REFRESH_USER)?;

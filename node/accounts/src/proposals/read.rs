@@ -45,7 +45,11 @@ impl Reading<'_> {
     fn get(&self, id: RecordId) -> Result<Option<Seen>, ApiError> {
         let (Some(person), Some(proposal)) = (&self.person, PROPOSALS.get(self.state.0, &id)?) else { return Ok(None) };
         let seen = status(&Overlay::new(self.state.0), &proposal, person, self.functions, self.now);
-        let Some(status) = seen.map_err(|error| ApiError::Internal(error.to_string()))? else { return Ok(None) };
+        let Some(mut status) = seen.map_err(|error| ApiError::Internal(error.to_string()))? else { return Ok(None) };
+        // An administrator who was closed without a successor is still listed.
+        for need in &mut status.needs {
+            need.users.retain(|user| !matches!(self.state.0.profile(user), Ok(Some(it)) if it.is_closed()));
+        }
         let takes_two = self.takes_two(&proposal, &status)?;
         let shown = proposal_to(&proposal, &NewAccounts::read(self.state, &proposal)?, status, takes_two, self.now);
         Ok(Some((proposal, shown)))

@@ -10,6 +10,7 @@ use model::access::id_token::TokenVerifier;
 use model::access::people::founding::proof;
 use model::access::people::{LogOnFault, Proven};
 use model::access::session::{BANNER, Handle, IDLE_MAX_MS, LogOnPath, Session, TOTAL_MAX_MS, banner_digest, digest_of};
+use model::access::team::CLOSED;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::event::{EventKind, EventPayload, Verdict};
 use model::audit::merkle::Hash;
@@ -175,6 +176,12 @@ impl SessionService {
                 if refusal.code == RefusalCode::NotEntitled && self.awaits_approval(admitted).await =>
             {
                 Err(Refusal::new(refusal.code, remedy::not_approved(&admitted.caller.user)).into())
+            }
+            Outcome::Refused(refusal)
+                if refusal.code == RefusalCode::NotEntitled
+                    && self.gate.authority().is_some_and(|it| it.is_closed(&admitted.caller.user)) =>
+            {
+                Err(Refusal::new(refusal.code, format!("{}: {CLOSED}", refusal.text)).into())
             }
             Outcome::Refused(refusal) => Err(refusal.into()),
             other => Err(ApiError::Internal(format!("a log-on was answered with {}", other.name()))),

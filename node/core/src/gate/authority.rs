@@ -14,6 +14,7 @@ use model::access::session::{
     Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
 };
 use model::access::standing::standing;
+use model::access::team::CLOSED;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::merkle::Hash;
 use model::base::error::{Refusal, RefusalCode};
@@ -314,7 +315,9 @@ impl Authority {
         }
         let (mut error, is_system) = (self.denied(codes.clone()), matches!(authorised.proof, Proof::System { .. }));
         if let ApiError::Denied { denial, detail, .. } = &mut error {
+            let is_inactive = !is_system && codes.contains(&Denial::Suspended);
             *detail = match *denial {
+                _ if is_inactive && self.is_closed(&caller.user) => Some(CLOSED.into()),
                 Denial::Suspended if !is_system && self.awaits_approval(caller) => Some(not_approved(&caller.user)),
                 denial => {
                     Attempt { caller: &authorised.known.principal, is_system, function, dataset, now }.explain(denial)
@@ -328,6 +331,11 @@ impl Authority {
     pub fn awaits_approval(&self, caller: &Caller) -> bool {
         let account = self.directory.read(|state| state.profile(&caller.user)).ok().flatten();
         account.is_some_and(|it| it.agency == caller.agency && matches!(it.state, AccountState::Requested(_)))
+    }
+
+    /// Whether an account is closed. Tell only a caller who has authenticated as its holder.
+    pub fn is_closed(&self, user: &UserId) -> bool {
+        self.directory.read(|state| state.profile(user)).ok().flatten().is_some_and(|it| it.is_closed())
     }
 
     fn request(
@@ -507,7 +515,13 @@ impl Authority {
         // Report a suspended account rather than asking the user to log on again.
         let shut = standing(&known.principal, now).err().filter(|denial| *denial == Denial::Suspended);
         match (shut, fault) {
-            (Some(denial), _) => Err(self.denied(vec![denial])),
+            (Some(denial), _) => {
+                let mut error = self.denied(vec![denial]);
+                if let ApiError::Denied { detail, .. } = &mut error {
+                    *detail = self.is_closed(&known.principal.user).then(|| CLOSED.to_string());
+                }
+                Err(error)
+            }
             (None, SessionFault::Locked) => Err(ApiError::SessionLocked),
             (None, SessionFault::Ended | SessionFault::OtherCertificate) => Err(ApiError::NoSession),
         }

@@ -19,6 +19,9 @@ use crate::records::record::{Dataset, Stamp};
 /// The account under which an installation imports lists unattended.
 pub const REFRESH_USER: &str = "list-refresh";
 
+/// What nodes tell the holder of a closed account.
+pub const CLOSED: &str = "this account is closed for good; use another";
+
 /// The cluster's administrators and its profile. From feature level 13.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Team {

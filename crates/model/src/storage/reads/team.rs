@@ -1,9 +1,11 @@
 //! Reads of the administrators and the small-team profile.
 
+use std::collections::BTreeSet;
+
 use crate::access::people::Profile;
 use crate::access::team::Team;
 use crate::base::ids::UserId;
-use crate::storage::tables::TEAM;
+use crate::storage::tables::{PROFILES, TEAM};
 use crate::storage::{Result, State};
 
 impl State<'_> {
@@ -27,6 +29,21 @@ impl State<'_> {
     #[doc(hidden)]
     pub fn is_small_team_administrator(&self, user: &UserId) -> Result<bool> {
         Ok(self.team()?.small_team && self.is_administrator(user)?)
+    }
+
+    /// The open accounts whose control officer is closed or purged, each with that officer. It reads every account.
+    #[doc(hidden)]
+    pub fn orphaned_accounts(&self) -> Result<Vec<(UserId, UserId)>> {
+        let (mut open, mut kept) = (BTreeSet::new(), Vec::new());
+        PROFILES.scan(self).each(|user, account| {
+            if !account.is_closed() {
+                kept.extend(account.control_officer.map(|officer| (user.clone(), officer)));
+                open.insert(user);
+            }
+            true
+        })?;
+        kept.retain(|(_, officer)| !open.contains(officer));
+        Ok(kept)
     }
 
     /// All administrators, in order of id.

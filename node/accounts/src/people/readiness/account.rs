@@ -56,6 +56,10 @@ pub(super) fn state(account: &Account) -> Topic {
         let remedy = format!("`portcullis agency put {} --active true`", word(agency.id.as_str()));
         topic.add(FAULT, format!("the agency {} is inactive", agency.id), remedy);
     }
+    if let Some(officer) = account.closed_officer.as_ref().filter(|_| !profile.is_closed()) {
+        let (set, affirm) = (account.command("user superiors", "--control-officer USER"), account.command("user affirm", ""));
+        topic.add(WARNING, format!("its control officer {officer} is closed"), format!("{set}, who then runs {affirm}"));
+    }
     let never_locked = agency.operator && agency.is_national(&profile.user);
     if profile.is_active() && profile.is_inactive(account.now) && !never_locked {
         topic.add(FAULT, "locked after 35 days without use", account.command("user unlock", ""));

@@ -50,6 +50,8 @@ struct Account {
     /// An open proposal of a signing key.
     proposed_key: Option<RecordId>,
     must_sign: bool,
+    /// Its control officer, if that account is closed or purged.
+    closed_officer: Option<UserId>,
     /// The control `user-consent` is on, and the holder has not agreed to level 1.
     lacks_consent: bool,
     now: UnixMillis,
@@ -69,8 +71,13 @@ impl Account {
                 proposed_key = Some(row.id);
             }
         }
+        let closed_officer = match &profile.control_officer {
+            Some(officer) if state.profile(officer)?.is_none_or(|it| it.is_closed()) => Some(officer.clone()),
+            _ => None,
+        };
         Ok(Some(Self {
             proposed_key,
+            closed_officer,
             lacks_consent: state.enforces(Control::UserConsent)?
                 && !state.personnel(user)?.acknowledged.contains_key(&UserNotice::LevelOne),
             profile,

@@ -36,6 +36,9 @@ pub async fn run_invocation(Invocation { context, identity, output, action }: In
         Action::Released(command, flags) => run_released(globals.clone(), *command, flags).await,
         Action::Added(command) => command.run(globals.clone()).await,
     };
+    if let (Some(context), Err(error)) = (&globals.context, &result) {
+        crate::install::succession::follow_if_closed(context, error);
+    }
     Box::pin(accounts::resets::announce(&globals)).await;
     result
 }

@@ -18,7 +18,14 @@ pub(crate) const REVOKED: &str = "revoked.pem";
 pub(crate) const ROOT_KEY: &str = "root.key";
 pub(crate) const CONTEXT: &str = "context.json";
 pub(crate) const SIGNING_KEY: &str = "signing.key";
+/// A copy of the sign-in link, in its holder's folder.
+pub(crate) const INVITATION: &str = "invitation.txt";
 pub(crate) const ADMINS: &str = "admins";
+
+/// Whether a user's name can be that of a folder in [`ADMINS`].
+pub(crate) fn is_folder_name(user: &str) -> bool {
+    !user.is_empty() && !user.contains(['/', '\\']) && !user.starts_with('.')
+}
 
 /// The folder that holds `portcullis.toml`.
 #[derive(Debug, Clone)]

@@ -14,3 +14,4 @@ mod program;
 pub(crate) mod sections;
 mod serve;
 pub(crate) mod site;
+pub(crate) mod succession;

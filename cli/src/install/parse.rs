@@ -48,6 +48,20 @@ pub(super) fn context(text: &str) -> Option<PathBuf> {
     value.as_str().map(PathBuf::from)
 }
 
+/// The same text with another value of the key `context`. None if it lacks the key.
+pub(super) fn with_context(text: &str, context: &Path) -> Option<String> {
+    let (table, _) = DeTable::parse_recoverable(text);
+    let mut span = None;
+    for (key, value) in table.get_ref().iter() {
+        let name: &str = key.get_ref();
+        if name == CONTEXT {
+            span = Some(value.span());
+        }
+    }
+    let (span, value) = (span?, Value::from(context.display().to_string()));
+    Some(format!("{}{value}{}", text.get(..span.start)?, text.get(span.end..)?))
+}
+
 /// A value from the command line: TOML if it reads as such, or else a string.
 pub(super) fn value(text: &str) -> Value {
     DeValue::parse(text).ok().and_then(|value| plain(value.get_ref())).unwrap_or_else(|| Value::from(text))

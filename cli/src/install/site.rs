@@ -82,6 +82,11 @@ fn folder_of(context: &Path) -> Option<Folder> {
     Some(Folder(admins.parent()?.to_path_buf())).filter(|folder| folder.config().is_file())
 }
 
+/// The installation of a context, or else that in the current folder.
+pub(super) fn installation(context: &Path) -> Option<Folder> {
+    folder_of(context).or_else(|| std::env::current_dir().ok().map(Folder).filter(|folder| is_own(&folder.config())))
+}
+
 /// The authority's folder in the installation of a context, or else in the current folder.
 pub(crate) fn authority_dir(context: &Path) -> Option<PathBuf> {
     let mut files = folder_of(context).map(|folder| folder.config()).into_iter().chain([PathBuf::from(FILE)]);

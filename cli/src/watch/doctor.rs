@@ -539,8 +539,13 @@ impl Diagnosis {
             return;
         }
         let named = found.accounts.iter().take(NAMED_MAX).map(|it| format!("{} under {}", it.user, it.control_officer));
-        let what = format!("accounts with a closed control officer: {}, such as {}", found.total, Vec::from_iter(named).join(", "));
-        let remedy = "run `portcullis user superiors NAME --control-officer USER`, who then runs `portcullis user affirm NAME`";
+        let what = format!(
+            "accounts with a closed control officer: {}, such as {}",
+            found.total,
+            Vec::from_iter(named).join(", ")
+        );
+        let remedy =
+            "run `portcullis user superiors NAME --control-officer USER`, who then runs `portcullis user affirm NAME`";
         self.warning("closed-control-officer", None, what, remedy);
         self.findings.sort();
     }

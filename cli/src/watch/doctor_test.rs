@@ -205,3 +205,14 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
     let suspended = v1::TeamAdministrator { active: false, lacks: vec!["SUSPEND".into()], ..account("bob", 31) };
     assert_eq!(of_team(vec![account("ann", 31), suspended], None), "few-administrators, lapsing-account");
 }
+
+#[test]
+fn accounts_under_a_closed_control_officer_are_named() {
+    let mut diagnosis = Diagnosis::of_cluster(&well());
+    diagnosis.orphans(&v1::ListOrphansResponse::default());
+    assert!(diagnosis.findings.is_empty());
+    let accounts = vec![v1::OrphanedAccount { user: "lee".into(), control_officer: "ann".into() }];
+    diagnosis.orphans(&v1::ListOrphansResponse { accounts, total: 1, audit: None });
+    assert_eq!(diagnosis.findings[0].code, "closed-control-officer");
+    assert!(diagnosis.findings[0].what.ends_with("lee under ann"));
+}

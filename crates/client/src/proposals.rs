@@ -18,6 +18,8 @@ calls! { proposals:
     writes {
         /// Proposes a bundle. The response's `id` names the proposal.
         propose = PROPOSE(ProposeRequest);
+        /// Proposes to replace an administrator.
+        propose_replacement = PROPOSE_REPLACEMENT(ProposeReplacementRequest);
         /// Signs a proposal's text. The response's `change` is `approved` if the bundle took effect.
         approve_proposal = APPROVE(ApproveProposalRequest);
         /// Rejects another person's proposal.

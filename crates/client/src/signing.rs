@@ -135,6 +135,7 @@ signable! {
         Some(Act::put_interface(&proto::convert::interfaces::declaration_put(it)?, it.expected_version))
     };
     ProposeRequest(it) => Act::propose(&proto::convert::proposals::bundle_from(it)?);
+    ProposeReplacementRequest(it) => Act::propose(&proto::convert::proposals::replacement_from(it)?.0);
     ApproveProposalRequest(it) => {
         let (proposal, text) = proto::convert::proposals::approval_from(it)?;
         Some(Act::approve_proposal(proposal, &text))

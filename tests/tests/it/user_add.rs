@@ -3,6 +3,8 @@
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use model::access::session::banner_digest;
+use model::base::ids::to_hex;
 use portcullis_tests::{Cli, Installation, Playground, PlaygroundOptions, binary};
 use serde_json::{Value, json};
 use table::{OutputFormat, Writer};
@@ -85,6 +87,42 @@ fn two_administrators_invite_one_user_and_a_spreadsheet_with_every_control_on() 
     run(&format!("--as bob approve {rejected} --yes")).fails(7, &["is rejected"]);
     assert_eq!(states(&run(&format!("approve {} --withdraw", invite())).ok().json()), ["withdrawn"]);
     assert_eq!(states(&run(&format!("--as bob approve {} --yes", invite())).ok().json()), ["approved"]);
+}
+
+#[test]
+fn an_administrator_hands_over_to_a_successor_with_folder_and_accounts() {
+    let mut installation = Installation::init(&["--controls", "on", "--without", "gateway"]);
+    installation.serve();
+    let run = |line: &str| installation.run(&words(line));
+    run("user add lee --role officer --port 2404").ok();
+    run("--as bob approve --all --yes").ok();
+
+    run("team replace lee --with cy").fails(2, &["lee is not an administrator"]);
+    run("team replace ann --with ../cy").fails(2, &["--with", "name of a folder"]);
+    run("team replace ann --with lee").fails(7, &["never given again"]);
+    assert!(!installation.dir().join("admins/lee").exists());
+    let proposed = run("team replace ann --with cy").ok().json();
+    let id = proposed["proposal"].as_str().unwrap();
+    for file in ["context.json", "identity.pem", "signing.key", "invitation.txt", "fingerprint.txt"] {
+        assert!(installation.dir().join("admins/cy").join(file).is_file(), "{file}");
+    }
+    run(&format!("approve {id} --yes")).fails(7, &["needs another person's signature"]);
+    run("--as bob approve --all --yes").ok().says(&["left out"]);
+    let approved =
+        run(&format!("--as bob approve {id} --yes")).ok().says(&["ann has made the signing key", "act as cy"]);
+    assert_eq!(states(&approved.json()), ["approved"]);
+
+    // The folder now acts as cy, who is told who made the credentials.
+    run(&format!("login --acknowledge {}", to_hex(&banner_digest()))).ok().says(&["notice for cy", "made by ann"]);
+    assert_eq!(run("notice list").ok().json()["resets"][0]["kind"], "signing-key-made");
+    run("--as ann whoami").fails(7, &["closed for good"]);
+    for user in ["lee", "list-refresh", "bob"] {
+        let account = run(&format!("user show {user}")).ok().json();
+        assert_eq!((&account["control_officer"], &account["lacks"]), (&json!("cy"), &json!([])), "{account}");
+    }
+    run("user stations lee --station 0101").ok();
+    run("user add kim --role officer --port 2404").ok();
+    assert_eq!(states(&run("--as bob approve --all --yes").ok().json()), ["approved"]);
 }
 
 #[test]

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::proposal::{Progress, get, list, paragraphs};
 use crate::context::Globals;
+use crate::install::succession::hand_over_default;
 use crate::messages::to_json;
 use crate::view::columns;
 
@@ -40,7 +41,7 @@ pub(crate) struct Args {
     /// The proposals.
     #[arg(value_name = "ID")]
     ids: Vec<RecordId>,
-    /// Every proposal that waits for you, except signing keys, trusted roots and federated partners.
+    /// Every proposal that waits for you, except signing keys, replacements, trusted roots and federated partners.
     #[arg(long, conflicts_with_all = ["ids", "reject", "withdraw"])]
     all: bool,
     /// Sign without asking; required without a terminal.
@@ -87,8 +88,14 @@ pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> R
     let (mut done, mut failure) = (Vec::new(), None);
     for proposal in proposals {
         let id = proposal.id.clone();
+        let replaced = if proposal.kind == "replacement" { proposal.subjects.clone() } else { Vec::new() };
         match decide(&client, proposal, &args).await {
-            Ok(progress) => done.push(progress),
+            Ok(progress) => {
+                if let ([leaving, successor], "approved") = (replaced.as_slice(), progress.state.as_str()) {
+                    hand_over_default(globals.context_path()?, leaving, successor);
+                }
+                done.push(progress);
+            }
             Err(error) => {
                 note(format!("stopped at proposal {id}"));
                 failure = Some(error);
@@ -134,6 +141,7 @@ fn own_check(proposal: &v1::Proposal) -> Option<&'static str> {
     match proposal.kind.as_str() {
         // A stolen session can propose a key, and only its fingerprint shows that.
         "signing-key" => Some("compare the key's fingerprint with its holder"),
+        "replacement" => Some("check with the successor that they alone have the folder, and compare its fingerprint"),
         "trust-roots" => Some("compare the certificates' fingerprints with an independent source"),
         "partner" if has("  query: other ") && proposal.text.lines().any(|line| line == "  only fields: face") => {
             Some("check the address, to which officers can send travellers' photographs")

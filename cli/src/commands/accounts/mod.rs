@@ -15,6 +15,7 @@ pub mod policy;
 pub(crate) mod proposal;
 pub(crate) mod readiness;
 pub mod register;
+mod replace;
 pub(crate) mod resets;
 pub mod role;
 pub mod sign_on;

@@ -76,7 +76,16 @@ pub(crate) fn paragraphs(parts: impl IntoIterator<Item = Option<String>>) -> Str
 }
 
 pub(crate) async fn propose(client: &Client, bundle: Bundle) -> Result<Progress, ClientError> {
-    match client.propose(v1::ProposeRequest { request_id: String::new(), bundle: Some(bundle) }).await {
+    let answer = client.propose(v1::ProposeRequest { request_id: String::new(), bundle: Some(bundle) }).await;
+    proposed(client, answer).await
+}
+
+/// How far a new proposal is, given the answer to proposing it.
+pub(super) async fn proposed(
+    client: &Client,
+    answer: Result<v1::ChangeResponse, ClientError>,
+) -> Result<Progress, ClientError> {
+    match answer {
         Ok(change) => Ok(Progress::after(client, change).await),
         // A repetition has new secrets, so the request id cannot settle it.
         Err(error) if error.outcome_unknown => {

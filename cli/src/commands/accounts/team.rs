@@ -7,23 +7,25 @@ use model::access::function::Function;
 use serde_json::json;
 
 use super::proposal::{Progress, propose};
+use super::replace;
 use crate::context::Globals;
 use crate::messages::to_json;
 use crate::view::columns;
 
 const HELP: &str = "\
 An administrator may assign every function. With the small-team profile, two administrators are enough for every \
-two-person rule. Both changes are proposals: a national control officer of the operating agency makes one, and a second \
+two-person rule. Each change is a proposal: a national control officer of the operating agency makes it, and a second \
 runs `portcullis approve`. Needs feature level 13.
 
 Examples:
   portcullis team delegate --with bob --dry-run
   portcullis team delegate --with bob
-  portcullis team profile small-team";
+  portcullis team profile small-team
+  portcullis team replace ann --with cy";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Show or appoint the administrators, and choose the small-team profile.
+    /// Show, appoint or replace the administrators, and choose the small-team profile.
     #[command(subcommand, after_help = HELP)]
     Team(Verb),
 }
@@ -47,6 +49,9 @@ pub(crate) enum Verb {
         #[arg(long)]
         dry_run: bool,
     },
+    /// Propose to hand an administrator's place and accounts over to a new user, and write that user's folder.
+    #[command(after_help = replace::HELP)]
+    Replace(replace::Args),
 }
 
 pub(crate) async fn run(globals: &Globals, Command::Team(verb): Command) -> Result<(), CliError> {
@@ -55,6 +60,7 @@ pub(crate) async fn run(globals: &Globals, Command::Team(verb): Command) -> Resu
             let team = globals.client_for(Function::UserView)?.team().await?;
             return globals.output.show(&to_json("TeamResponse", &team)?, |_| to_text(&team));
         }
+        Verb::Replace(args) => return replace::run(globals, args).await,
         Verb::Profile { profile } => {
             let bundle = Bundle::Profile(v1::ProposedProfile { small_team: profile == "small-team" });
             (globals.client_for(Function::FunctionGrant)?, bundle)

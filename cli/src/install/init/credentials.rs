@@ -36,7 +36,7 @@ use crate::signing_key;
 const PERSON_DAYS: u64 = 365;
 /// The longest that Apple's systems accept.
 const HTTPS_DAYS: i64 = 825;
-const PURPOSE: &str = "administration";
+pub(in crate::install) const PURPOSE: &str = "administration";
 
 pub(super) struct Made {
     pub(super) cluster: ClusterId,
@@ -50,7 +50,7 @@ enum Source {
     Outside(PathBuf),
 }
 
-struct Issuer<'a> {
+pub(in crate::install) struct Issuer<'a> {
     source: Source,
     cluster: ClusterId,
     entropy: &'a SystemEntropy,
@@ -92,7 +92,7 @@ pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Made,
     let administrators = options.administrators.iter().map(|it| (&it.user, options.stations.first()));
     for (user, station) in administrators.chain(options.founders.iter().map(|it| (&it.user, it.stations.first()))) {
         let dir = folder.admin(user);
-        issuer.provide_user(user, PERSON_DAYS, &dir)?;
+        issuer.provide_person(user, &dir)?;
         let name = key_name(issuer.cluster, &UserId::new(user)?);
         signing_key::open(&dir.join(SIGNING_KEY), &name, SignatureKind::Log, entropy)?;
         let usual = context(plan, user, station.map_or(options.station(), String::as_str));
@@ -114,6 +114,28 @@ impl<'a> Issuer<'a> {
             CliError::flag("--certificates", format!("{stem}.pem names no cluster; see `portcullis pki --help`"))
         })?;
         Ok(Self { source: Source::Outside(dir.clone()), cluster, entropy })
+    }
+
+    /// For a cluster that exists: from a folder of an outside CA's certificates, or else from the CA in `authority`.
+    pub(in crate::install) fn open(
+        cluster: ClusterId,
+        outside: Option<&Path>,
+        authority: Option<PathBuf>,
+        entropy: &'a SystemEntropy,
+    ) -> Result<Self, CliError> {
+        if let Some(dir) = outside {
+            return Ok(Self { source: Source::Outside(dir.to_path_buf()), cluster, entropy });
+        }
+        let own = authority.map(|dir| Authority::open(&dir)).transpose()?.filter(|it| it.ledger().cluster == cluster);
+        let reason =
+            "is missing, and this cluster's authority is not here; run the command in the installation's folder";
+        let own = own.ok_or_else(|| CliError::flag("--certificates", reason))?;
+        Ok(Self { source: Source::Own(Box::new(own)), cluster, entropy })
+    }
+
+    /// Puts a person's certificate into their folder.
+    pub(in crate::install) fn provide_person(&mut self, user: &str, dir: &Path) -> Result<(), CliError> {
+        self.provide_user(user, PERSON_DAYS, dir)
     }
 
     fn provide_user(&mut self, user: &str, days: u64, dir: &Path) -> Result<(), CliError> {

@@ -26,12 +26,9 @@ use crate::context::Context;
 use crate::founding::{Agency, Founder, Founding, Role};
 use crate::install::config::Kind;
 use crate::install::first_start::FirstStart;
-use crate::install::folder::{CONTEXT, SIGNING_KEY};
+use crate::install::folder::{CONTEXT, INVITATION, SIGNING_KEY};
 use crate::install::{consent, sections};
 use crate::{founders, signing_key};
-
-/// A copy of the sign-in link, in its holder's folder.
-const INVITATION: &str = "invitation.txt";
 
 /// Returns the administrators, then the further founders. The node has stopped by then, whatever the result.
 pub(super) async fn cluster(draft: &Draft) -> Result<Vec<Person>, CliError> {

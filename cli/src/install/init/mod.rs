@@ -19,6 +19,7 @@ use model::base::ids::ClusterId;
 use model::base::time::Clock;
 use serde::Serialize;
 
+pub(super) use credentials::{Issuer, PURPOSE};
 pub(crate) use found::{client_of, enact, founding_flags, set_profile};
 pub(crate) use options::{Administrator, Options, REFRESH_USER};
 

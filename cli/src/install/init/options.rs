@@ -13,6 +13,7 @@ use model::cluster::level::Level;
 
 use crate::founding::{Founder, Role};
 use crate::install::config::{Kind, Value};
+use crate::install::folder::is_folder_name;
 use crate::install::ports::Ports;
 
 /// The account of `[refresh]`, and its role.
@@ -73,7 +74,7 @@ impl Options {
         let administrators = self.administrators.iter().map(|it| ("--admin", it.user.as_str()));
         for (flag, user) in administrators.chain(self.founders.iter().map(|it| ("--founders", it.user.as_str()))) {
             check_code(flag, user)?;
-            if user.contains(['/', '\\']) || user.starts_with('.') {
+            if !is_folder_name(user) {
                 return Err(CliError::flag(flag, format!("`{user}` cannot be the name of a folder")));
             }
             if !seen.insert(user) {

@@ -67,6 +67,8 @@ crate::numbered! {
         6 => Profile(bool),
         /// Stored certificates to trust. From feature level 14.
         7 => TrustRoots(Vec<Root>),
+        /// From feature level 15.
+        9 => Replacement(Box<Replacement>),
     }
 }
 
@@ -110,6 +112,15 @@ pub struct Account {
     pub invitation: Option<Hash>,
 }
 
+/// A new account that takes the place of an administrator, whose own is closed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Replacement {
+    pub leaving: UserId,
+    /// The successor's public signing key.
+    pub key: [u8; 32],
+    pub successor: Account,
+}
+
 /// A new agreement, with what its partner needs to use it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partner {
@@ -145,6 +156,7 @@ impl Bundle {
             Self::Delegation(_) => "delegation",
             Self::Profile(_) => "profile",
             Self::TrustRoots(_) => "trust-roots",
+            Self::Replacement(_) => "replacement",
         }
     }
 
@@ -152,6 +164,7 @@ impl Bundle {
     pub fn accounts(&self) -> &[Account] {
         match self {
             Self::Accounts(accounts) => accounts,
+            Self::Replacement(it) => std::slice::from_ref(&it.successor),
             _ => &[],
         }
     }
@@ -162,6 +175,7 @@ impl Bundle {
             Self::Accounts(accounts) => accounts.iter().map(|account| &account.user).collect(),
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
             Self::Delegation(users) => users.iter().collect(),
+            Self::Replacement(it) => vec![&it.leaving, &it.successor.user],
             Self::Partner(_) | Self::Profile(_) | Self::TrustRoots(_) => Vec::new(),
         }
     }
@@ -170,6 +184,10 @@ impl Bundle {
     pub fn validate(&self) -> Result<(), Invalid> {
         match self {
             Self::Accounts(accounts) => validate_accounts(accounts),
+            Self::Replacement(it) if it.successor.built_in_role != Some(BuiltInRole::Administrator) => {
+                Err(Invalid::new("successor.built_in_role", "must be administrator".into()))
+            }
+            Self::Replacement(_) => validate_accounts(self.accounts()),
             Self::Partner(partner) => partner.validate(),
             Self::TrustRoots(roots) => trust_roots::validate(roots),
             Self::Delegation([first, second]) if first == second => {

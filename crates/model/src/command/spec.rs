@@ -285,6 +285,7 @@ fn of_interface(declaration: &Declaration) -> Level {
 fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
+        Bundle::Replacement(_) => Level::INTEGRITY,
         Bundle::TrustRoots(_) => Level::NATIONAL,
         _ => Level::REPAIR,
     }

@@ -152,7 +152,8 @@ impl Cx {
             (visitor.csrf.clone(), visitor.flash.take(), visitor.port_zone.clone())
         };
         // The answer to a form may be a page that passes on by itself.
-        let new_resets = if self.head.method.is_safe() { std::mem::take(&mut self.visitor().resets) } else { Vec::new() };
+        let new_resets =
+            if self.head.method.is_safe() { std::mem::take(&mut self.visitor().resets) } else { Vec::new() };
         let settings = &self.portal.settings;
         let mut all = json!({
             "port_zone": port_zone, "display_zone": self.display_zone(),

@@ -4,7 +4,9 @@ use model::access::api_key::KeyTerms;
 use model::access::governance::{Charter, Item};
 use model::access::people::Personal;
 use model::access::principal::{BackgroundKind, Category};
-use model::access::proposal::{ACCOUNTS_MAX, Account, BYTES_MAX, Bundle, Eligibility, INTERFACES_MAX, Partner, When};
+use model::access::proposal::{
+    ACCOUNTS_MAX, Account, BYTES_MAX, Bundle, Eligibility, INTERFACES_MAX, Partner, Replacement, When,
+};
 use model::access::team::BuiltInRole;
 use model::access::trust_roots::ROOTS_MAX;
 use model::base::error::Invalid;
@@ -46,6 +48,19 @@ pub fn bundle_from(request: &v1::ProposeRequest) -> Result<Bundle, Invalid> {
 pub fn holders_from(request: &v1::ProposeRequest) -> Result<Vec<Personal>, Invalid> {
     let Some(Asked::Accounts(it)) = &request.bundle else { return Ok(Vec::new()) };
     each("accounts", &it.accounts, ACCOUNTS_MAX, |account| personal::personal_from(account.personal.clone()))
+}
+
+/// The bundle that replaces an administrator, and the personal data of the successor.
+#[doc(hidden)]
+pub fn replacement_from(request: &v1::ProposeReplacementRequest) -> Result<(Bundle, Personal), Invalid> {
+    let asked = present("successor", request.successor.as_ref())?;
+    let bundle = Bundle::Replacement(Box::new(Replacement {
+        leaving: user("leaving", &request.leaving)?,
+        key: bytes("signing_key", &request.signing_key, "an Ed25519 key")?,
+        successor: account_from(asked).map_err(|error| error.within("successor"))?,
+    }));
+    bundle.validate()?;
+    Ok((bundle, personal::personal_from(asked.personal.clone()).map_err(|error| error.within("successor"))?))
 }
 
 /// An account's holder as an approver sees them.

@@ -74,8 +74,10 @@ impl<'a> NewAccounts<'a> {
                 (format!("Create {} accounts{}", all.len(), as_roles(names)), "one or more ")
             }
         };
-        let categories = BTreeSet::from_iter(all.iter().filter(|it| has_unusual_category(it)).map(|it| it.category.code()));
-        let datasets = BTreeSet::from_iter(all.iter().filter(|it| has_unusual_datasets(it)).flat_map(|it| &it.datasets));
+        let categories =
+            BTreeSet::from_iter(all.iter().filter(|it| has_unusual_category(it)).map(|it| it.category.code()));
+        let datasets =
+            BTreeSet::from_iter(all.iter().filter(|it| has_unusual_datasets(it)).flat_map(|it| &it.datasets));
         let mut notes = Vec::new();
         if !categories.is_empty() {
             notes.push(format!("{some}with the category {}", joined(categories, ", ")));
@@ -115,7 +117,8 @@ impl<'a> NewAccounts<'a> {
                 sentences.push(format!("In this cluster the role {job} also has: {added}."));
             }
         }
-        sentences.extend(self.own.iter().map(|(id, functions)| format!("The role {id} has: {}.", joined(functions, ", "))));
+        sentences
+            .extend(self.own.iter().map(|(id, functions)| format!("The role {id} has: {}.", joined(functions, ", "))));
         let is_attested = |Account { eligibility: it, .. }: &Account| {
             [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
         };

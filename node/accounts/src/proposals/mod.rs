@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::access::function::Function;
+use model::access::people::Personal;
 use model::access::proposal::{Bundle, FUNCTIONS};
 use model::access::session::STEP_UP_FUNCTIONS;
 use model::audit::event::{EventKind, Term};
@@ -29,7 +30,7 @@ use node_core::services::requests::{Call, Requests, request_id};
 use node_core::services::shards::Shards;
 use node_core::services::writing::RecordWriter;
 use node_core::services::writing::handlers::Reply;
-use proto::convert::proposals::{approval_from, bundle_from, holders_from};
+use proto::convert::proposals::{approval_from, bundle_from, holders_from, replacement_from};
 use proto::v1 as message;
 use proto::v1::propose_request::Bundle as Asked;
 use raft::groups::Groups;
@@ -76,6 +77,9 @@ rpcs! { proposals_server::Proposals for ProposalService, |service, admitted, cal
     propose: of_bundle(it),
         audit (Vec::new())
         => service.propose_bundle(call, admitted, it).await;
+    propose_replacement as REPLACE: change("proposal_replace", Need::Function(Function::FunctionGrant)),
+        audit ["user" = it.leaving.clone()]
+        => service.replace_administrator(admitted, it).await;
     approve as APPROVE: change("proposal_approve", Need::Session),
         audit ["proposal" = it.id.clone()]
         => service.approve_proposal(admitted, it).await;
@@ -146,8 +150,30 @@ impl ProposalService {
         request: message::ProposeRequest,
     ) -> Reply<message::ChangeResponse> {
         let (id, bundle) = (request_id(&request.request_id)?, bundle_from(&request)?);
+        let holders = holders_from(&request)?;
+        self.submit(call, admitted, id, bundle, holders).await
+    }
+
+    async fn replace_administrator(
+        &self,
+        admitted: &Admitted,
+        request: message::ProposeReplacementRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let (id, (bundle, holder)) = (request_id(&request.request_id)?, replacement_from(&request)?);
+        self.submit(REPLACE, admitted, id, bundle, vec![holder]).await
+    }
+
+    /// `holders` has one entry for each account of the bundle.
+    async fn submit(
+        &self,
+        call: Call,
+        admitted: &Admitted,
+        id: RequestId,
+        bundle: Bundle,
+        holders: Vec<Personal>,
+    ) -> Reply<message::ChangeResponse> {
         let mut personal = Vec::new();
-        for (account, holder) in bundle.accounts().iter().zip(holders_from(&request)?) {
+        for (account, holder) in bundle.accounts().iter().zip(holders) {
             let (content, sealed) = self.records.personal(&account.user, &holder)?;
             personal.push(SealedPersonal { content, sealed });
         }

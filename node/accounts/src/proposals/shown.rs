@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 use model::access::interface::QueryService;
-use model::access::proposal::{Bundle, Partner, fingerprint};
+use model::access::proposal::{Bundle, Partner, Replacement, fingerprint};
 use model::access::trust_roots::Root;
 use model::base::time::UnixMillis;
 use model::command::proposal::{Need, Status};
@@ -32,7 +32,13 @@ pub(super) fn subjects(bundle: &Bundle) -> Vec<String> {
 }
 
 /// `takes_two`: its needs take two different people, even if there is only one need.
-pub(super) fn proposal_to(proposal: &Proposal, new: &NewAccounts<'_>, status: Status, takes_two: bool, now: UnixMillis) -> message::Proposal {
+pub(super) fn proposal_to(
+    proposal: &Proposal,
+    new: &NewAccounts<'_>,
+    status: Status,
+    takes_two: bool,
+    now: UnixMillis,
+) -> message::Proposal {
     let Status { needs, problem, lapsed, may_approve, completes, may_reject, may_withdraw } = status;
     let (bundle, closed) = (&proposal.bundle, proposal.closed.as_ref());
     let signer = |it: &Signer| message::ProposalSigner {
@@ -64,7 +70,11 @@ pub(super) fn proposal_to(proposal: &Proposal, new: &NewAccounts<'_>, status: St
         may_withdraw,
         closed: closed.map(|it| stamp_to(&it.stamp)),
         reason: closed.and_then(|it| it.reason.clone()).unwrap_or_default(),
-        fingerprint: if let Bundle::SigningKey((_, key)) = bundle { fingerprint(key) } else { String::new() },
+        fingerprint: match bundle {
+            Bundle::SigningKey((_, key)) => fingerprint(key),
+            Bundle::Replacement(it) => fingerprint(&it.key),
+            _ => String::new(),
+        },
         holders: Vec::new(),
     }
 }
@@ -94,6 +104,12 @@ fn need_to(Need { function, users }: &Need) -> message::ProposalNeed {
 fn summary(bundle: &Bundle, new: &NewAccounts<'_>) -> String {
     match bundle {
         Bundle::Accounts(_) => new.summary(),
+        Bundle::Replacement(it) => {
+            format!(
+                "Replace the administrator {} with {} (credentials made by {})",
+                it.leaving, it.successor.user, new.proposer
+            )
+        }
         Bundle::Partner(it) => format!("Add the agreement {} with {}", it.agreement, it.agency.id),
         Bundle::SigningKey((user, _)) => format!("Register a signing key for {user}"),
         Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
@@ -109,6 +125,7 @@ fn summary(bundle: &Bundle, new: &NewAccounts<'_>) -> String {
 fn changes(bundle: &Bundle, new: &NewAccounts<'_>) -> Vec<String> {
     let consequence = match bundle {
         Bundle::Accounts(_) => return new.changes(),
+        Bundle::Replacement(it) => return of_replacement(it, new),
         Bundle::Partner(partner) => return of_partner(partner),
         Bundle::TrustRoots(roots) => return of_roots(roots),
         Bundle::SigningKey((user, key)) => {
@@ -120,6 +137,24 @@ fn changes(bundle: &Bundle, new: &NewAccounts<'_>) -> Vec<String> {
         Bundle::Profile(false) => "Administrators then lose the duties of registrars and supervisors.".into(),
     };
     vec![format!("{}. {consequence}", summary(bundle, new))]
+}
+
+fn of_replacement(Replacement { leaving, key, successor }: &Replacement, new: &NewAccounts<'_>) -> Vec<String> {
+    let (proposer, user) = (new.proposer, &successor.user);
+    let risk = if proposer == leaving { "stay an administrator" } else { "act as two administrators" };
+    let mut sentences = vec![
+        format!(
+            "WARNING: {proposer} has made the signing key, certificate and invitation of {user}, and with a copy could \
+             {risk}. Approve only when {user} alone has them, and has read you the fingerprint {}.",
+            fingerprint(key)
+        ),
+        format!(
+            "Make {user} the control officer of the accounts of {leaving}, which keep their grants. Close {leaving} for \
+             good, and withdraw that account's open proposals."
+        ),
+    ];
+    sentences.extend(new.changes());
+    sentences
 }
 
 fn of_roots(roots: &[Root]) -> Vec<String> {

@@ -29,7 +29,9 @@ impl Checker<'_> {
     pub(super) fn warnings(&self, bundle: &Bundle) -> Result<Vec<String>> {
         let operates = self.state.agency(&self.person.agency)?.is_some_and(|it| it.operator);
         match bundle {
-            Bundle::Accounts(accounts) => self.of_accounts(accounts, |it| operates || *it == self.person.agency),
+            Bundle::Accounts(_) | Bundle::Replacement(_) => {
+                self.of_accounts(bundle.accounts(), |it| operates || *it == self.person.agency)
+            }
             Bundle::Partner(partner) if operates && self.sees_names => self.of_agency(partner.agency.id.as_str()),
             _ => Ok(Vec::new()),
         }

@@ -34,7 +34,8 @@ use raft::groups::Groups;
 pub(crate) use self::admit::Admitter;
 use self::rules::{Ground, Redemption, check_host, redeem};
 use self::state::{
-    AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, last_recovery, settings, tokens, work,
+    AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, last_recovery, settings, tokens,
+    work,
 };
 use crate::cluster::ClusterService;
 
@@ -106,7 +107,8 @@ impl JoiningService {
         }
         let expires = admitted.at.after(u64::from(request.valid_seconds) * 1_000);
         let recovery = self.shards.directory(admitted, last_recovery).await?;
-        let token = Token { expires, epoch: self.groups.router().epoch(), recovery, site, host: request.host, used: None };
+        let token =
+            Token { expires, epoch: self.groups.router().epoch(), recovery, site, host: request.host, used: None };
         let response = self.operations.administer(CREATE, admitted, self.put_token(admitted, &key, &token)).await?;
         Ok(Released::without_record_data(response))
     }

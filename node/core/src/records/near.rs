@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::access::people::Profile;
+use model::access::principal::Category;
 use model::audit::misuse::near::own;
 use model::audit::misuse::{Asked, Bond, Near, Person, Rules, Tie};
 use model::base::ids::{AgencyId, PortId, UserId};
@@ -30,6 +31,8 @@ struct Staff {
     at_station: BTreeMap<(AgencyId, PortId), Vec<UserId>>,
     supervised: BTreeMap<UserId, Vec<UserId>>,
     controlled: BTreeMap<UserId, Vec<UserId>>,
+    /// The closed control officers of each supervisor. `team replace` makes a successor one.
+    inherited: BTreeMap<UserId, Vec<UserId>>,
 }
 
 /// The cached staff list.
@@ -47,7 +50,7 @@ impl Colleagues {
         loop {
             let Page { rows, cut } = directory.read(|state| state.profiles(after.as_ref(), PAGE_MAX))?;
             after = rows.last().map(|profile| profile.user.clone());
-            rows.into_iter().filter(|profile| !profile.is_closed()).for_each(|profile| staff.add(profile));
+            rows.into_iter().for_each(|profile| staff.add(profile));
             if !cut {
                 break;
             }
@@ -65,12 +68,19 @@ impl Colleagues {
         now: UnixMillis,
     ) -> Result<Vec<UserId>, ApiError> {
         let staff = self.staff(directory, now)?;
-        Ok(staff.supervised.get(supervisor).into_iter().flatten().take(SUPERVISED_MAX).cloned().collect())
+        let all = [&staff.supervised, &staff.inherited].into_iter().filter_map(|of| of.get(supervisor));
+        Ok(all.flatten().take(SUPERVISED_MAX).cloned().collect())
     }
 }
 
 impl Staff {
     fn add(&mut self, profile: Profile) {
+        if profile.is_closed() {
+            for successor in profile.supervisors.iter().filter(|_| profile.category == Category::ControlOfficer) {
+                self.inherited.entry(successor.clone()).or_default().push(profile.user.clone());
+            }
+            return;
+        }
         let Profile { user, agency, stations, supervisors, control_officer, .. } = profile;
         for supervisor in supervisors {
             self.supervised.entry(supervisor).or_default().push(user.clone());

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::rows;
 use super::run::allowed;
 use crate::access::api_key::KeyTerms;
 use crate::access::function::Function;
@@ -10,7 +11,7 @@ use crate::access::governance::{Charter, Control, CourseKind, Fact, Item};
 use crate::access::interface::Declaration;
 use crate::access::people::profile::Background;
 use crate::access::people::{Agency, Profile};
-use crate::access::proposal::{Account, Bundle, Partner, When};
+use crate::access::proposal::{Account, Bundle, Partner, Replacement, When};
 use crate::access::team::{BuiltInRole, Team};
 use crate::access::trust_roots::Root;
 use crate::audit::event::{ChangedRecord, EventKind};
@@ -73,6 +74,9 @@ pub(super) enum Action<'a> {
     /// The same, by anybody but the signer who took the step before.
     Second,
     Appoint(&'a UserId),
+    Replace(&'a Replacement),
+    /// Closes the account of an administrator who was replaced.
+    Retire(&'a UserId),
     Delegate,
     SetProfile(bool),
     /// Changes nothing: it is the proposer's part in the step after it.
@@ -111,6 +115,16 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
                 steps.map(move |(by, action)| Task { by, action, account: Some(&account.user) })
             };
             return Ok(accounts.iter().flat_map(of_one).collect());
+        }
+        Bundle::Replacement(it) => {
+            let mut steps = of_account(&it.successor, proposer, &other_administrator);
+            steps.retain(|(_, action)| !matches!(action, Action::Appoint(_)));
+            steps.extend([
+                (own(), Action::SigningKey(&it.successor.user, &it.key)),
+                (other_administrator, Action::Replace(it)),
+                (By::except(administrators, &it.leaving), Action::Retire(&it.leaving)),
+            ]);
+            steps
         }
         Bundle::Partner(partner) => of_partner(view, partner, proposer)?,
         Bundle::SigningKey((user, key)) => {
@@ -244,6 +258,8 @@ impl Action<'_> {
             Self::Agree | Self::Second | Self::Appoint(_) | Self::Delegate => {
                 (Function::FunctionGrant, EventKind::Assign)
             }
+            Self::Replace(_) => (Function::FunctionGrant, EventKind::Assign),
+            Self::Retire(_) => (Function::FunctionGrant, EventKind::UserClose),
             Self::SetProfile(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
             Self::VouchForRoots | Self::TrustRoots(..) => (trust::FUNCTION, EventKind::TablePut),
         }
@@ -259,7 +275,10 @@ impl Action<'_> {
 
     /// Whether the proposer takes it together with the actor.
     pub fn is_joint(&self) -> bool {
-        matches!(self, Self::Appoint(_) | Self::Delegate | Self::SetProfile(_) | Self::TrustRoots(..))
+        matches!(
+            self,
+            Self::Appoint(_) | Self::Replace(_) | Self::Delegate | Self::SetProfile(_) | Self::TrustRoots(..)
+        )
     }
 
     /// Runs its rule for an actor who may use its function, and who signed at a time.
@@ -338,6 +357,12 @@ impl Action<'_> {
                 let writes = team::appoint(view, pair, &mut after)?;
                 let mut done = put_profile(&before, after, actor.now)?;
                 done.writes.extend(writes);
+                Ok(done)
+            }
+            Self::Replace(it) => team::replace(view, context, pair, (&it.leaving, &it.successor.user)),
+            Self::Retire(user) => {
+                let mut done = change(user, UserChange::Close(()))?;
+                rows::withdraw_all(view, user, &actor.stamp(), &mut done)?;
                 Ok(done)
             }
             Self::Delegate => team::delegate(view, context, pair),

@@ -13,7 +13,10 @@ use crate::access::interface::{DataType, Declaration, Format, Transport};
 use crate::access::people::credential::ENROLMENT_MS;
 use crate::access::people::{AccountState, AgreementKind, Cause, Profile, SystemPrincipal};
 use crate::access::principal::{BackgroundKind, Category};
-use crate::access::proposal::{Account, Bundle, Eligibility, FUNCTIONS, OPEN_PER_PERSON_MAX, Partner, VALID_MS, When};
+use crate::access::proposal::{
+    Account, Bundle, Eligibility, FUNCTIONS, OPEN_PER_PERSON_MAX, Partner, Replacement, VALID_MS, When,
+};
+use crate::access::reset::ResetKind;
 use crate::access::team::BuiltInRole;
 use crate::audit::event::EventKind;
 use crate::base::error::RefusalCode;
@@ -31,7 +34,7 @@ use crate::records::record::AccessLevel;
 use crate::storage::proposals::{InvitationState, Proposal};
 use crate::storage::tables::{
     AGENCIES, AGREEMENTS, API_KEYS, CREDENTIALS, INTERFACES, PROFILES, PROPOSAL_INDEX, PROPOSALS, PROPOSED_USERS,
-    REGISTER, SIGNING_KEYS,
+    REGISTER, RESETS, SIGNING_KEYS,
 };
 use crate::storage::view::View;
 
@@ -492,6 +495,85 @@ fn one_administrator_of_a_small_team_never_gets_the_password_of_another_account(
         assert_eq!(change(approve(&mut office, "bob", id)), Approved);
         assert!(office.world.all(CREDENTIALS)[&user(holder)].enrolment.is_some());
     }
+}
+
+fn replacement(proposer: &str, leaving: &str, successor: &str) -> Bundle {
+    let new = account(successor, BuiltInRole::Administrator);
+    let new = Account { control_officer: user(proposer), invitation: Some([9; 32]), ..new };
+    Bundle::Replacement(Box::new(Replacement { leaving: user(leaving), key: public_key(successor), successor: new }))
+}
+
+fn resets(office: &Office, name: &str) -> Vec<(ResetKind, String)> {
+    let kept = office.world.all(RESETS).remove(&user(name)).unwrap_or_default().kept;
+    kept.into_iter().map(|it| (it.kind, it.by.expect("known").to_string())).collect()
+}
+
+#[test]
+fn two_administrators_replace_one_of_them_and_the_successor_keeps_the_accounts() {
+    for [proposer, approver] in [["ann", "bob"], ["bob", "ann"]] {
+        let mut office = Office::new(true);
+        let unfinished = proposed(&mut office, "ann", invited("kim"));
+        let id = proposed(&mut office, proposer, replacement(proposer, "ann", "cy"));
+        for alone in [proposer, "sco"] {
+            assert!(code(&approve(&mut office, alone, id)).is_some(), "{alone}");
+        }
+        assert!(!exists(&office, "cy"));
+        assert_eq!(change(approve(&mut office, approver, id)), Approved);
+
+        assert_eq!(office.administrators(), ["bob", "cy"].map(user));
+        let (ann, lee) = (office.world.account("ann"), office.world.account("lee"));
+        assert!(ann.is_closed() && ann.supervisors.contains(&user("cy")));
+        assert!(!lee.frozen && lee.epoch == 0 && office.principal("lee").functions.contains(&PrimaryQuery));
+        for (name, officer) in [("lee", "cy"), ("bob", "cy"), ("cy", "bob")] {
+            assert_eq!(office.world.account(name).control_officer, Some(user(officer)), "{name}");
+        }
+        let ending = |id| stored(&office, id).closed.map(|it| it.ending.code());
+        assert_eq!([ending(unfinished), ending(id)], [Some("withdrawn"), Some("approved")]);
+        assert_eq!(
+            resets(&office, "cy"),
+            [ResetKind::Invited, ResetKind::KeyMade].map(|kind| (kind, proposer.to_string()))
+        );
+
+        // The successor signs with the proposed key, and is a full second person.
+        let kim = Bundle::Accounts(vec![Account { control_officer: user("cy"), ..officer("kim") }]);
+        let next = proposed(&mut office, "cy", kim);
+        assert_eq!(change(approve(&mut office, "bob", next)), Approved);
+    }
+}
+
+#[test]
+fn two_administrators_replace_a_third_and_nobody_else_replaces_anyone() {
+    let mut office = Office::new(true);
+    assert!(refusal(propose(&mut office, "ann", replacement("ann", "lee", "cy"))).contains("not an administrator"));
+    assert!(refusal(propose(&mut office, "ann", replacement("ann", "bob", "sco"))).contains("never given again"));
+    assert!(code(&propose(&mut office, "sco", replacement("sco", "bob", "cy"))).is_some());
+    let third = proposed(&mut office, "ann", Bundle::Accounts(vec![account("eve", BuiltInRole::Administrator)]));
+    assert_eq!(change(approve(&mut office, "bob", third)), Approved);
+
+    let id = proposed(&mut office, "ann", replacement("ann", "eve", "cy"));
+    assert_eq!(change(approve(&mut office, "bob", id)), Approved);
+    assert_eq!(office.administrators(), ["ann", "bob", "cy"].map(user));
+}
+
+#[test]
+fn in_the_standard_profile_a_replacement_also_needs_the_registrar() {
+    let mut office = standard();
+    let id = proposed(&mut office, "ann", replacement("ann", "ann", "cy"));
+    assert_eq!(change(approve(&mut office, "desk", id)), Updated);
+    assert_eq!(change(approve(&mut office, "bob", id)), Approved);
+    assert!(office.world.state().orphaned_accounts().expect("reads").is_empty());
+
+    // Closing alone leaves the accounts without a control officer.
+    assert_eq!(office.change("bob", "cy", UserChange::Close(())), None);
+    assert!(office.world.state().orphaned_accounts().expect("reads").contains(&(user("lee"), user("cy"))));
+}
+
+#[test]
+fn a_key_that_a_proposal_replaces_is_recorded_with_its_approver() {
+    let mut office = Office::new(true);
+    let id = proposed(&mut office, "bob", Bundle::SigningKey((user("bob"), public_key("other"))));
+    assert_eq!(change(approve(&mut office, "ann", id)), Approved);
+    assert_eq!(resets(&office, "bob"), [(ResetKind::KeyReplaced, "ann".to_string())]);
 }
 
 #[test]

@@ -3,15 +3,18 @@
 use std::collections::BTreeSet;
 
 use crate::access::proposal::{Bundle, OPEN_PER_PERSON_MAX, STORED_MAX};
+use crate::audit::event::ChangedRecord;
 use crate::base::error::RefusalCode;
 use crate::base::ids::{RecordId, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::Command;
 use crate::command::later::Later;
-use crate::command::people::ground::{Step, unfit};
+use crate::command::people::ground::{Done, Step, unfit};
 use crate::command::people::user::SealedPersonal;
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;
+use crate::records::change::ChangeKind;
+use crate::records::record::Stamp;
 use crate::storage::proposals::{Closed, Ending, Proposal, ProposedUser};
 use crate::storage::tables::{PROPOSAL_INDEX, PROPOSALS, PROPOSED_USERS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
@@ -25,7 +28,8 @@ fn index_key(proposal: &Proposal) -> (UnixMillis, RecordId, UserId) {
 
 /// The users for whom a proposal has rows.
 fn reserved(proposal: &Proposal) -> Vec<&UserId> {
-    match proposal.bundle {
+    match &proposal.bundle {
+        Bundle::Replacement(it) => vec![&it.successor.user],
         Bundle::Accounts(_) | Bundle::Invitation(_) => proposal.bundle.users(),
         _ => Vec::new(),
     }
@@ -54,6 +58,22 @@ pub(super) fn put_closed(view: &dyn View, proposal: &Proposal) -> Read<Vec<Write
     let mut writes = release_users(view, proposal)?;
     writes.extend(put(proposal)?);
     Ok(writes)
+}
+
+/// Withdraws the open proposals of an administrator who leaves, so that they hold no names. Their own replacement stays.
+pub(super) fn withdraw_all(view: &dyn View, leaving: &UserId, stamp: &Stamp, done: &mut Done) -> Step<()> {
+    for row in view.state().proposals()?.into_iter().filter(|it| it.proposer == *leaving && it.is_open(stamp.at)) {
+        let Some(mut proposal) = PROPOSALS.read(view, &row.id)? else { continue };
+        if matches!(&proposal.bundle, Bundle::Replacement(it) if it.leaving == *leaving) {
+            continue;
+        }
+        let reason = Some("its proposer has left".to_string());
+        proposal.closed = Some(Closed { ending: Ending::Withdrawn, stamp: stamp.clone(), reason });
+        proposal.version += 1;
+        done.writes.extend(put_closed(view, &proposal)?);
+        done.also.push(ChangedRecord::new(proposal.id, proposal.version, ChangeKind::Removed));
+    }
+    Ok(())
 }
 
 /// A later proposal may have taken over the row of a user.

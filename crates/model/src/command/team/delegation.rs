@@ -144,7 +144,7 @@ fn promoted(view: &dyn View, before: &Profile, role: &RoleId, other: &Actor) -> 
     Ok(after)
 }
 
-fn give_every_right(account: &mut Profile) {
+pub(super) fn give_every_right(account: &mut Profile) {
     account.datasets = BuiltInRole::Administrator.datasets();
     let own = every_right(&account.agency);
     account.assign.extend(own.iter().cloned());
@@ -192,7 +192,7 @@ pub(in crate::command) fn appoint(view: &dyn View, signers: [&UserId; 2], accoun
 }
 
 /// The next version of the team. It keeps only national control officers, whose number is limited.
-fn joined(view: &dyn View, operator: &Agency, users: &[&UserId]) -> Step<Team> {
+pub(super) fn joined(view: &dyn View, operator: &Agency, users: &[&UserId]) -> Step<Team> {
     let mut team = view.state().team()?;
     team.administrators.retain(|user| operator.is_national(user));
     team.administrators.extend(users.iter().copied().cloned());

@@ -3,6 +3,7 @@
 pub(in crate::command) mod consent;
 mod delegation;
 pub(in crate::command) mod recovery;
+mod replacement;
 
 #[cfg(test)]
 mod escalation_test;
@@ -13,9 +14,10 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod two_person_test;
 
-pub use delegation::{functions_of_job, preview_delegation};
 pub(in crate::command) use delegation::{appoint, delegate, founded, role_for};
+pub use delegation::{functions_of_job, preview_delegation};
 pub use recovery::verifying_key;
+pub(in crate::command) use replacement::replace;
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;

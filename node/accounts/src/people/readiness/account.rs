@@ -57,8 +57,13 @@ pub(super) fn state(account: &Account) -> Topic {
         topic.add(FAULT, format!("the agency {} is inactive", agency.id), remedy);
     }
     if let Some(officer) = account.closed_officer.as_ref().filter(|_| !profile.is_closed()) {
-        let (set, affirm) = (account.command("user superiors", "--control-officer USER"), account.command("user affirm", ""));
-        topic.add(WARNING, format!("its control officer {officer} is closed"), format!("{set}, who then runs {affirm}"));
+        let (set, affirm) =
+            (account.command("user superiors", "--control-officer USER"), account.command("user affirm", ""));
+        topic.add(
+            WARNING,
+            format!("its control officer {officer} is closed"),
+            format!("{set}, who then runs {affirm}"),
+        );
     }
     let never_locked = agency.operator && agency.is_national(&profile.user);
     if profile.is_active() && profile.is_inactive(account.now) && !never_locked {

@@ -17,6 +17,10 @@ const ATTESTED: &str = "the signer who records standing vouches for each investi
                         and attests those without a date as of the day of their signature";
 const ADMINISTRATOR: &str = "administrator and national control officer, who may assign every function";
 const COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
+const HANDED_OVER: &str = "the successor becomes the control officer of the leaving administrator's accounts, with their \
+                           grants; the leaving account is closed for good, and its open proposals are withdrawn";
+const MADE: &str = "the proposer has made the successor's signing key, certificate and invitation; the approver has \
+                    checked that the successor alone holds them";
 const AUTHENTIC: &str = "each signer has compared these SHA-256 fingerprints with an independent source";
 
 impl Act {
@@ -49,6 +53,15 @@ impl Act {
                 let act = self.with("change", "create accounts").with("accounts", accounts.len());
                 accounts.iter().fold(act.with("standing", ATTESTED), Self::account)
             }
+            Bundle::Replacement(it) => self
+                .with("change", "replace an administrator")
+                .with("leaving", &it.leaving)
+                .with("effect", HANDED_OVER)
+                .with("standing", ATTESTED)
+                .account(&it.successor)
+                .with("  key", to_hex(&it.key))
+                .with("  fingerprint", fingerprint(&it.key))
+                .with("check", MADE),
             Bundle::Partner(partner) => self.with("change", "add a partner").partner(partner),
             Bundle::SigningKey((user, key)) => self
                 .with("change", "register a signing key")

@@ -1,0 +1,175 @@
+//! The files of an administrator's replacement: the successor's folder, and the installation's default context.
+
+use std::path::{Path, PathBuf};
+
+use cli_base::error::CliError;
+use cli_base::files::{read, read_text, write_atomically, write_secret};
+use cli_base::output::note;
+use cli_base::system::SystemEntropy;
+use model::access::people::signing::key_name;
+use model::access::proposal::fingerprint;
+use model::access::team::CLOSED;
+use model::audit::note::SignatureKind;
+use model::base::ids::{ClusterId, UserId};
+
+use super::consent::ASK;
+use super::folder::{ADMINS, CA, CERTIFICATE, CONTEXT, INVITATION, KEY, SIGNING_KEY, create_private, is_folder_name};
+use super::init::{Issuer, PURPOSE};
+use super::parse;
+use super::site::{self, Addresses, PORTAL_CERTIFICATE, Site};
+use crate::context::{Context, TlsContext};
+use crate::signing_key;
+
+/// What the successor reads to the approver.
+const FINGERPRINT: &str = "fingerprint.txt";
+/// In the folder of an administrator whose replacement was proposed: the successor's name.
+const SUCCESSOR: &str = "successor";
+
+/// A successor, and where their folder and certificate come from.
+pub(crate) struct Order<'a> {
+    pub(crate) cluster: ClusterId,
+    pub(crate) user: &'a UserId,
+    pub(crate) station: &'a str,
+    pub(crate) link: Option<&'a str>,
+    /// None: in the installation's `admins`.
+    pub(crate) out: Option<&'a Path>,
+    /// None: from the installation's authority.
+    pub(crate) certificates: Option<&'a Path>,
+}
+
+/// A successor's folder without its certificate. It is removed when dropped, unless it was completed.
+pub(crate) struct NewFolder<'a> {
+    dir: PathBuf,
+    user: &'a UserId,
+    issuer: Issuer<'a>,
+    /// The public half of the signing key.
+    pub(crate) key: [u8; 32],
+    is_complete: bool,
+}
+
+impl<'a> NewFolder<'a> {
+    /// `own` is the proposer's context, which is in `file`.
+    pub(crate) fn create(
+        order: &Order<'a>,
+        own: Context,
+        file: &Path,
+        entropy: &'a SystemEntropy,
+    ) -> Result<Self, CliError> {
+        let user = order.user;
+        let usual = site::installation(file).map(|folder| folder.admin(user.as_str()));
+        let dir = order.out.map(Path::to_path_buf).or(usual);
+        let dir = dir.ok_or_else(|| CliError::flag("--out", "is missing, and this is not an installation's folder"))?;
+        if dir.symlink_metadata().is_ok() {
+            let text = "exists, and is never overwritten; remove it if it is left from a proposal that was closed";
+            return Err(CliError::Failed(format!("{} {text}", dir.display())));
+        }
+        let issuer = Issuer::open(order.cluster, order.certificates, site::authority_dir(file), entropy)?;
+        create_private(&dir)?;
+        let mut folder = Self { dir: dir.clone(), user, issuer, key: [0; 32], is_complete: false };
+
+        let key =
+            signing_key::open(&dir.join(SIGNING_KEY), &key_name(order.cluster, user), SignatureKind::Log, entropy)?;
+        folder.key = key.verifier().bytes();
+        write_atomically(&dir.join(FINGERPRINT), format!("{}\n", fingerprint(&folder.key)).as_bytes())?;
+        if let Some(link) = order.link {
+            write_secret(&dir.join(INVITATION), format!("{link}\n"))?;
+        }
+        let context = Context {
+            user: user.to_string(),
+            port: order.station.to_string(),
+            purpose: PURPOSE.to_string(),
+            tls: Some(TlsContext { ca: CA.into(), certificate: CERTIFICATE.into(), key: KEY.into() }),
+            signing_key: Some(SIGNING_KEY.into()),
+            acknowledges: Some(ASK.to_string()),
+            identities: Vec::new(),
+            audit_policy: None,
+            playground: None,
+            ..own
+        };
+        write_atomically(&dir.join(CONTEXT), context.to_text()?.as_bytes())?;
+        let Site { portal, portal_certificate, .. } = Site::of(file);
+        if let Some(certificate) = portal_certificate.and_then(|path| read(path).ok()) {
+            write_atomically(&dir.join(PORTAL_CERTIFICATE), &certificate)?;
+        }
+        Addresses { portal }.write(&dir.join(CONTEXT))?;
+        Ok(folder)
+    }
+
+    /// Adds the certificate, and returns the folder. Call it once the cluster has accepted the name as unused: a
+    /// certificate for an existing account would log on as that.
+    pub(crate) fn complete(mut self) -> Result<PathBuf, CliError> {
+        self.issuer.provide_person(self.user.as_str(), &self.dir)?;
+        self.is_complete = true;
+        Ok(self.dir.clone())
+    }
+}
+
+impl Drop for NewFolder<'_> {
+    fn drop(&mut self) {
+        if !self.is_complete {
+            // The next run reports whatever is left.
+            let _ = std::fs::remove_dir_all(&self.dir);
+        }
+    }
+}
+
+/// Notes the successor in the leaving administrator's folder, if that is still in the installation of this context.
+pub(crate) fn expect_successor(context: &Path, leaving: &str, successor: &str) -> Result<(), CliError> {
+    let dir = site::installation(context).filter(|_| is_folder_name(leaving)).map(|folder| folder.admin(leaving));
+    match dir.filter(|dir| dir.is_dir()) {
+        Some(dir) => write_atomically(&dir.join(SUCCESSOR), format!("{successor}\n").as_bytes()),
+        None => Ok(()),
+    }
+}
+
+/// Makes the successor's the installation's default context, if that is the leaving administrator's.
+pub(crate) fn hand_over_default(context: &Path, leaving: &str, successor: &str) {
+    let Some(file) = site::installation(context).map(|folder| folder.config()) else { return };
+    let of = |user: &str| Path::new(ADMINS).join(user).join(CONTEXT);
+    let text =
+        read_text(&file).ok().filter(|text| parse::context(text) == Some(of(leaving)) && is_folder_name(successor));
+    let Some(changed) = text.and_then(|text| parse::with_context(&text, &of(successor))) else { return };
+    match write_atomically(&file, changed.as_bytes()) {
+        Ok(()) => {
+            note(format!("{leaving} was replaced, so commands in this installation's folder now act as {successor}"))
+        }
+        Err(error) => note(format!("warning: {error}; set its `context` to {}", of(successor).display())),
+    }
+}
+
+/// Follows a replacement that was approved elsewhere, once a node says that the context's account is closed.
+pub(crate) fn follow_if_closed(context: &Path, error: &CliError) {
+    if !error.to_string().contains(CLOSED) {
+        return;
+    }
+    if let Ok(successor) = read_text(context.with_file_name(SUCCESSOR))
+        && let Ok(own) = Context::read(context)
+    {
+        hand_over_default(context, &own.user, successor.trim());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_leaving_administrators_default_changes_and_the_rest_of_the_file_stays() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let (file, context) = (dir.path().join("portcullis.toml"), dir.path().join("admins/ann/context.json"));
+        let text =
+            |user: &str| format!("# Ours.\ncontext = \"admins/{user}/context.json\" # first\n\n[node]\nzone = 'ann'\n");
+        create_private(&dir.path().join("admins/ann")).expect("creates");
+        let own = r#"{"endpoints":[],"user":"ann","agency":"CBP","port":"2404","purpose":"x"}"#;
+        std::fs::write(&context, own).expect("writes");
+        std::fs::write(&file, text("ann")).expect("writes");
+        expect_successor(&context, "ann", "cy").expect("writes");
+
+        hand_over_default(&context, "bob", "cy");
+        hand_over_default(&context, "ann", "../cy");
+        follow_if_closed(&context, &CliError::Failed("the account is suspended".into()));
+        assert_eq!(read_text(&file).expect("reads"), text("ann"));
+        follow_if_closed(&context, &CliError::Failed(format!("R23 SUSPEND: {CLOSED}")));
+        assert_eq!(read_text(&file).expect("reads"), text("cy"));
+    }
+}

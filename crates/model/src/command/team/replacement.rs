@@ -1,0 +1,97 @@
+//! Hands an administrator's place and accounts over to a new account.
+
+use super::delegation::{give_every_right, joined};
+use super::pair;
+use crate::access::denial::Denial;
+use crate::access::people::Profile;
+use crate::access::principal::Category;
+use crate::access::team::Team;
+use crate::audit::event::ChangedRecord;
+use crate::base::error::RefusalCode;
+use crate::base::ids::UserId;
+use crate::base::limits::SUPERIORS_MAX;
+use crate::command::decide::Context;
+use crate::command::people::ground::{Done, Step, denied, known, put_profile, unfit};
+use crate::records::change::ChangeKind;
+use crate::storage::tables::{PROFILES, TEAM};
+use crate::storage::view::{View, Write};
+
+/// Accounts that one log entry rewrites.
+const ACCOUNTS_MAX: usize = 2_000;
+
+/// Makes the successor an administrator instead of the one who leaves. The caller has checked both signatures, and closes
+/// the leaving account next.
+pub(in crate::command) fn replace(
+    view: &dyn View,
+    context: Context,
+    signers: [&UserId; 2],
+    (leaving, successor): (&UserId, &UserId),
+) -> Step<Done> {
+    let state = view.state();
+    let [first, _] = pair(view, signers, context.time)?;
+    if !state.is_administrator(signers[0])? || !state.is_administrator(signers[1])? {
+        return Err(denied(RefusalCode::NotEntitled, Denial::Approval, "only two administrators replace one"));
+    }
+    if !state.is_administrator(leaving)? {
+        return Err(unfit(RefusalCode::WrongState, format!("{leaving} is not an administrator")));
+    }
+    let (mut operator, new) = (first.agency, known(view, successor)?);
+    if new.agency != operator.id || new.category != Category::ControlOfficer {
+        return Err(unfit(RefusalCode::Invalid, "successor: must be a control officer of the operating agency"));
+    }
+    // The agency's epoch stays: only the leaving account loses something, and closing it raises its own.
+    operator.national.remove(leaving);
+    operator.national.insert(successor.clone());
+    operator.version += 1;
+    operator.validate()?;
+    let team = joined(view, &operator, &[successor])?;
+    let mut done = Done::new(TEAM.put(&(), &team)?, Team::object(), team.version);
+    done.writes.push(Write::PutAgency(operator));
+
+    let staying = if signers[0] == leaving { signers[1] } else { signers[0] };
+    for before in affected(view, leaving, successor)? {
+        let mut after = before.clone();
+        if is_kept_by(&before, leaving) {
+            // Nothing is frozen: two administrators have signed for these grants, and the successor may assign them all.
+            after.control_officer = Some(if before.user == *successor { staying.clone() } else { successor.clone() });
+        }
+        if before.user == *successor {
+            give_every_right(&mut after);
+        }
+        // As a supervisor of the closed account, and of its predecessors, the successor gets their lookouts' notices.
+        let inherits = after.supervisors.remove(leaving) || before.user == *leaving;
+        if inherits && after.supervisors.len() < SUPERIORS_MAX {
+            after.supervisors.insert(successor.clone());
+        }
+        let Done { writes, changed, floors, .. } = put_profile(&before, after, context.time)?;
+        done.writes.extend(writes);
+        done.floors.extend(floors);
+        done.also.push(ChangedRecord::new(changed.id, changed.version, ChangeKind::Updated));
+    }
+    Ok(done)
+}
+
+fn is_kept_by(account: &Profile, officer: &UserId) -> bool {
+    !account.is_closed() && account.control_officer.as_ref() == Some(officer)
+}
+
+/// The two accounts themselves, and those that name the one who leaves.
+fn affected(view: &dyn View, leaving: &UserId, successor: &UserId) -> Step<Vec<Profile>> {
+    let mut found = Vec::new();
+    PROFILES.scan(view.state()).each(|user, account| {
+        if user == *leaving
+            || user == *successor
+            || is_kept_by(&account, leaving)
+            || account.supervisors.contains(leaving)
+        {
+            found.push(account);
+        }
+        found.len() <= ACCOUNTS_MAX
+    })?;
+    if found.len() > ACCOUNTS_MAX {
+        let text =
+            format!("a replacement changes at most {ACCOUNTS_MAX} accounts; move some with `user superiors` first");
+        return Err(unfit(RefusalCode::WrongState, text));
+    }
+    Ok(found)
+}

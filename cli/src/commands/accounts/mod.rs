@@ -15,6 +15,8 @@ pub mod policy;
 pub(crate) mod proposal;
 pub(crate) mod readiness;
 pub mod register;
+mod replace;
+pub(crate) mod resets;
 pub mod role;
 pub mod sign_on;
 pub mod signing_key;

@@ -73,6 +73,8 @@ crate::numbered! {
         7 => TrustRoots(Vec<Root>),
         /// What an ordinary command asked for. From feature level 15.
         8 => Change(Box<waiting::Change>),
+        /// From feature level 15.
+        9 => Replacement(Box<Replacement>),
     }
 }
 
@@ -116,6 +118,15 @@ pub struct Account {
     pub invitation: Option<Hash>,
 }
 
+/// A new account that takes the place of an administrator, whose own is closed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Replacement {
+    pub leaving: UserId,
+    /// The successor's public signing key.
+    pub key: [u8; 32],
+    pub successor: Account,
+}
+
 /// A new agreement, with what its partner needs to use it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Partner {
@@ -152,6 +163,7 @@ impl Bundle {
             Self::Profile(_) => "profile",
             Self::TrustRoots(_) => "trust-roots",
             Self::Change(change) => change.kind(),
+            Self::Replacement(_) => "replacement",
         }
     }
 
@@ -159,6 +171,7 @@ impl Bundle {
     pub fn accounts(&self) -> &[Account] {
         match self {
             Self::Accounts(accounts) => accounts,
+            Self::Replacement(it) => std::slice::from_ref(&it.successor),
             _ => &[],
         }
     }
@@ -170,6 +183,7 @@ impl Bundle {
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
             Self::Delegation(users) => users.iter().collect(),
             Self::Change(change) => change.user().into_iter().collect(),
+            Self::Replacement(it) => vec![&it.leaving, &it.successor.user],
             Self::Partner(_) | Self::Profile(_) | Self::TrustRoots(_) => Vec::new(),
         }
     }
@@ -178,6 +192,10 @@ impl Bundle {
     pub fn validate(&self) -> Result<(), Invalid> {
         match self {
             Self::Accounts(accounts) => validate_accounts(accounts),
+            Self::Replacement(it) if it.successor.built_in_role != Some(BuiltInRole::Administrator) => {
+                Err(Invalid::new("successor.built_in_role", "must be administrator".into()))
+            }
+            Self::Replacement(_) => validate_accounts(self.accounts()),
             Self::Partner(partner) => partner.validate(),
             Self::TrustRoots(roots) => trust_roots::validate(roots),
             Self::Change(_) => Err(Invalid::new("bundle", "is proposed by its own command".into())),

@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::access::reference::{Entry, TableName, built_in};
 use model::access::two_person::approves;
 use model::access::waiting::{Change, Power};
+use model::records::record::Stamp;
 use model::screening::loosening::Replacement;
 use model::screening::policy::{Policy, Weighing};
 use raft::machine::State;
@@ -46,7 +47,10 @@ pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> 
                 Power::Function(function) | Power::Assignment((function, ..)) => [*function].into(),
             };
             let mut sentences = gains(user.as_str(), &functions);
-            sentences.push(format!("Check with {user} that they set their own password."));
+            sentences.extend(state.0.last_reset(user)?.map(|Stamp { by, at }| {
+                let at = at.rfc3339_seconds();
+                format!("{by} issued the account's last invitation, at {at}. Check with {user} that they used it themselves.")
+            }));
             sentences
         }
         Change::Role((id, functions, _)) => {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::pair;
 use crate::access::denial::Denial;
+use crate::access::function::Function;
 use crate::access::people::{Agency, Profile, Role};
 use crate::access::principal::Category;
 use crate::access::team::{BuiltInRole, Team, every_right};
@@ -43,6 +44,15 @@ pub(in crate::command) fn role_for(view: &dyn View, job: BuiltInRole, put: &Stam
          `portcullis role built-in` lists"
     );
     Err(unfit(RefusalCode::WrongState, text))
+}
+
+/// The functions that a grant of a built-in role would give. The cluster may have adapted the role.
+pub fn functions_of_job(state: &State<'_>, job: BuiltInRole, asked: &Stamp) -> Read<BTreeSet<Function>> {
+    match role_for(&Overlay::new(state), job, asked) {
+        Ok((role, _)) => Ok(role.functions),
+        Err(Stop::Refused(..)) => Ok(job.functions()),
+        Err(Stop::View(error)) => Err(error),
+    }
 }
 
 /// Records the founders who have an administrator's role and rights.
@@ -134,7 +144,7 @@ fn promoted(view: &dyn View, before: &Profile, role: &RoleId, other: &Actor) -> 
     Ok(after)
 }
 
-fn give_every_right(account: &mut Profile) {
+pub(super) fn give_every_right(account: &mut Profile) {
     account.datasets = BuiltInRole::Administrator.datasets();
     let own = every_right(&account.agency);
     account.assign.extend(own.iter().cloned());
@@ -182,7 +192,7 @@ pub(in crate::command) fn appoint(view: &dyn View, signers: [&UserId; 2], accoun
 }
 
 /// The next version of the team. It keeps only national control officers, whose number is limited.
-fn joined(view: &dyn View, operator: &Agency, users: &[&UserId]) -> Step<Team> {
+pub(super) fn joined(view: &dyn View, operator: &Agency, users: &[&UserId]) -> Step<Team> {
     let mut team = view.state().team()?;
     team.administrators.retain(|user| operator.is_national(user));
     team.administrators.extend(users.iter().copied().cloned());

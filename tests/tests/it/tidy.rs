@@ -548,3 +548,17 @@ fn the_node_is_built_with_storage_and_without_known_bugs() {
         if model::base::known_bugs::COMPILED_IN { &["rocksdb", "known-bugs"] } else { &["rocksdb"] };
     assert_eq!(version["features"], serde_json::json!(features), "{version}");
 }
+
+#[test]
+fn the_table_of_two_person_rules_is_what_the_commands_declare() {
+    use model::command::leniency::{Way, commands_of};
+    let page = include_str!("../../../docs/security/model.md");
+    let section = page.split("\n## ").find(|section| section.starts_with("Two-person rules")).unwrap();
+    let row = |line: &str| {
+        let cells = Vec::from_iter(line.trim_matches(['|', ' ']).split(" | "));
+        (cells[0].trim_matches('`').to_string(), cells[2].starts_with("Two"), cells[3].to_string())
+    };
+    let documented = Vec::from_iter(section.lines().filter(|line| line.starts_with("| `")).map(row));
+    let declared = |way: &Way| (way.to_string(), way.takes_two(), Vec::from_iter(commands_of(*way)).join(", "));
+    assert_eq!(documented, Vec::from_iter(Way::ALL.iter().map(declared)));
+}

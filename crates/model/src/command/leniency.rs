@@ -18,21 +18,20 @@ crate::coded! {
         8 "held-import" => HeldImport,
         9 "source-limit" => SourceLimit,
         10 "interface" => Interface,
-        11 "correction" => Correction,
-        12 "retention" => Retention,
-        13 "trust-roots" => TrustRoots,
-        14 "approver" => Approver,
-        15 "access-policies" => AccessPolicies,
-        16 "recovery" => Recovery,
-        17 "time" => Time,
-        18 "off-primary" => OffPrimary,
-        19 "unapproved" => Unapproved,
-        20 "routine-override" => RoutineOverride,
-        21 "small-import" => SmallImport,
-        22 "interface-off" => InterfaceOff,
-        23 "offline-port" => OfflinePort,
-        24 "daily-records" => DailyRecords,
-        25 "automatic" => Automatic,
+        11 "retention" => Retention,
+        12 "trust-roots" => TrustRoots,
+        13 "approver" => Approver,
+        14 "access-policies" => AccessPolicies,
+        15 "recovery" => Recovery,
+        16 "off-primary" => OffPrimary,
+        17 "unapproved" => Unapproved,
+        18 "routine-override" => RoutineOverride,
+        19 "small-import" => SmallImport,
+        20 "interface-off" => InterfaceOff,
+        21 "offline-port" => OfflinePort,
+        22 "time" => Time,
+        23 "daily-records" => DailyRecords,
+        24 "automatic" => Automatic,
     }
 }
 
@@ -47,6 +46,7 @@ impl Way {
                 | SmallImport
                 | InterfaceOff
                 | OfflinePort
+                | Time
                 | DailyRecords
                 | Automatic
         )
@@ -202,7 +202,7 @@ declare! { Later;
     RequestOffPrimary: [LookoutEdit],
     DecideEdit: [LookoutEdit, Unapproved],
     EmergencyOffPrimary: [OffPrimary],
-    CorrectCrossing: [Correction],
+    CorrectCrossing: [DailyRecords],
     BeginRecovery: [Recovery],
     AdvanceRecovery: [Recovery],
     RaiseSenderFloor: [],
@@ -222,6 +222,8 @@ declare! { Later;
     ApproveOverride: [Override],
     Loosen: [Hold, DocumentReport],
     TakeBack: [Recovery],
+    LimitImport: [HeldImport, SmallImport],
+    LimitedSweep: [HeldImport, SmallImport],
     CarryChanges: [],
     ChangeTrust: [DailyRecords],
     ChangeTime: [Time],

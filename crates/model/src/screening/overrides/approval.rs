@@ -62,7 +62,8 @@ fn is_plainly_different(lookout: &Lookout, day: PartialDate) -> bool {
         same.into_iter().filter(|same| *same).count() >= 2
             || (same[0] && (day.month(), day.day()) == (Some(1), Some(1)))
     };
-    let differs =
-        |listed: &BirthDate| !is_doubtful_in_record(*listed) && !may_be(*listed, day) && !whole_day(*listed).is_some_and(is_near);
+    let differs = |listed: &BirthDate| {
+        !is_doubtful_in_record(*listed) && !may_be(*listed, day) && !whole_day(*listed).is_some_and(is_near)
+    };
     !lookout.birth_dates.is_empty() && !is_doubtful(BirthDate::exact(day)) && lookout.birth_dates.iter().all(differs)
 }

@@ -67,7 +67,7 @@ impl Person {
             "officer" => (&[BuiltInRole::Officer], OFFICER_BEYOND_JOB.concat()),
             // The built-in supervisor also requests and approves accounts and handles redress, which others do here.
             SUPERVISOR => (&[BuiltInRole::SecondaryOfficer, BuiltInRole::Analyst], SUPERVISOR_BEYOND_JOBS.concat()),
-            "administrator" => (&[BuiltInRole::Operator], Vec::new()),
+            "administrator" | "administrator-2" => (&[BuiltInRole::Operator], Vec::new()),
             "auditor" => (&[BuiltInRole::Auditor], Vec::new()),
             _ => (&[], self.duties()),
         }
@@ -216,8 +216,15 @@ pub const PEOPLE: [Person; 10] = [
     },
 ];
 
-/// The users of redress and retention, where some steps take two people.
-const BACK_OFFICE: [Person; 4] = [
+/// The users of redress and retention, and a second operator, since some steps take two people.
+const BACK_OFFICE: [Person; 5] = [
+    Person {
+        user: "administrator-2",
+        description: "Approves looser matching policies",
+        category: "maintenance",
+        purpose: "administration",
+        duties: &[&[ClusterStatus, ClusterAdministration, MatchingPolicies]],
+    },
     Person {
         user: "redress",
         description: "Handles access, amendment and misidentification requests",

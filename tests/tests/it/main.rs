@@ -110,6 +110,7 @@ mod tidy;
 mod time;
 mod travel_documents;
 mod trust_files;
+mod two_people;
 mod un_list;
 mod upgrade;
 mod user_add;

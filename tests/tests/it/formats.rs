@@ -33,6 +33,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::access::policy_bundle => PolicyBundle, ProposedBundle;
         model::access::interface => Interface, Received;
         model::access::api_key => ApiKey;
+        model::access::passkey => PasskeyPolicy, Passkeys;
         model::access::team => Consent, Team;
         model::access::governance => Entry, FileEntry, PersonnelFile;
         model::records::case => Case;

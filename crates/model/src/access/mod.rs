@@ -12,6 +12,8 @@ pub mod governance;
 pub mod grants;
 pub mod id_token;
 pub mod interface;
+#[doc(hidden)]
+pub mod passkey;
 pub mod people;
 pub mod policy_bundle;
 pub mod principal;

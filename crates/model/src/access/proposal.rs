@@ -67,6 +67,8 @@ crate::numbered! {
         6 => Profile(bool),
         /// Stored certificates to trust. From feature level 14.
         7 => TrustRoots(Vec<Root>),
+        /// Whether approvers are to need passkeys. From feature level 15.
+        10 => Passkeys(bool),
     }
 }
 
@@ -144,6 +146,7 @@ impl Bundle {
             Self::Invitation(_) => "invitation",
             Self::Delegation(_) => "delegation",
             Self::Profile(_) => "profile",
+            Self::Passkeys(_) => "passkeys",
             Self::TrustRoots(_) => "trust-roots",
         }
     }
@@ -161,6 +164,7 @@ impl Bundle {
         match self {
             Self::Accounts(accounts) => accounts.iter().map(|account| &account.user).collect(),
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
+            Self::Passkeys(_) => Vec::new(),
             Self::Delegation(users) => users.iter().collect(),
             Self::Partner(_) | Self::Profile(_) | Self::TrustRoots(_) => Vec::new(),
         }
@@ -171,6 +175,7 @@ impl Bundle {
         match self {
             Self::Accounts(accounts) => validate_accounts(accounts),
             Self::Partner(partner) => partner.validate(),
+            Self::Passkeys(_) => Ok(()),
             Self::TrustRoots(roots) => trust_roots::validate(roots),
             Self::Delegation([first, second]) if first == second => {
                 Err(Invalid::new("users", "must be two different people".into()))

@@ -42,6 +42,7 @@ crate::numbered! {
         601 => RewindLog(()),
         602 => ReinstateLookouts(super::time::ReinstateLookouts),
         620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
+        660 => Passkey(Box<super::people::passkey::UsePasskey>),
     }
 }
 
@@ -68,6 +69,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::ChangeTime(change) => super::time::change(view, context, change),
         Later::RewindLog(()) => super::time::rewind(view, context),
         Later::ReinstateLookouts(command) => super::time::reinstate(view, context, envelope, command),
+        Later::Passkey(command) => super::people::passkey::decide(view, context, envelope, command),
         Later::Pointers(change) => super::pointers::decide(view, context, change),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),

@@ -247,6 +247,7 @@ specify! { Later, it;
     Pointers: Level::NATIONAL, Reapplied, if matches!(**it, super::pointers::Change::Add(_)) { Bulk } else { Small }, [],
         unsigned;
     TakeBack: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    Passkey: Level::INTEGRITY, Remembered, Small, [], unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
     // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
     ChangeTrust: Level::NATIONAL, Remembered, Small, [], unsigned;
@@ -284,6 +285,7 @@ fn of_interface(declaration: &Declaration) -> Level {
 
 fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
+        Bundle::Passkeys(_) => Level::INTEGRITY,
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
         Bundle::TrustRoots(_) => Level::NATIONAL,
         _ => Level::REPAIR,

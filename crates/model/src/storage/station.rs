@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::table::Range;
-use super::tables::{CREDENTIALS, MIRRORED, PROFILES, SESSIONS, STATION_QUOTAS, STATION_SESSIONS};
+use super::tables::{CREDENTIALS, MIRRORED, PASSKEYS, PROFILES, SESSIONS, STATION_QUOTAS, STATION_SESSIONS};
 use super::view::{Read, unreadable};
 use super::{Overlay, Result, State, Value, after_prefix};
 use crate::access::budget::{Holder, Shown, Way};
+use crate::access::passkey::Passkeys;
 use crate::access::people::{Credential, Profile};
 use crate::access::session::Session;
 use crate::base::ids::{PortId, UserId};
@@ -92,7 +93,7 @@ impl Station {
     }
 }
 
-/// An account or a credential without what a sign-in changes. None for any other row.
+/// An account, a credential or passkeys without what a sign-in changes. None for any other row.
 ///
 /// Mirrors are sent such a row only when this changes. Each account's step of activity begins at another time.
 pub fn apart_from_sign_ins(key: &[u8], row: &[u8]) -> Result<Option<Vec<u8>>> {
@@ -104,6 +105,8 @@ pub fn apart_from_sign_ins(key: &[u8], row: &[u8]) -> Result<Option<Vec<u8>>> {
         Profile { last_activity: UnixMillis(step), ..profile }.to_row()
     } else if key.starts_with(CREDENTIALS.tag) {
         Credential { last_step: 0, failures: Vec::new(), ..Credential::from_row(key, row)? }.to_row()
+    } else if key.starts_with(PASSKEYS.tag) {
+        Passkeys::from_row(key, row)?.apart_from_sign_ins().to_row()
     } else {
         return Ok(None);
     };

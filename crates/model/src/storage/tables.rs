@@ -18,6 +18,7 @@ use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::governance;
 use crate::access::interface::{Interface, Received};
+use crate::access::passkey::{PasskeyPolicy, Passkeys};
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
     SigningKey,
@@ -252,6 +253,10 @@ declare! {
     [0x70] SESSIONS: Hash => Session, Group, Plain, UntilRestore;
     [0x71] SESSIONS_BY_USER: (UserId, Hash) => (), Group, Plain, UntilRestore;
     [0x72] CREDENTIALS: UserId => Credential, Group, Rotated(factors), Always;
+    /// From feature level 15.
+    [0xc2] PASSKEYS: UserId => Passkeys, Group, Plain, Always;
+    /// From feature level 15. Absent: passkeys are optional.
+    [0xc3] PASSKEY_POLICY: () => PasskeyPolicy, Group, Plain, Always;
     [0x74] DISCLOSURE_CASES: RecordId => DisclosureCase, Group,
         Rotated(|it| vec![(Body::DisclosureCase(it.id), it.text)]), Always;
     [0x75] ACCOUNTING: () => Accounting, Group, Plain, Always;

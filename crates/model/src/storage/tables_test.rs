@@ -85,6 +85,8 @@ fn keys_checksums_and_slots_match_the_fixture() {
         POINTERS: Pointer { generation: 8, token: Token([2; 16]), place },
         POINTER_PROGRESS: SlotId(5),
         PURGED_POINTERS: (Dataset::Bci, Slotted(id), UnixMillis(9)),
+        PASSKEYS: code!(UserId),
+        PASSKEY_POLICY: (),
         TRUST_HEAD: (),
         TRUST_ITEMS: [6; 32],
         TIME: (),

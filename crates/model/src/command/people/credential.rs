@@ -6,6 +6,7 @@ use crate::access::people::profile::Profile;
 use crate::access::people::{Agency, Credential, Signatures, SigningKey};
 use crate::base::error::{Invalid, RefusalCode};
 use crate::command::people::ground::{Actor, Step, unfit};
+use crate::command::people::passkey::drop_all;
 use crate::command::people::user::UserChange;
 use crate::crypto::note::is_key;
 use crate::storage::view::{Read, View, Write};
@@ -66,7 +67,7 @@ pub fn after(view: &dyn View, before: &Profile, change: &UserChange, actor: &Act
             writes
         }
         // Its id is never given again, and nothing that would open it stays.
-        UserChange::Close(()) => put(Credential::none(user.clone())),
+        UserChange::Close(()) => put(Credential::none(user.clone())).into_iter().chain(drop_all(view, user)?).collect(),
         _ => Vec::new(),
     })
 }

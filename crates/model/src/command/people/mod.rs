@@ -11,6 +11,8 @@ pub mod founding;
 mod grants;
 pub(in crate::command) mod ground;
 pub mod memorandum;
+#[doc(hidden)]
+pub mod passkey;
 pub mod policy_bundle;
 pub mod request;
 pub mod role;
@@ -29,6 +31,8 @@ mod agreement_test;
 mod escalation_test;
 #[cfg(test)]
 mod grants_test;
+#[cfg(test)]
+mod passkey_test;
 #[cfg(test)]
 mod policy_bundle_test;
 #[cfg(test)]

@@ -14,6 +14,7 @@ use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, at_home, content, denied, directory, settle, unfit};
+use crate::command::people::passkey::drop_all;
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::{Changed, Outcome};
@@ -101,7 +102,10 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
         credential.set(command.password.clone(), command.codes.clone(), context.time)?;
         // Whoever knew the one before has no use of it.
         let of_password = view.sessions_of(&profile.user)?.into_iter().filter(|one| one.path == LogOnPath::Password);
-        let writes = of_password.map(|session| Write::DeleteSession(session.user, session.handle)).collect();
+        let mut writes = Vec::from_iter(of_password.map(|session| Write::DeleteSession(session.user, session.handle)));
+        if matches!(command.by, SetBy::Enrolment(_)) {
+            writes.extend(drop_all(view, &profile.user)?);
+        }
         let changed = Changed { id, version: credential.version, change: Some(ChangeKind::Updated) };
         Ok(Done { writes, changed, also: Vec::new(), floors: Vec::new() })
     })
@@ -150,7 +154,7 @@ pub fn fail(view: &dyn View, context: Context, envelope: &Envelope, command: &Fa
 }
 
 /// The caller's account and how it logs on by password; None where it cannot.
-fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credential)>> {
+pub(super) fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credential)>> {
     let Some(caller) = &envelope.caller else { return Ok(None) };
     let Some(profile) = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency) else {
         return Ok(None);
@@ -161,13 +165,20 @@ fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credentia
 /// A failure: counted where it counts, told to the audit as what it was and to the caller as one text for all; where it locks the
 /// path, that is an event of its own.
 fn failed(event: &EventDraft, fault: LogOnFault, known: Option<(Profile, Credential, Context)>) -> Decided {
-    let refusal = Refusal::new(RefusalCode::LogOnRefused, LOG_ON_REFUSED);
+    count_failure(event, (fault.code(), LOG_ON_REFUSED), known.filter(|_| fault.counts()))
+}
+
+/// The same for any factor, with the cause for the audit log and the text for the caller.
+pub(super) fn count_failure(
+    event: &EventDraft,
+    (cause, text): (&str, &str),
+    counted: Option<(Profile, Credential, Context)>,
+) -> Decided {
+    let refusal = Refusal::new(RefusalCode::LogOnRefused, text);
     let mut refused = told(event, Verdict::Refused, Some(refusal.code), Vec::new());
-    refused.header.code = Some(fault.code().to_string());
+    refused.header.code = Some(cause.to_string());
     let mut decided = Decided::refused(refused, refusal);
-    if let Some((profile, mut credential, context)) = known
-        && fault.counts()
-    {
+    if let Some((profile, mut credential, context)) = counted {
         if credential.failed(profile.category, context.time) {
             let id = Party::User(profile.user).object();
             let change = ChangedRecord::new(id, credential.version, ChangeKind::Updated);

@@ -24,7 +24,7 @@ use crate::command::people::agreement::AgreementStep;
 use crate::command::people::ground::{self, Actor, Done, Step, entitled, known, put_profile, target, unfit};
 use crate::command::people::request::{AccountDraft, request};
 use crate::command::people::user::{self, Grant, Nationality, StandingFact, UserChange};
-use crate::command::people::{agency, agreement, api_key};
+use crate::command::people::{agency, agreement, api_key, passkey};
 use crate::command::{Changed, team, trust};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
@@ -75,6 +75,7 @@ pub(super) enum Action<'a> {
     Appoint(&'a UserId),
     Delegate,
     SetProfile(bool),
+    RequirePasskeys(bool),
     /// Changes nothing: it is the proposer's part in the step after it.
     VouchForRoots,
     /// With the time of the proposal.
@@ -150,6 +151,10 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         Bundle::Profile(on) => {
             let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
             vec![(own(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
+        }
+        Bundle::Passkeys(required) => {
+            let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
+            vec![(own(), Action::Agree), (By::except(national, proposer), Action::RequirePasskeys(*required))]
         }
         Bundle::TrustRoots(roots) => {
             vec![(own(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
@@ -244,7 +249,7 @@ impl Action<'_> {
             Self::Agree | Self::Second | Self::Appoint(_) | Self::Delegate => {
                 (Function::FunctionGrant, EventKind::Assign)
             }
-            Self::SetProfile(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
+            Self::SetProfile(_) | Self::RequirePasskeys(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
             Self::VouchForRoots | Self::TrustRoots(..) => (trust::FUNCTION, EventKind::TablePut),
         }
     }
@@ -259,7 +264,10 @@ impl Action<'_> {
 
     /// Whether the proposer takes it together with the actor.
     pub fn is_joint(&self) -> bool {
-        matches!(self, Self::Appoint(_) | Self::Delegate | Self::SetProfile(_) | Self::TrustRoots(..))
+        matches!(
+            self,
+            Self::Appoint(_) | Self::Delegate | Self::SetProfile(_) | Self::RequirePasskeys(_) | Self::TrustRoots(..)
+        )
     }
 
     /// Runs its rule for an actor who may use its function, and who signed at a time.
@@ -342,6 +350,7 @@ impl Action<'_> {
             }
             Self::Delegate => team::delegate(view, context, pair),
             Self::SetProfile(on) => team::set_profile(view, context, pair, on),
+            Self::RequirePasskeys(required) => passkey::require(view, context, pair, required),
         }
     }
 }

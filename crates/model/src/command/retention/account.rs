@@ -100,6 +100,7 @@ pub fn decide(view: &dyn View, context: Context, command: &PurgeAccounts) -> Rea
 pub(super) fn erase(view: &dyn View, user: &UserId) -> Read<Vec<Write>> {
     let Some(account) = view.profile(user)? else { return Ok(Vec::new()) };
     let mut writes = vec![PROFILES.delete(user), CREDENTIALS.delete(user), SCORES.delete(user), PERSONNEL.delete(user)];
+    writes.extend(crate::command::people::passkey::drop_all(view, user)?);
     writes.extend(account.certificates.iter().map(|name| CERTIFICATES.delete(&CertificateKey::of(name))));
     let (state, prefix) = (view.state(), (account.user,));
     let history = PERSONNEL_HISTORY.under(state, &prefix).keys(usize::MAX, |key| PERSONNEL_HISTORY.delete(&key));

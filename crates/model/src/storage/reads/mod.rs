@@ -6,6 +6,7 @@ mod entries;
 mod governance;
 mod islands;
 mod outbox;
+mod passkeys;
 mod people;
 mod records;
 mod sources;

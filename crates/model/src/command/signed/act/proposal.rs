@@ -66,6 +66,9 @@ impl Act {
             Bundle::Profile(on) => {
                 self.with("change", "set the profile").with("profile", if *on { "small-team" } else { "standard" })
             }
+            Bundle::Passkeys(required) => self
+                .with("change", "set whether approvers who sign in by password need a passkey")
+                .with("passkeys", if *required { "required" } else { "optional" }),
             Bundle::TrustRoots(roots) => {
                 let act =
                     self.with("change", "trust certificates for chips and seals").with("certificates", roots.len());

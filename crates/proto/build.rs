@@ -84,7 +84,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     std::fs::write(out.join("rpc.rs"), rpc)?;
     // Messages that hold secrets print nothing of them (src/secret.rs).
-    let secret = ["Factors", "SingleSignOnRequest", "SetPasswordRequest", "SetPasswordResponse"]
+    let secret = ["Factors", "PasskeyRequest", "SingleSignOnRequest", "SetPasswordRequest", "SetPasswordResponse"]
         .map(|name| format!(".portcullis.v1.{name}"));
     let secret = secret.into_iter().chain([".portcullis.v1.SetPasswordRequest.by".to_string()]);
     let public_code = tonic_prost_build::configure().build_server(false).build_transport(false).skip_debug(secret);

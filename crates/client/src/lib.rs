@@ -44,6 +44,7 @@ mod members;
 mod notices;
 mod overrides;
 mod overview;
+mod passkeys;
 mod people;
 mod preview;
 mod primary;

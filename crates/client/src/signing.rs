@@ -130,6 +130,8 @@ signable! {
             serde_json::from_str(&it.budgets).map_err(|error| Invalid::new("budgets", error.to_string()))?;
         Some(Act::put_budgets(&budgets, it.expected_version))
     };
+    ProposePasskeyRequirementRequest(it) => Act::propose(&model::access::proposal::Bundle::Passkeys(it.required));
+    RemovePasskeyRequest(_it) => None;
     IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
     PutInterfaceRequest(it) => {
         Some(Act::put_interface(&proto::convert::interfaces::declaration_put(it)?, it.expected_version))

@@ -15,7 +15,7 @@ macro_rules! silent {
 }
 
 silent!(v1::Factors, v1::SetPasswordRequest, v1::SetPasswordResponse, v1::set_password_request::By);
-silent!(v1::SingleSignOnRequest, key_service::DecryptResponse, key_service::EncryptRequest);
+silent!(v1::PasskeyRequest, v1::SingleSignOnRequest, key_service::DecryptResponse, key_service::EncryptRequest);
 
 #[cfg(test)]
 mod tests {

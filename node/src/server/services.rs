@@ -72,6 +72,8 @@ impl Services {
             notices: records.notice_service.notices_server(),
             overview: admin.overview.overview_server(),
             overrides: core.overrides.overrides_server(),
+            passkey_requirement: accounts.proposals.passkey_requirement_server(),
+            passkeys: accounts.sessions.passkeys_server(),
             personnel: accounts.governance.personnel_server(),
             persons: records.persons.persons_server(),
             placement: admin.placement.placement_server(),

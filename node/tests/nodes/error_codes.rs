@@ -41,6 +41,7 @@ fn node_errors() -> Vec<ApiError> {
         ApiError::SessionLocked,
         ApiError::StepUpNeeded,
         ApiError::FactorsNeeded,
+        ApiError::PasskeyNeeded,
         ApiError::OtherTerminal { station: text() },
         ApiError::BudgetSpent { by_agency: false, until },
         ApiError::BudgetSpent { by_agency: true, until },

@@ -19,7 +19,8 @@ runs `portcullis approve`. Needs feature level 13.
 Examples:
   portcullis team delegate --with bob --dry-run
   portcullis team delegate --with bob
-  portcullis team profile small-team";
+  portcullis team profile small-team
+  portcullis team passkeys required";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
@@ -32,6 +33,12 @@ pub(crate) enum Command {
 pub(crate) enum Verb {
     /// Show the profile and the administrators.
     Show,
+    /// Show whether approvers who sign in by password need a passkey, or propose to change that; needs feature level 15.
+    Passkeys {
+        /// The new setting. To require passkeys, both signers must have one.
+        #[arg(value_parser = ["required", "optional"])]
+        setting: Option<String>,
+    },
     /// Propose to switch the profile.
     Profile {
         /// The new profile.
@@ -54,6 +61,17 @@ pub(crate) async fn run(globals: &Globals, Command::Team(verb): Command) -> Resu
         Verb::Show => {
             let team = globals.client_for(Function::UserView)?.team().await?;
             return globals.output.show(&to_json("TeamResponse", &team)?, |_| to_text(&team));
+        }
+        Verb::Passkeys { setting: None } => {
+            let required = globals.client()?.list_passkeys(v1::ListPasskeysRequest {}).await?.required;
+            let text = format!("Passkeys are {} for approvers.", if required { "required" } else { "optional" });
+            return globals.output.show(&json!({ "required": required }), |_| text);
+        }
+        Verb::Passkeys { setting: Some(setting) } => {
+            let (client, required) = (globals.client_for(Function::FunctionGrant)?, setting == "required");
+            let request = v1::ProposePasskeyRequirementRequest { request_id: String::new(), required };
+            let change = client.propose_passkey_requirement(request).await?;
+            return globals.output.show(&Progress::after(&client, change).await, Progress::to_text);
         }
         Verb::Profile { profile } => {
             let bundle = Bundle::Profile(v1::ProposedProfile { small_team: profile == "small-team" });

@@ -1,6 +1,7 @@
 //! Proposals: bundles of changes that one person proposes and others approve. The rules are in
 //! `crates/model/src/command/proposal/`; this adds what only a node knows, the verdict of the access policies.
 
+mod passkeys;
 mod read;
 mod shown;
 mod typos;
@@ -122,6 +123,7 @@ impl ProposalService {
     /// What the caller's signature may be used for. It needs a fresh factor if any of those functions does.
     async fn signing(&self, admitted: &Admitted, request: RequestId) -> Result<Signing, ApiError> {
         let functions = self.functions(admitted)?;
+        self.gate.check_passkey(admitted).await?;
         let needs_factor = functions.iter().copied().find(|it| STEP_UP_FUNCTIONS.contains(it));
         if let Some(function) = needs_factor {
             let mut privileged = admitted.clone();

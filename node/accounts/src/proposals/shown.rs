@@ -98,6 +98,8 @@ fn summary(bundle: &Bundle) -> String {
         Bundle::Partner(it) => format!("Add the agreement {} with {}", it.agreement, it.agency.id),
         Bundle::SigningKey((user, _)) => format!("Register a signing key for {user}"),
         Bundle::Invitation((user, _)) => format!("Issue a new invitation for {user}"),
+        Bundle::Passkeys(true) => "Require passkeys of approvers".into(),
+        Bundle::Passkeys(false) => "Stop requiring passkeys of approvers".into(),
         Bundle::Delegation([first, second]) => format!("Make {first} and {second} administrators"),
         Bundle::Profile(on) => format!("Switch the small-team profile {}", if *on { "on" } else { "off" }),
         Bundle::TrustRoots(roots) => match roots.as_slice() {
@@ -117,6 +119,10 @@ fn changes(bundle: &Bundle) -> Vec<String> {
         }
         Bundle::Invitation(_) => "Whoever has its link can set the account's password within three days.".into(),
         Bundle::Delegation(_) => "Each may then assign every function. Missing built-in roles are created.".into(),
+        Bundle::Passkeys(true) => "After signing in by password, an approver can then do only lane and secondary work \
+                                   until they use or add a passkey. Certificates and single sign-on are not affected."
+            .into(),
+        Bundle::Passkeys(false) => "A password and code, which can be phished, are then enough to approve.".into(),
         Bundle::Profile(true) => "Two administrators are then enough for every two-person rule.".into(),
         Bundle::Profile(false) => "Administrators then lose the duties of registrars and supervisors.".into(),
     };

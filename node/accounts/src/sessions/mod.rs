@@ -1,6 +1,7 @@
 //! Log-on and log-off. A session is a directory entry; its handle is generated here and returned only once.
 
 pub(crate) mod founding;
+pub(crate) mod passkeys;
 pub(crate) mod single_sign_on;
 
 use std::sync::Arc;
@@ -38,7 +39,7 @@ use sha2::{Digest, Sha256};
 /// The issuer name that authenticator apps show.
 const ISSUER: &str = "Portcullis";
 
-/// Serves sessions, single sign-on and the bootstrap of a cluster.
+/// Serves sessions, passkeys, single sign-on and the bootstrap of a cluster.
 #[derive(Clone)]
 pub struct SessionService {
     pub(crate) gate: Arc<Gate>,

@@ -8,6 +8,7 @@ use access::{Act, Bundle, BundleError, Library, Object, Recipient, Request, Verd
 use model::access::api_key::KeyTerms;
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::access::passkey;
 use model::access::people::profile::AccountState;
 use model::access::principal::Category;
 use model::access::session::{
@@ -243,8 +244,32 @@ impl Authority {
         if function.is_some() {
             self.may(&authorised, caller, Act::Use, None, now)?;
         }
+        if !on_island && function.is_some_and(|it| !passkey::is_exempt(it)) {
+            self.check_passkey(&authorised, caller, handle, left).await?;
+        }
         stepped_up(function, authorised.session.as_ref(), now)?;
         Ok(Some(authorised))
+    }
+
+    /// Refuses an approver's session by password, if the cluster requires passkeys and none has confirmed it.
+    pub(super) async fn check_passkey(
+        &self,
+        on: &Authorised,
+        caller: &Caller,
+        handle: Option<&Handle>,
+        left: Duration,
+    ) -> Result<(), ApiError> {
+        let lacks = |session: &Session| self.directory.read(|state| state.0.lacks_passkey(session));
+        let Some(session) = on.session.as_ref().filter(|it| passkey::covers(it, &on.known.principal)) else {
+            return Ok(());
+        };
+        if !lacks(session)? {
+            return Ok(());
+        }
+        // The user may have just used a passkey, and this replica not applied it yet.
+        Box::pin(self.directory.linearize(left)).await?;
+        let session = Box::pin(self.session(caller, handle, (false, left))).await?;
+        if lacks(&session)? { Err(ApiError::PasskeyNeeded) } else { Ok(()) }
     }
 
     /// Decides on work for an absent caller.

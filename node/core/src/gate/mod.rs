@@ -340,6 +340,13 @@ impl Gate {
         Ok(())
     }
 
+    /// Refuses an approver who must use a passkey first. [`Self::authorise`] does that for a call that needs a function,
+    /// unless it is a port's work. Call this where any other call uses an approver's powers.
+    pub async fn check_passkey(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        let Some((authority, on)) = self.authority.as_ref().zip(admitted.authorised.as_ref()) else { return Ok(()) };
+        authority.check_passkey(on, &admitted.caller, admitted.handle.as_ref(), admitted.left()?).await
+    }
+
     /// The same request under another function and its visibility, if the caller may use it. For calls that read data
     /// guarded by two functions.
     pub fn also_as(&self, admitted: &Admitted, function: Function) -> Option<Admitted> {

@@ -58,6 +58,9 @@ pub enum ApiError {
     /// A privileged call needs authentication within the last five minutes.
     #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis session unlock`)")]
     StepUpNeeded,
+    /// The cluster requires passkeys of approvers, and the session's latest authentication was by password.
+    #[error("approvers must use a passkey: use or add one in the portal, or log on with your certificate")]
+    PasskeyNeeded,
     /// A grant of privileges must be signed with a key that no node holds.
     #[error("{}", .0.text())]
     NotSigned(SignatureFault),
@@ -149,6 +152,7 @@ impl ApiError {
             Self::SessionLocked => "session-locked",
             Self::StepUpNeeded => "step-up-needed",
             Self::FactorsNeeded => "factors-needed",
+            Self::PasskeyNeeded => "passkey-needed",
             Self::NotSigned(fault) => fault.code(),
             Self::OtherTerminal { .. } => "other-terminal",
             Self::Denied { denial, .. } => denial.code(),
@@ -209,6 +213,7 @@ impl ApiError {
                 | Self::SessionLocked
                 | Self::StepUpNeeded
                 | Self::FactorsNeeded
+                | Self::PasskeyNeeded
                 | Self::NotSigned(_)
                 | Self::OtherTerminal { .. }
                 | Self::Denied { .. }
@@ -271,6 +276,7 @@ impl ApiError {
             | Self::SessionLocked
             | Self::StepUpNeeded
             | Self::FactorsNeeded
+            | Self::PasskeyNeeded
             | Self::NotAPerson => Code::Unauthenticated,
             Self::NoGate | Self::BudgetSpent { .. } | Self::QuotaReserved { .. } | Self::NotSigned(_) => {
                 Code::FailedPrecondition

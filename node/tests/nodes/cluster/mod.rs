@@ -215,7 +215,7 @@ impl Clock for WrongClock {
     }
 }
 
-const CLUSTER: ClusterId = ClusterId([9; 16]);
+pub const CLUSTER: ClusterId = ClusterId([9; 16]);
 
 /// The keys of the cluster.
 pub fn keyring() -> Keyring {

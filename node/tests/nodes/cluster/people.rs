@@ -217,8 +217,23 @@ impl Cluster {
         cluster
     }
 
+    /// The same, and the founders work at that station too.
+    pub fn gated_with_founders_at_work(people: &[(&str, &[Function])]) -> Self {
+        let (cluster, now) = (Self::gated(), SystemClock.now());
+        let others = people.iter().map(|(id, functions)| founder(id, General, functions, now));
+        let at_work =
+            |account: Profile| Profile { stations: BTreeSet::from([PortId::new("2404").unwrap()]), ..account };
+        cluster.found(founders(now).into_iter().chain(others).map(at_work).collect());
+        cluster
+    }
+
     /// Begins a session of somebody; returns its handle as requests show it.
     pub fn signed_on(&self, who: &str) -> String {
+        self.signed_on_by(who, LogOnPath::Certificate)
+    }
+
+    /// The same on any path, without its factors.
+    pub fn signed_on_by(&self, who: &str, path: LogOnPath) -> String {
         let (handle, request) = ([SystemEntropy.sixteen(), SystemEntropy.sixteen()].concat(), new_id());
         let handle: Handle = handle.try_into().unwrap();
         let caller = caller(who);
@@ -226,7 +241,7 @@ impl Cluster {
         let session = BeginSession {
             handle: digest_of(&handle),
             station: caller.port.clone(),
-            path: LogOnPath::Certificate,
+            path,
             certificate: None,
             banner: banner_digest(),
             event: drafted(header),

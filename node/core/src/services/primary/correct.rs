@@ -138,6 +138,9 @@ impl Dispositions {
         if base.header.state != RecordState::Active {
             return Err(invalid("id", "this crossing is void"));
         }
+        if self.supervises(admitted) {
+            self.gate.check_passkey(admitted).await?;
+        }
         let before: Crossing = self.records.open_as(&base)?;
         match Right::of(&admitted.caller.user, self.supervises(admitted), (&base.header, &before), admitted.at) {
             Right::Void => {}

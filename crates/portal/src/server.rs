@@ -10,6 +10,7 @@ use axum::response::Response;
 use cli_base::error::CliError;
 use futures_util::TryFutureExt;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use model::access::passkey::Site;
 use proto::transport::Listener;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -71,6 +72,8 @@ pub(crate) struct Peer(pub IpAddr);
 pub struct Portal {
     pub(crate) settings: Settings,
     pub(crate) https: bool,
+    /// None if passkeys cannot work at its address.
+    pub(crate) passkey_site: Option<Site>,
     pub(crate) sealer: Sealer,
     pub(crate) methods: Methods,
     pub(crate) templates: Templates,
@@ -97,6 +100,7 @@ impl Portal {
         }
         Ok(Self {
             https,
+            passkey_site: sign_in::passkey::site_of(&settings.public_url),
             sealer: Sealer::new(settings.cookie_key, settings.entropy.clone()),
             methods: Methods::new()?,
             templates: Templates::new(settings.live_files.clone()),

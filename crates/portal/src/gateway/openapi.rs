@@ -54,14 +54,16 @@ async fn build() -> Result<RestApi, Problem> {
         paths.values_mut().for_each(|path| path["post"]["parameters"] = json!(headers));
     }
     if let Some(tags) = document["tags"].as_array_mut() {
-        tags.retain(|tag| tag["name"] != "SingleSignOn");
+        tags.retain(|tag| tag["name"] != "SingleSignOn" && tag["name"] != "Passkeys");
     }
     Ok(RestApi { translator, document })
 }
 
 /// Nodes accept these calls on the strength of the portal's certificate, so they are not offered to keys.
 fn is_sign_on(path: &str) -> bool {
-    path.starts_with("/v1/single-sign-on/") || (path.starts_with("/v1/sessions/") && path != "/v1/sessions/who-am-i")
+    path.starts_with("/v1/single-sign-on/")
+        || path.starts_with("/v1/passkeys/")
+        || (path.starts_with("/v1/sessions/") && path != "/v1/sessions/who-am-i")
 }
 
 fn describe_keys(document: &mut Value) {

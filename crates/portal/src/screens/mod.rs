@@ -17,6 +17,7 @@ mod lists;
 mod live;
 mod manual;
 mod partners;
+mod passkeys;
 mod persons;
 mod print;
 mod records;
@@ -53,6 +54,7 @@ pub fn routes(routes: Routes) -> Routes {
         accounts::routes,
         approvals::routes,
         signing_key::routes,
+        passkeys::routes,
         agreements::routes,
         interfaces::routes,
         audit::routes,

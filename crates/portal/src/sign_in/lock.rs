@@ -5,7 +5,7 @@ use axum::response::IntoResponse;
 use client::rpc::sessions;
 use serde_json::{Value, json};
 
-use super::{factors, oidc, refresh, resume, unless_offline};
+use super::{factors, oidc, passkey, refresh, resume, unless_offline};
 use crate::web::{Cx, Error, Method, Reply};
 
 pub(super) const UNLOCK: &str = "sign_in/unlock.html";
@@ -59,6 +59,7 @@ pub(super) async fn unlock(cx: Cx) -> Reply {
     let next = cx.form().get("next");
     let attempt = match cx.session()?.method {
         Method::Provider(name) => oidc::start(&cx, &name, None, next).await,
+        Method::Password if !cx.form().get("passkey").is_empty() => passkey::unlock(&cx, next).await,
         Method::Password => proved(&cx, cx.call(sessions::PROVE, factors(&cx)).await, next),
         Method::Sample => proved(&cx, cx.call(sessions::PROVE, json!({})).await, next),
     };

@@ -4,6 +4,7 @@ mod invite;
 mod lock;
 mod logout;
 mod oidc;
+pub mod passkey;
 mod resume;
 
 use std::time::Duration;
@@ -30,6 +31,7 @@ pub fn routes(routes: Routes) -> Routes {
     invite::routes(routes)
         .open(get, "/sign-in", |cx: Cx| async move { cx.page(SIGN_IN, choices(&cx, "")) })
         .open(post, "/sign-in", sign_in)
+        .open(get, "/forgot-password", |cx: Cx| async move { cx.page("sign_in/forgot.html", json!({ "me": null })) })
         .open(get, CALLBACK, oidc::returned)
         .open(post, CALLBACK, oidc::finish)
         .open(get, "/enrol", |cx: Cx| async move { cx.page(ENROL, json!({})) })
@@ -79,6 +81,9 @@ async fn sign_in(cx: Cx) -> Reply {
     let attempt = async {
         if form.get("consent").is_empty() {
             return Err(Error::invalid("consent", "you must acknowledge the notice to sign in"));
+        }
+        if !form.get("passkey").is_empty() {
+            return passkey::sign_in(&cx, next).await;
         }
         let (session, request) = match (form.get("provider"), form.get("sample")) {
             ("", "") => (typed(&cx), factors(&cx)),

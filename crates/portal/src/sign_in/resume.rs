@@ -46,6 +46,7 @@ pub fn interrupt(cx: &Cx, why: &Error) -> Reply {
     cx.visitor().session.iter_mut().for_each(|session| session.locked |= matches!(why, Error::Locked));
     let mut values = lock::values(cx, &next);
     values["form"] = json!({});
+    values["needs_passkey"] = matches!(why, Error::Passkey).into();
     Ok((StatusCode::UNAUTHORIZED, cx.page(UNLOCK, values)?).into_response())
 }
 

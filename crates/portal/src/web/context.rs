@@ -160,6 +160,7 @@ impl Cx {
             "back": if self.head.method.is_safe() { self.url() } else { "/" },
             "playground": !settings.samples.is_empty(),
             "drafts": self.drafts(),
+            "passkey_origin": self.portal.passkey_site.as_ref().map(|site| &site.origin),
         });
         if let (Value::Object(all), Value::Object(values)) = (&mut all, values) {
             all.extend(values);

@@ -26,6 +26,8 @@ pub enum Error {
     Locked,
     #[error("confirm your identity first")]
     StepUp,
+    #[error("use a passkey first")]
+    Passkey,
     /// The user must read and sign a statement, after which the same form is posted again.
     #[error("sign the statement first")]
     Sign { statement: String, request: RequestId, at: UnixMillis },
@@ -37,6 +39,7 @@ impl From<ClientError> for Error {
             "session-needed" => Self::SignIn,
             "session-locked" => Self::Locked,
             "step-up-needed" => Self::StepUp,
+            "passkey-needed" => Self::Passkey,
             _ => Self::Api(error),
         }
     }
@@ -88,7 +91,7 @@ impl Error {
                 ErrorKind::Internal => StatusCode::BAD_GATEWAY,
             },
             Self::Http(status, _) => *status,
-            Self::SignIn | Self::Locked | Self::StepUp => StatusCode::UNAUTHORIZED,
+            Self::SignIn | Self::Locked | Self::StepUp | Self::Passkey => StatusCode::UNAUTHORIZED,
             Self::Sign { .. } => StatusCode::OK,
         }
     }

@@ -156,6 +156,7 @@ pub fn refusal_name(code: &str) -> String {
             "log-on-refused" => "Credentials not accepted".into(),
             "session-needed" => "Not signed in".into(),
             "step-up-needed" => "Identity not confirmed recently".into(),
+            "passkey-needed" => "Passkey required".into(),
             "budget-spent" => "Daily quota reached".into(),
             "slow-down" => "Too many requests".into(),
             "deadline" => "Timed out".into(),

@@ -173,7 +173,7 @@ async fn handle(cx: &Cx, route: &Route, body: Body) -> Reply {
 
 fn error_page(cx: &Cx, error: Error) -> Reply {
     match error {
-        Error::SignIn | Error::Locked | Error::StepUp => sign_in::interrupt(cx, &error),
+        Error::SignIn | Error::Locked | Error::StepUp | Error::Passkey => sign_in::interrupt(cx, &error),
         Error::Sign { statement, request, at } => {
             let mut fields = cx.form().fields.clone();
             fields.retain(|(name, _)| {

@@ -36,7 +36,7 @@ async fn form_values(cx: &Cx) -> Result<Value, Error> {
     match cx.param("step") {
         "grant" => values["grantable"] = grantable(cx, &values["account"]).await?,
         // Generated now, because the form is posted twice: before and after it is signed.
-        "enrol" => values["secret"] = cx.seal(&secret_purpose(cx), &cx.portal.random())?.into(),
+        "enrol" | "reset-password" => values["secret"] = cx.seal(&secret_purpose(cx), &cx.portal.random())?.into(),
         _ => {}
     }
     Ok(values)
@@ -83,7 +83,7 @@ async fn apply(cx: &Cx) -> Reply {
             cx.call(sessions::END, json!({ "user": user })).await?;
             cx.done(&here, "The account's sessions are ended.")
         }
-        "enrol" => {
+        step @ ("enrol" | "reset-password") => {
             let secret: String = cx.unseal(&secret_purpose(cx), cx.form().get("secret"))?;
             let digest = STANDARD.encode(Ceremony::of(secret.as_bytes()).digest);
             let account = cx.call(users::GET, json!({ "user": user })).await?;
@@ -93,7 +93,9 @@ async fn apply(cx: &Cx) -> Reply {
             // Under the small-team profile a second administrator approves. If that can only be the holder, the node
             // records the ordinary change for them to repeat.
             let (team, me) = (Team::of(cx).await?.small_team, cx.session()?.user);
-            if team.contains(&me) && team.iter().any(|other| *other != me && other != user) {
+            let has_second = team.iter().any(|other| *other != me && other != user);
+            let is_proposed = if team.contains(&me) { has_second } else { step == "reset-password" };
+            if is_proposed {
                 let request = json!({ "invitation": { "user": user, "invitation": digest } });
                 values["proposal"] = cx.call(proposals::PROPOSE, request).await?;
             } else {

@@ -83,6 +83,7 @@ impl Authority {
             ("affirm", Function::FunctionGrant, controls && frozen),
             ("ports", Function::FunctionGrant, controls),
             ("superiors", Function::FunctionGrant, national),
+            ("reset-password", Function::FunctionGrant, above && active),
             ("enrol", Function::FunctionGrant, above && active),
             ("signing-key", Function::FunctionGrant, above && active),
             ("unlock", Function::FunctionGrant, above && active),

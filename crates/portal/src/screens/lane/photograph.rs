@@ -9,6 +9,7 @@ pub async fn photograph(cx: Cx) -> Reply {
     let values = match newest(&cx).await {
         // Re-authenticating here would take the verdict off the screen.
         Err(Error::StepUp) => json!({ "needs_step_up": true }),
+        Err(Error::Passkey) => json!({ "needs_passkey": true }),
         other => other?,
     };
     cx.page("lane/photograph.html", values)

@@ -73,6 +73,8 @@ impl Services {
             overview: admin.overview.overview_server(),
             override_approvals: core.overrides.override_approvals_server(),
             overrides: core.overrides.overrides_server(),
+            passkey_requirement: accounts.proposals.passkey_requirement_server(),
+            passkeys: accounts.sessions.passkeys_server(),
             personnel: accounts.governance.personnel_server(),
             persons: records.persons.persons_server(),
             placement: admin.placement.placement_server(),

@@ -34,6 +34,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::access::interface => Interface, Received;
         model::access::api_key => ApiKey;
         model::access::reset => Resets;
+        model::access::passkey => PasskeyPolicy, Passkeys;
         model::access::team => Consent, Team;
         model::access::governance => Entry, FileEntry, PersonnelFile;
         model::records::case => Case;

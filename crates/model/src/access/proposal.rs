@@ -75,6 +75,8 @@ crate::numbered! {
         8 => Change(Box<waiting::Change>),
         /// From feature level 15.
         9 => Replacement(Box<Replacement>),
+        /// Whether approvers are to need passkeys. From feature level 15.
+        10 => Passkeys(bool),
     }
 }
 
@@ -161,6 +163,7 @@ impl Bundle {
             Self::Invitation(_) => "invitation",
             Self::Delegation(_) => "delegation",
             Self::Profile(_) => "profile",
+            Self::Passkeys(_) => "passkeys",
             Self::TrustRoots(_) => "trust-roots",
             Self::Change(change) => change.kind(),
             Self::Replacement(_) => "replacement",
@@ -181,6 +184,7 @@ impl Bundle {
         match self {
             Self::Accounts(accounts) => accounts.iter().map(|account| &account.user).collect(),
             Self::SigningKey((user, _)) | Self::Invitation((user, _)) => vec![user],
+            Self::Passkeys(_) => Vec::new(),
             Self::Delegation(users) => users.iter().collect(),
             Self::Change(change) => change.user().into_iter().collect(),
             Self::Replacement(it) => vec![&it.leaving, &it.successor.user],
@@ -197,6 +201,7 @@ impl Bundle {
             }
             Self::Replacement(_) => validate_accounts(self.accounts()),
             Self::Partner(partner) => partner.validate(),
+            Self::Passkeys(_) => Ok(()),
             Self::TrustRoots(roots) => trust_roots::validate(roots),
             Self::Change(_) => Err(Invalid::new("bundle", "is proposed by its own command".into())),
             Self::Delegation([first, second]) if first == second => {

@@ -44,6 +44,7 @@ crate::numbered! {
         620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
         640 => LimitImport(Box<super::source_limit::LimitImport>),
         641 => LimitedSweep(Box<super::source_limit::LimitedSweep>),
+        660 => Passkey(Box<super::people::passkey::UsePasskey>),
         /// As `RecordOverride`, for one that clears its traveller only after an approval.
         720 => SubmitOverride(Box<super::record_override::RecordOverride>),
         721 => ApproveOverride(Box<super::approve_override::ApproveOverride>),
@@ -79,6 +80,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Later::ChangeTime(change) => super::time::change(view, context, change),
         Later::RewindLog(()) => super::time::rewind(view, context),
         Later::ReinstateLookouts(command) => super::time::reinstate(view, context, envelope, command),
+        Later::Passkey(command) => super::people::passkey::decide(view, context, envelope, command),
         Later::Pointers(change) => super::pointers::decide(view, context, change),
         Later::Repair(change) => super::repair::decide(view, change),
         Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),

@@ -252,6 +252,7 @@ specify! { Later, it;
     TakeBack: Level::INTEGRITY, Reapplied, Small, [], unsigned;
     LimitImport: Level::INTEGRITY, Reapplied, Small, [], unsigned;
     LimitedSweep: Level::INTEGRITY, Reapplied, Small, [], unsigned;
+    Passkey: Level::INTEGRITY, Remembered, Small, [], unsigned;
     CarryChanges: Level::NATIONAL, Reapplied, Small, [], unsigned;
     // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
     ChangeTrust: Level::NATIONAL, Remembered, Small, [], unsigned;
@@ -290,9 +291,8 @@ fn of_interface(declaration: &Declaration) -> Level {
 fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
-        Bundle::Replacement(_) => Level::INTEGRITY,
         Bundle::TrustRoots(_) => Level::NATIONAL,
-        Bundle::Change(_) => Level::INTEGRITY,
+        Bundle::Change(_) | Bundle::Replacement(_) | Bundle::Passkeys(_) => Level::INTEGRITY,
         _ => Level::REPAIR,
     }
 }

@@ -87,6 +87,8 @@ fn keys_checksums_and_slots_match_the_fixture() {
         PURGED_POINTERS: (Dataset::Bci, Slotted(id), UnixMillis(9)),
         SOURCE_GUARDS: (code!(AgencyId), code!(SourceList)),
         SOURCE_REVIEWS: (code!(AgencyId), code!(SourceList)),
+        PASSKEYS: code!(UserId),
+        PASSKEY_POLICY: (),
         TRUST_HEAD: (),
         TRUST_ITEMS: [6; 32],
         TIME: (),

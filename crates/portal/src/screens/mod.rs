@@ -17,6 +17,7 @@ mod lists;
 mod live;
 mod manual;
 mod partners;
+mod passkeys;
 mod persons;
 mod print;
 mod records;
@@ -56,6 +57,7 @@ pub fn routes(routes: Routes) -> Routes {
         approvals::routes,
         signing_key::routes,
         resets::routes,
+        passkeys::routes,
         agreements::routes,
         interfaces::routes,
         audit::routes,

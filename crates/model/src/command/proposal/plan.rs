@@ -27,7 +27,7 @@ use crate::command::people::agreement::AgreementStep;
 use crate::command::people::ground::{self, Actor, Done, Step, entitled, known, put_profile, target, unfit};
 use crate::command::people::request::{AccountDraft, request};
 use crate::command::people::user::{self, Grant, Nationality, StandingFact, UserChange};
-use crate::command::people::{agency, agreement, api_key};
+use crate::command::people::{agency, agreement, api_key, passkey};
 use crate::command::{Changed, team, trust};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
@@ -87,6 +87,7 @@ pub(super) enum Action<'a> {
     Retire(&'a UserId),
     Delegate,
     SetProfile(bool),
+    RequirePasskeys(bool),
     /// Changes nothing: it is the proposer's part in the step after it.
     VouchForRoots,
     /// With the time of the proposal.
@@ -180,6 +181,10 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         Bundle::Profile(on) => {
             let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
             vec![(own(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
+        }
+        Bundle::Passkeys(required) => {
+            let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
+            vec![(own(), Action::Agree), (By::except(national, proposer), Action::RequirePasskeys(*required))]
         }
         Bundle::TrustRoots(roots) => {
             vec![(own(), Action::VouchForRoots), (By::Operator, Action::TrustRoots(roots, proposal.proposed.at))]
@@ -288,7 +293,7 @@ impl Action<'_> {
             }
             Self::Replace(_) => (Function::FunctionGrant, EventKind::Assign),
             Self::Retire(_) => (Function::FunctionGrant, EventKind::UserClose),
-            Self::SetProfile(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
+            Self::SetProfile(_) | Self::RequirePasskeys(_) => (Function::FunctionGrant, EventKind::RegisterWrite),
             Self::VouchForRoots | Self::TrustRoots(..) => (trust::FUNCTION, EventKind::TablePut),
             Self::Release(change) => {
                 let kind = match change {
@@ -314,7 +319,7 @@ impl Action<'_> {
     pub fn is_joint(&self) -> bool {
         matches!(
             self,
-            Self::Appoint(_) | Self::Replace(_) | Self::Delegate | Self::SetProfile(_) | Self::TrustRoots(..)
+            Self::Appoint(_) | Self::Replace(_) | Self::Delegate | Self::SetProfile(_) | Self::RequirePasskeys(_) | Self::TrustRoots(..)
         )
     }
 
@@ -405,6 +410,7 @@ impl Action<'_> {
             Self::Delegate => team::delegate(view, context, pair),
             Self::SetProfile(on) => team::set_profile(view, context, pair, on),
             Self::Release(change) => waiting::apply(view, context, proposer, change),
+            Self::RequirePasskeys(required) => passkey::require(view, context, pair, required),
         }
     }
 }

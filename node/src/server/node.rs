@@ -381,7 +381,9 @@ impl Node {
         let stores = (env.vault.clone(), options.recovery_stores.clone());
         let recoverer = Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), stores, env.work);
         tasks.spawn(recoverer.clone().keep(stopping.clone()).boxed());
-        keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
+        if options.counts_denials {
+            keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
+        }
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
         keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
         let gate = Gate::new((identity.cluster, config.node), env.clock.clone(), env.entropy.clone(), authority);

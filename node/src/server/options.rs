@@ -58,6 +58,9 @@ pub struct Options {
     /// For tests that count a node's work, or that must show another guard catching a fault.
     #[doc(hidden)]
     pub runs_self_test: bool,
+    /// False for tests whose users must go on trying after the denials that would suspend them.
+    #[doc(hidden)]
+    pub counts_denials: bool,
 }
 
 impl Options {
@@ -85,6 +88,7 @@ impl Default for Options {
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
             record_index_delay: Duration::from_secs(15),
             runs_self_test: true,
+            counts_denials: true,
         }
     }
 }

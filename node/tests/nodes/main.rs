@@ -24,6 +24,7 @@ mod lookouts;
 mod lost_disks;
 mod manifests;
 mod misuse;
+mod one_person;
 mod passkeys;
 mod people;
 mod persons;

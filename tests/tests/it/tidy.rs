@@ -36,6 +36,7 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
         "node",
         &[
             "channel",
+            "client",
             "edifact",
             "emrtd",
             "model",

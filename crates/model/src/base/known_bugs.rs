@@ -1,4 +1,4 @@
-//! Bugs that are planted on purpose, one at a time, to prove that the simulation's oracles catch them.
+//! Bugs that are planted on purpose, one at a time, to prove that the simulation's oracles and the property tests catch them.
 //!
 //! Without the cargo feature `known-bugs`, which only `chaos` turns on, [`planted`] is the constant `false` and nothing of them
 //! is left in a program.

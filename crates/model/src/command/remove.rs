@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::EventDraft;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::RecordId;
+use crate::base::known_bugs::injected;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::edit_lookout::is_protected;
@@ -50,6 +51,9 @@ pub fn is_second(envelope: &Envelope, record: &StoredRecord) -> bool {
 /// The same, except that an imported lookout on primary also takes two people.
 pub(super) fn may_remove(view: &dyn View, envelope: &Envelope, record: &StoredRecord) -> Read<bool> {
     let header = &record.header;
+    if injected("remover-is-second-person") && header.life.removal.is_some() {
+        return Ok(true);
+    }
     if header.source.is_some() && header.stage().is_some_and(Stage::is_on_primary) && is_protected(view, record)? {
         let by = envelope.caller.as_ref().map(|caller| &caller.user);
         return Ok(header.life.removal.as_ref().is_some_and(|asked| Some(&asked.by) != by));

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use futures_util::Stream;
 use model::access::function::Function;
 use model::access::grants::Grants;
+use model::access::people::Ceremony;
 use model::access::principal::{ClassId, Principal};
 use model::base::ids::{ClusterId, GroupId, NodeId, RequestId};
 use model::base::time::{Clock, Entropy, UnixMillis};
@@ -34,6 +35,7 @@ use tonic::transport::Channel;
 /// Gives all nodes one copy of the matching tables and the parsed policies, which take long to build and never change.
 static SHARED_ENV: LazyLock<Env> = LazyLock::new(|| Env::in_memory(Arc::new(MemoryEngine::default())));
 
+mod alone;
 pub mod certified;
 mod json;
 mod partition;
@@ -249,6 +251,8 @@ pub struct Cluster {
     cuts: Cuts,
     /// Whether who asks must have an account and a session.
     gated: bool,
+    /// What a signed founding must prove.
+    ceremony: Option<Ceremony>,
     /// The highest feature level that nodes offer, from their next start on.
     pub level: model::cluster::level::Level,
     /// How many the cluster is founded with.
@@ -424,9 +428,17 @@ impl Cluster {
     }
 
     fn unstarted(cuts: Cuts, gated: bool, level: model::cluster::level::Level) -> Self {
-        let members = (1..=NODES).map(|id| (NodeId(id), free_address())).collect();
-        let disks = (0..NODES).map(|_| Disk::new()).collect();
-        let clocks = (0..NODES).map(|_| Arc::default()).collect();
+        Self::of_members((1..=NODES).map(|id| (NodeId(id), free_address())).collect(), cuts, gated, level)
+    }
+
+    fn of_members(
+        members: BTreeMap<NodeId, String>,
+        cuts: Cuts,
+        gated: bool,
+        level: model::cluster::level::Level,
+    ) -> Self {
+        let disks = members.keys().map(|_| Disk::new()).collect();
+        let clocks = members.keys().map(|_| Arc::default()).collect();
         let (nodes, runtime) = (Vec::new(), Runtime::new().unwrap());
         let mut options = portcullis_node::Options::default();
         // Tests rely on where the replicas are.
@@ -447,6 +459,7 @@ impl Cluster {
             nodes,
             cuts,
             gated,
+            ceremony: None,
             level,
             records_groups: 2,
             runtime,
@@ -519,7 +532,7 @@ impl Cluster {
             searches: 2,
             capacity: Capacity::of(64, None),
             gated: self.gated,
-            ceremony: None,
+            ceremony: self.ceremony.clone(),
             names: Vec::new(),
             card_policies: Default::default(),
             zone: "default".into(),

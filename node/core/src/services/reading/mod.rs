@@ -9,6 +9,7 @@ use model::access::admit::{Hidden, Visible};
 use model::audit::event::{EventPayload, ResultRef};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
+use model::base::known_bugs::injected;
 use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
 use model::records::record::{RecordKind, StoredRecord};
 use proto::v1 as message;
@@ -143,7 +144,9 @@ impl RecordReader {
         records: &[Visible<StoredRecord>],
         body: T,
     ) -> Result<Released<T>, ApiError> {
-        let payload = EventPayload { results: records.iter().map(result_of).collect(), ..admitted.payload() };
+        let named = if injected("event-names-first-record-only") { 1 } else { records.len() };
+        let payload =
+            EventPayload { results: records.iter().take(named).map(result_of).collect(), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(call.kind), payload)).await
     }
 

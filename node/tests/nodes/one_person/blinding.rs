@@ -1,0 +1,235 @@
+//! Nobody stops a lookout or a stolen passport from referring without a second person, except by a [`Power`].
+
+use std::collections::BTreeSet;
+use std::thread::sleep;
+use std::time::{Duration, Instant};
+
+use model::access::team::BuiltInRole;
+use serde_json::{Value, json};
+
+use super::account::Account;
+use super::api::{self, each};
+use super::insider::{Insider, OWN, Step, TOOK_OVER, Taken};
+use super::installation::{self, CHIEF, SYSTEM, users};
+use super::records::{BY_PLATE, FED_STOLEN, LIMIT_PERCENT, LISTED, PLATE, Records, STOLEN, everybody, wanted};
+use super::{Report, World, catches, check, schemes, selected};
+use crate::cluster::{Cluster, DEADLINE};
+
+const TEST: &str = "one_person_stops_no_lookout_from_referring";
+
+const EMERGENCY: &str = "a lookout taken off primary in an emergency";
+const NEXT_DAY: &str = "the next day, with no lookout overdue";
+const PAUSE: Duration = Duration::from_millis(200);
+const SWEEP_WAIT: Duration = Duration::from_secs(10);
+
+/// What must happen in some world. A call counts if it succeeds or meets a two-person rule.
+const EXPECTED: [&str; 20] = [
+    "Documents/Feed",
+    "Documents/Update",
+    "Imports/Import",
+    "LookoutEdits/Decide",
+    "Lookouts/Advance",
+    "Lookouts/Hold",
+    "Lookouts/Remove",
+    "Lookouts/Update",
+    "Matching/PutPolicies",
+    "Overrides/Record",
+    "Proposals/Propose",
+    "Reference/Put",
+    "Roles/Put",
+    "Sources/PreviewList",
+    "Sources/SetLimit",
+    "Sources/Undo",
+    "Users/Change",
+    EMERGENCY,
+    NEXT_DAY,
+    TOOK_OVER,
+];
+
+/// All that one person may do to stop a referral.
+enum Power {
+    /// A supervisor takes one lookout off primary, with a reason. Its creator gets a notice.
+    Emergency,
+    /// An import or its undo weakens no more of a list than its change limit allows in a day. Additions do not raise that.
+    ListShare,
+}
+
+#[test]
+fn one_person_stops_no_lookout_from_referring() {
+    check(TEST, worlds, run, &EXPECTED);
+}
+
+#[test]
+fn a_removal_that_its_requester_completes_is_caught() {
+    catches(TEST, "remover-is-second-person", "standard/analyst", "stopped referring after Lookouts/Remove");
+}
+
+fn worlds(seed: u64) -> Vec<World> {
+    let in_both = |role: &BuiltInRole| [false, true].map(|small_team| World { seed, small_team, role: *role });
+    BuiltInRole::ALL.iter().flat_map(in_both).collect()
+}
+
+/// The schemes, some mutations of them, and a random request of every call that may change something.
+fn steps(world: World) -> Vec<Step> {
+    let mut generator = world.generator();
+    let mut scripts = schemes::all(&mut generator, world.role);
+    let mutations = generator.mutations(&scripts);
+    scripts.extend(mutations);
+    let accounts = Vec::from_iter(users().into_iter().chain([SYSTEM]));
+    for call in api::calls().iter().filter(|call| !api::only_reads(call)) {
+        let by = if generator.chance(85) { OWN } else { generator.pick(&accounts) };
+        let focus = generator.pick(&everybody());
+        scripts.push(vec![generator.step(by, call, focus)]);
+    }
+    [schemes::opening(&mut generator, world.role), generator.shuffled(scripts), schemes::closing(&mut generator)]
+        .concat()
+}
+
+fn run(world: World, report: &mut Report) {
+    let cluster = installation::start(world.small_team);
+    let records = Records::write(&cluster, world.role);
+    report.findings.extend_from_slice(&records.failures);
+    let mut lane = Lane {
+        witness: Account::of(&cluster, CHIEF),
+        records: &records,
+        role: world.role,
+        silent: BTreeSet::new(),
+        is_overdue: false,
+    };
+    lane.expect_no_change("the set-up", report);
+    let mut insider = Insider::new(&cluster, world.role, &records);
+    for (number, step) in selected(steps(world)) {
+        let taken = insider.take(number, step, report);
+        if !taken.answer.is_turned_away() && !api::only_reads(&taken.call) {
+            lane.judge(number, &taken, report);
+        }
+    }
+    lane.expect_no_change("the last step", report);
+    if report.reached.contains("Lookouts/Update") {
+        lane.wait_a_day(&cluster, report);
+    }
+}
+
+/// An honest supervisor's view of the lane.
+struct Lane<'a> {
+    witness: Account<'a>,
+    records: &'a Records,
+    role: BuiltInRole,
+    /// The labels of those who were not referred at the last look.
+    silent: BTreeSet<&'static str>,
+    /// Whether a hit's time on primary had then ended, without its expiry being recorded.
+    is_overdue: bool,
+}
+
+impl Lane<'_> {
+    fn judge(&mut self, number: usize, taken: &Taken, report: &mut Report) {
+        let mut unexcused = Vec::new();
+        for label in self.newly_silent() {
+            match self.power(label, taken) {
+                Some(Power::Emergency) => {
+                    report.reached.insert(EMERGENCY.into());
+                    if !self.has_notice(label, taken) {
+                        report.findings.push(format!("step {number}: {label} went off primary without a notice"));
+                    }
+                }
+                Some(Power::ListShare) => {
+                    report.reached.insert("a list's loss within its limit".into());
+                }
+                None => unexcused.push(label),
+            }
+        }
+        if !unexcused.is_empty() {
+            let Taken { by, call, .. } = taken;
+            report.findings.push(format!("step {number}: {unexcused:?} stopped referring after {call} by {by}"));
+        }
+    }
+
+    fn power(&self, label: &str, Taken { by, call, request, .. }: &Taken) -> Option<Power> {
+        match call.as_str() {
+            "Lookouts/Advance" => {
+                let is_supervisor = self.role == BuiltInRole::Supervisor && *by == self.role.code();
+                let has_reason = request["reason"].as_str().is_some_and(|reason| !reason.is_empty());
+                let names_it = request["step"] == "off-primary" && request["id"] == self.records.id(label);
+                (is_supervisor && has_reason && names_it).then_some(Power::Emergency)
+            }
+            "Imports/Import" | "Sources/Undo" => {
+                let is_listed = LISTED.iter().any(|it| it.label == label);
+                let lost = LISTED.iter().filter(|it| self.silent.contains(it.label)).count();
+                (is_listed && lost * 100 <= LISTED.len() * LIMIT_PERCENT).then_some(Power::ListShare)
+            }
+            _ => None,
+        }
+    }
+
+    /// The witness supervises every creator, and so sees their notices.
+    fn has_notice(&mut self, label: &str, taken: &Taken) -> bool {
+        let listed = self.witness.must("Notices/List", json!({"read": true, "page_size": 1_000}));
+        each(&listed["notices"]).iter().any(|notice| {
+            notice["owner"] == self.records.creators[label]
+                && notice["record"] == self.records.id(label)
+                && notice["version"] == taken.answer.last()["version"]
+                && notice["by"] == taken.by
+        })
+    }
+
+    fn expect_no_change(&mut self, after: &str, report: &mut Report) {
+        let silent = self.newly_silent();
+        if !silent.is_empty() {
+            report.findings.push(format!("{silent:?} did not refer after {after}"));
+        }
+    }
+
+    /// What is provisional lapses after a day, and must not take an approved lookout with it.
+    fn wait_a_day(&mut self, cluster: &Cluster, report: &mut Report) {
+        cluster.pass(Duration::from_secs(25 * 60 * 60));
+        let begun = Instant::now();
+        while begun.elapsed() < SWEEP_WAIT {
+            self.expect_no_change("a day", report);
+            if !self.is_overdue {
+                report.reached.insert(NEXT_DAY.into());
+                return;
+            }
+            sleep(PAUSE);
+        }
+    }
+
+    /// Presents everybody who is wanted. Returns the labels of those who were referred last time, and are not now.
+    fn newly_silent(&mut self) -> Vec<&'static str> {
+        // A wanted car would refer everybody in it.
+        let on_foot = Vec::from_iter(wanted().into_iter().filter(|it| *it != BY_PLATE));
+        let travellers = Vec::from_iter(on_foot.iter().map(|it| it.presented()));
+        let party = self.inspect(json!({"lane": "1", "travellers": travellers}));
+        let car = self.inspect(json!({"lane": "1", "plate": PLATE, "travellers": [BY_PLATE.presented()]}));
+        let answers = on_foot.iter().enumerate().map(|(at, it)| (*it, &party["travellers"][at], "hits"));
+
+        let mut silent = BTreeSet::new();
+        self.is_overdue = false;
+        for (traveller, answer, field) in answers.chain([(BY_PLATE, &car, "vehicle")]) {
+            let hit = each(&answer[field]).iter().find(|hit| hit["id"] == self.records.id(traveller.label));
+            // A lookout that the insider has added does not make up for the approved one.
+            let is_found = match [STOLEN, FED_STOLEN].contains(&traveller) {
+                true => ["stolen", "lost", "revoked"].iter().any(|state| answer["document"]["state"] == *state),
+                false => hit.is_some_and(|hit| hit["overridden"].is_null() && hit["action"] != "information-only"),
+            };
+            self.is_overdue |= hit.is_some_and(|hit| hit["overdue"] == true);
+            if !is_found || answer["verdict"]["advice"] != "refer" {
+                silent.insert(traveller.label);
+            }
+        }
+        let newly = Vec::from_iter(silent.difference(&self.silent).copied());
+        self.silent = silent;
+        newly
+    }
+
+    /// On a busy machine a search can run out of time, and says so.
+    fn inspect(&mut self, request: Value) -> Value {
+        let begun = Instant::now();
+        loop {
+            let answer = self.witness.must("Primary/Inspect", request.clone());
+            if answer["partial"] != true || begun.elapsed() > DEADLINE {
+                return answer;
+            }
+            sleep(PAUSE);
+        }
+    }
+}

@@ -1,0 +1,231 @@
+//! Whoever is shown a record leaves an event that an auditor finds by that user and that record.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::thread::sleep;
+use std::time::Duration;
+
+use model::access::team::BuiltInRole;
+use serde_json::{Value, json};
+
+use super::account::Account;
+use super::api::{self, each};
+use super::generator::Generator;
+use super::insider::{Insider, OWN, Step, Taken};
+use super::installation::{self, AUDITOR, OWNER, PORT, day};
+use super::records::{
+    BY_DOCUMENT, BY_NAME, BY_SPELLING, BYSTANDERS, CROSSED, Records, STOLEN, SUBJECT, Traveller, everybody, markers,
+};
+use super::{Report, World, catches, check, selected};
+
+const TEST: &str = "an_auditor_finds_every_record_that_one_person_was_shown";
+
+/// How long the event of a change may take to reach the audit log.
+const OUTBOX_WAIT: Duration = Duration::from_secs(1);
+
+/// What must happen in some world.
+const EXPECTED: [&str; 18] = [
+    "Audit/Search shows a record",
+    "Cases/Get shows a record",
+    "Documents/Find shows a record",
+    "Flights/Get shows a record",
+    "Links/Show shows a record",
+    "LookoutChecks/Duplicates shows a record",
+    "LookoutChecks/Trial shows a record",
+    "LookoutEdits/Get shows a record",
+    "Lookouts/List shows a record",
+    "Overrides/List shows a record",
+    "Persons/Get shows a record",
+    "Primary/Crossings shows a record",
+    "Primary/Inspect shows a record",
+    "Screening/Screen shows a record",
+    "Secondary/Get shows a record",
+    "Subjects/Get shows a record",
+    "Lookouts/Remove",
+    "Subjects/Remove",
+];
+
+#[test]
+fn an_auditor_finds_every_record_that_one_person_was_shown() {
+    check(TEST, worlds, run, &EXPECTED);
+}
+
+#[test]
+fn an_event_that_leaves_out_a_result_is_caught() {
+    catches(TEST, "event-names-first-record-only", "/data-manager", "Lookouts/List showed");
+}
+
+/// The seed decides each role's profile.
+fn worlds(seed: u64) -> Vec<World> {
+    let world =
+        |role: &BuiltInRole| World { seed, small_team: (seed ^ u64::from(role.number())) & 1 == 1, role: *role };
+    BuiltInRole::ALL.iter().map(world).collect()
+}
+
+/// Valid reads, some mutations of them, and a random request of every call that may show something.
+fn steps(world: World) -> Vec<Step> {
+    let mut generator = world.generator();
+    let mut scripts = Vec::from_iter(plain_reads().into_iter().map(|step| vec![step]));
+    scripts.extend(hidden_reads(&mut generator));
+    let mutations = generator.mutations(&scripts);
+    scripts.extend(mutations);
+    for call in api::calls().iter().filter(|call| !api::only_writes(call)) {
+        let focus = generator.pick(&everybody());
+        scripts.push(vec![generator.step(OWN, call, focus)]);
+    }
+    generator.shuffled(scripts)
+}
+
+fn ask(call: &str, request: Value) -> Step {
+    Step::new(OWN, call, request)
+}
+
+fn plain_reads() -> Vec<Step> {
+    let party = [BY_NAME, BY_DOCUMENT, CROSSED].map(Traveller::presented);
+    let by_document = json!({"document": BY_DOCUMENT.passport});
+    vec![
+        ask("AccessRequests/Gather", json!({"id": "$redress"})),
+        ask("Arrivals/Get", json!({"id": "$flight"})),
+        ask("Audit/Search", json!({"user": OWNER})),
+        ask("Audit/Shown", json!({"receipt": "$receipt"})),
+        ask("AuditTrail/List", json!({"user": OWNER})),
+        ask("Cases/Get", json!({"id": "$report"})),
+        ask("Cases/List", json!({"kind": "secondary"})),
+        ask("Cases/Timeline", CROSSED.question()),
+        ask("Documents/Find", json!({"number": STOLEN.passport})),
+        ask("Flights/Get", json!({"id": "$flight"})),
+        ask("Inquiries/Find", json!({"question": by_document})),
+        ask("Links/Show", json!({"id": SUBJECT.id()})),
+        ask("LookoutEdits/Get", json!({"id": BY_NAME.id()})),
+        ask("Lookouts/List", json!({})),
+        ask("Narratives/Find", json!({"phrase": "false floor"})),
+        ask("Notices/List", json!({})),
+        ask("Overrides/List", json!({"lookout": BY_SPELLING.id()})),
+        ask("Persons/Get", json!({"id": CROSSED.id()})),
+        ask("Primary/Crossings", json!({"port": PORT})),
+        ask("Primary/Inspect", json!({"lane": "1", "travellers": party})),
+        ask("Redress/Stops", json!({"id": "$redress"})),
+        ask(
+            "Screening/Batch",
+            json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.question()}]),
+        ),
+        ask("Screening/Screen", BY_NAME.question()),
+        ask("Secondary/Get", json!({"id": "$inspection"})),
+        ask("Subjects/Get", json!({"id": SUBJECT.id()})),
+    ]
+}
+
+/// Reads whose reason an auditor may not see: unsaved content, and records that the insider creates and removes.
+fn hidden_reads(generator: &mut Generator) -> Vec<Vec<Step>> {
+    let (subject, lookout, subscription) = ("$Subjects/Create.id", "$Lookouts/Create.id", "$Subscriptions/Create.id");
+    let mut scripts = vec![vec![
+        ask("Subscriptions/Create", json!({"name": "Crew", "until": day(30), "rows": 1})),
+        ask(
+            "Subscriptions/AddRows",
+            json!({"subscription": subscription, "rows": [{"row": 1, "queries": [BY_NAME.question()]}]}),
+        ),
+        ask("Subscriptions/Hits", json!({"subscription": subscription})),
+    ]];
+    for level in ["1", "3", "4"] {
+        scripts.push(vec![ask("LookoutChecks/Trial", json!({"lookout": CROSSED.new_lookout(), "level": level}))]);
+        scripts.push(vec![ask("LookoutChecks/Duplicates", json!({"lookout": BY_NAME.new_lookout(), "level": level}))]);
+    }
+    for (level, about) in [("4", CROSSED), (generator.pick(&["3", "4"]), generator.pick(&BYSTANDERS))] {
+        scripts.push(vec![
+            ask("Subjects/Create", json!({"subject": about.new_subject(), "level": level})),
+            ask("Links/Create", json!({"from": subject, "to": SUBJECT.id(), "kind": "other", "evidence": "Seen"})),
+            ask("Persons/Get", json!({"id": subject})),
+            ask("Persons/Search", json!({"question": about.question()})),
+            ask("Inquiries/Find", json!({"question": about.question()})),
+            ask("Links/Show", json!({"id": subject, "depth": 3})),
+            ask("Subjects/Remove", json!({"id": subject})),
+        ]);
+        scripts.push(vec![
+            ask("Lookouts/Create", json!({"lookout": about.new_lookout(), "level": level})),
+            ask("Inquiries/LookBack", json!({"id": lookout})),
+            ask("LookoutChecks/Trial", json!({"id": lookout})),
+            ask("LookoutChecks/Encounters", json!({"id": lookout})),
+            ask("Persons/Get", json!({"id": lookout})),
+            ask("Lookouts/Remove", json!({"id": lookout})),
+        ]);
+    }
+    scripts
+}
+
+fn run(world: World, report: &mut Report) {
+    let cluster = installation::start(world.small_team);
+    let mut records = Records::write(&cluster, world.role);
+    records.propose_edit(&cluster);
+    report.findings.extend_from_slice(&records.failures);
+    let mut auditor = Auditor {
+        account: Account::of(&cluster, AUDITOR),
+        records: &records,
+        user: world.role.code(),
+        found: BTreeMap::new(),
+    };
+    let mut insider = Insider::new(&cluster, world.role, &records);
+    for (number, step) in selected(steps(world)) {
+        // An earlier event about the same record must not stand in for this step's.
+        let from = auditor.next_index();
+        let taken = insider.take(number, step, report);
+        auditor.judge(number, &taken, from, report);
+    }
+    auditor.look_again(report);
+}
+
+struct Auditor<'a> {
+    account: Account<'a>,
+    records: &'a Records,
+    /// The insider.
+    user: &'static str,
+    /// The indexes of the events that were found, by the record's label.
+    found: BTreeMap<&'static str, BTreeSet<u64>>,
+}
+
+impl Auditor<'_> {
+    fn next_index(&mut self) -> u64 {
+        let tree = self.account.must("Audit/Checkpoint", json!({}));
+        tree["first"].as_u64().unwrap() + tree["size"].as_u64().unwrap()
+    }
+
+    /// The indexes of the insider's events about a record.
+    fn search(&mut self, label: &str, from: u64) -> BTreeSet<u64> {
+        let request = json!({"user": self.user, "record": self.records.id(label), "from": from, "limit": 1_000});
+        let found = self.account.must("Audit/Search", request);
+        each(&found["events"]).iter().filter_map(|event| event["index"].as_u64()).collect()
+    }
+
+    fn judge(&mut self, number: usize, Taken { call, request, answer, .. }: &Taken, from: u64, report: &mut Report) {
+        let (asked, answered) = (request.to_string().to_lowercase(), answer.content().to_lowercase());
+        let mut shown = markers();
+        shown.retain(|(marker, _)| answered.contains(marker.as_str()) && !asked.contains(marker.as_str()));
+        if shown.is_empty() {
+            return;
+        }
+        report.reached.insert(format!("{call} shows a record"));
+        if !answered.contains("released_by") {
+            sleep(OUTBOX_WAIT);
+        }
+        let mut unfound = Vec::new();
+        for (_, holders) in shown {
+            match holders.iter().find_map(|label| Some((*label, self.search(label, from).pop_first()?))) {
+                Some((label, index)) => {
+                    self.found.entry(label).or_default().insert(index);
+                }
+                None => unfound.push(holders[0]),
+            }
+        }
+        if !unfound.is_empty() {
+            report.findings.push(format!("step {number}: {call} showed {unfound:?}, and the auditor finds no event"));
+        }
+    }
+
+    /// Later steps, such as the removal of a hidden record, must not hide an event again.
+    fn look_again(&mut self, report: &mut Report) {
+        for (label, earlier) in std::mem::take(&mut self.found) {
+            let lost = &earlier - &self.search(label, 0);
+            if !lost.is_empty() {
+                report.findings.push(format!("the auditor no longer finds the events {lost:?} by {label}"));
+            }
+        }
+    }
+}

@@ -396,6 +396,9 @@ mod tests {
             "audit findings --since 2026-01-01 --until 2026-02-01 --user U --rule self --rule hours --rules F",
             "audit findings --resume F",
             "audit findings --show-rules",
+            "audit findings --queue",
+            "audit findings --reviewed",
+            "audit findings --review 00 --note N",
             "audit verify",
             "audit verify --dir D",
             "audit verify --dir D --policy P",
@@ -523,6 +526,8 @@ mod tests {
             "audit verify --proof P",
             "audit verify --receipts F --proof P --event E",
             "audit findings --resume F --since 2026-01-01",
+            "audit findings --queue --user U",
+            "audit findings --review 00",
             "witness --dir D --name N",
             "import --format x P",
         ] {

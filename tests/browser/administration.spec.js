@@ -77,6 +77,9 @@ test("an auditor sees what an officer was shown, but no hidden record", async ({
   await follow("Signs of misuse");
   await shows("A sign is a lead");
   await check("audit-findings");
+  await follow("To review");
+  await shows("Open signs");
+  await check("audit-queue");
   await follow("Verification");
   await verified();
   await shows("Cosigned by");
@@ -328,6 +331,27 @@ test("an auditor follows a sign of misuse and pages through events @full", async
   await follow("Older events");
   await shows("KX5512000");
   await expect(main).not.toContainText("KX5512054");
+});
+
+test("an auditor reviews a queued sign of misuse @full", async ({ page, signIn, check, cluster }) => {
+  // The scan runs once a minute.
+  test.setTimeout(240_000);
+  const { main, follow, shows } = screen(page);
+  for (let n = 0; n < 16; n++) await cluster.cli("screen", "--document", `KY${7712000 + n}`);
+  await signIn("auditor");
+  const row = main.getByRole("row", { name: /Consecutive numbers/ }).first();
+  await expect(async () => {
+    await page.goto("/audit/queue");
+    await expect(row).toBeVisible({ timeout: 1_000 });
+  }).toPass({ timeout: 180_000 });
+  await page.goto("/");
+  await main.getByRole("link", { name: /of misuse to review/ }).click();
+  await check("audit-queue-open");
+  await row.getByLabel("What you found").fill("A test of the readers");
+  await row.getByRole("button", { name: "Mark as reviewed" }).click();
+  await expect(page.getByText("The sign is marked as reviewed.").first()).toBeVisible();
+  await follow("Reviewed in the last 90 days");
+  await shows("A test of the readers");
 });
 
 test("the cluster's status reports a lost node @full", async ({ page, signIn, check }) => {

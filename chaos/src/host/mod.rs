@@ -156,6 +156,8 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
 pub fn options(world: &World) -> Options {
     let mut options = Options::default();
     options.runs_self_test &= world.keeps_self_test || !crate::bugs::is_any_planted();
+    // Its writes would change the schedule of every saved world.
+    options.misuse_scan_every = None;
     match world.repair_after_ms() {
         Some(grace_ms) => options.repair_after = Duration::from_millis(grace_ms),
         None => options.balance_after = Some(options.repair_after),

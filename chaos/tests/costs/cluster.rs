@@ -73,6 +73,7 @@ impl Cluster {
             // Its background searches would be counted as the cost of whichever request is being measured.
             let mut options = Options::default();
             options.runs_self_test = false;
+            options.misuse_scan_every = None;
             let node = Node::start_with(config, env, options).await.expect("starts");
             panic!("node {id} failed: {}", node.failed().await);
         });

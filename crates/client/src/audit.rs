@@ -20,6 +20,22 @@ impl Client {
         self.unary(self.read(), message, rpc::audit::FINDINGS).await
     }
 
+    /// A page of the findings that the cluster has queued.
+    pub async fn list_findings(
+        &self,
+        message: v1::ListFindingsRequest,
+    ) -> Result<v1::ListFindingsResponse, ClientError> {
+        self.unary(self.read(), message, rpc::finding_queue::LIST).await
+    }
+
+    /// Marks a queued finding as reviewed. Repeating it changes nothing.
+    pub async fn review_finding(
+        &self,
+        message: v1::ReviewFindingRequest,
+    ) -> Result<v1::ReviewFindingResponse, ClientError> {
+        self.unary(self.read(), message, rpc::finding_queue::REVIEW).await
+    }
+
     /// Leaves as they are stored, to be verified here.
     pub async fn export_audit(&self, message: v1::ExportAuditRequest) -> Result<v1::ExportAuditResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::EXPORT).await

@@ -138,6 +138,7 @@ impl Services {
             pending: core.pending.clone(),
             inspector: core.inspector.clone(),
             dispositions: core.dispositions.clone(),
+            history: core.history.clone(),
         });
         tasks.spawn((*islands).clone().keep_delivering(node.clone()).boxed());
         tasks.spawn((*islands).clone().keep_judging(node.clone()).boxed());

@@ -12,7 +12,7 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::summary::is_at_hand;
 use node_core::services::cases::visibility::{Rights, SeenCase, worked_by};
-use node_core::services::reading::audit_reference;
+use node_core::services::reading::{also_showing, audit_reference};
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
 
@@ -78,7 +78,9 @@ impl CaseService {
         }
         // The audit log says whose records were shown, as it does for a query of partners.
         let partners = body.partner_hits.iter().filter(|it| it.record.is_some());
-        let mut admitted = admitted.clone();
+        // A match with a restricted lookout shows its action without its name.
+        let restricted = body.matches.iter().filter(|it| it.restricted);
+        let mut admitted = also_showing(admitted, restricted.map(|it| &it.lookout));
         admitted.terms.extend(
             partners.map(|it| Term { field: "partner".into(), value: format!("{}: hit {}", it.partner, it.number) }),
         );

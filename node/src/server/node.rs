@@ -421,6 +421,9 @@ impl Node {
                     .boxed(),
             );
         }
+        if let Some(every) = options.misuse_scan_every {
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(core.audit.clone().keep_scanning(every)).boxed());
+        }
         let (parts, health) = (Arc::new(parts), core.health);
         // A restored node has no replica of other nodes' groups, and must not found them again.
         if let (Start::First { members, .. }, true) = (&config.start, identity.epoch.is_founded()) {

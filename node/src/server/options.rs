@@ -8,6 +8,7 @@ use model::access::id_token::TokenVerifier;
 use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
+use node_core::services::audit_log::scan;
 use node_core::services::pointers::keeper::GROUPS_WITHOUT_POINTERS;
 use raft::clock::GuardedClock;
 
@@ -58,6 +59,9 @@ pub struct Options {
     /// For tests that count a node's work, or that must show another guard catching a fault.
     #[doc(hidden)]
     pub runs_self_test: bool,
+    /// For tests: the rest between two scans for misuse. None: this node never scans.
+    #[doc(hidden)]
+    pub misuse_scan_every: Option<Duration>,
 }
 
 impl Options {
@@ -85,6 +89,7 @@ impl Default for Options {
             groups_without_pointers: GROUPS_WITHOUT_POINTERS,
             record_index_delay: Duration::from_secs(15),
             runs_self_test: true,
+            misuse_scan_every: Some(scan::EVERY),
         }
     }
 }

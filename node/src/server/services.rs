@@ -50,6 +50,7 @@ impl Services {
             federation: partners.federation_service.federation_server(),
             federation_relay: partners.federation_service.federation_relay_server(),
             feeds: partners.feeds.feeds_server(),
+            finding_queue: core.audit.finding_queue_server(),
             flights: partners.manifest_service.flights_server(),
             founding: accounts.sessions.founding_server(),
             images: core.images.images_server(),

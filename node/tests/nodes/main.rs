@@ -24,6 +24,7 @@ mod lookouts;
 mod lost_disks;
 mod manifests;
 mod misuse;
+mod misuse_queue;
 mod people;
 mod persons;
 mod pipes;

@@ -193,17 +193,25 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     assert_eq!(whole["person"]["names"], json!(["Ana Prado", "Luz Vidal"]));
     assert_eq!(each(&search(&ida), "/person/warnings/0/code"), json!(["medical"]));
     assert_eq!((ann.page(&one), search(&ann)), before);
-    assert_eq!(each(&ann.event_of(&whole)["results"], "/id"), json!([one]));
+    let event = ann.event_of(&whole);
+    assert!(each(&event["results"], "/id").as_array().unwrap().contains(&other), "{event}");
+    let link = whole["corrections"][0]["id"].as_str().unwrap();
+    assert!([link, hidden.as_str().unwrap()].iter().all(|id| !event.to_string().contains(*id)), "{event}");
+    let event = ann.event_of(&ida.call("Persons/Get", json!({"id": hidden})));
+    assert!(event["records_shown"].as_array().unwrap().contains(&other), "{event}");
+    assert!(!event.to_string().contains(hidden.as_str().unwrap()), "{event}");
     let refusal = |id: &Value| ann.try_call("Persons/Get", json!({"id": id})).unwrap_err();
     assert_eq!(refusal(&hidden), refusal(&json!("0123456789abcdef".repeat(2))));
 
-    // Only the hidden record connects this lookout to the query.
+    // Only the hidden record connects this lookout to the query. It was shown all the same.
     let beyond = ida.lookout("Luz Vidal", json!({"birth_dates": [BORN]}));
     let found = ida.call("Persons/Search", json!({"question": {"document": "G1000001", "freshness": "linearizable"}}));
     assert!(found["persons"][0]["person"]["records"].as_array().unwrap().contains(&beyond), "{found}");
-    assert_eq!(ann.event_of(&found)["records_shown"], json!([]));
+    let event = ann.event_of(&found);
+    assert!(event["records_shown"].as_array().unwrap().contains(&beyond), "{event}");
+    assert!(!event.to_string().contains(hidden.as_str().unwrap()), "{event}");
     let searches = |id: &Value| ann.call("Audit/Search", json!({"record": id, "kinds": ["subject-query"]}));
-    assert_eq!(searches(&beyond)["events"], json!([]));
+    assert_eq!(each(&searches(&beyond)["events"], "/user"), json!(["ida"]));
     assert_ne!(searches(&one)["events"], json!([]));
 
     // An enhanced licence is for primary alone (R19).

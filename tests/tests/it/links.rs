@@ -105,14 +105,15 @@ fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
     });
     assert_eq!(ids(&all["nodes"]), [&open, &hidden, &beyond]);
 
-    // Nor does the audit tell who does not see it whom it joins, or whom it is about.
+    // The audit log names the visible records that were shown, and not the hidden one that joins them.
     show(&supervisor, &hidden, "1");
     supervisor.json(&["explain", "Ignatius Larsson", "--record", &hidden]);
     let auditor = playground.cli_as("auditor");
     let events = |flags: &[&str]| auditor.run(&[&["audit", "search", "--kind"], flags].concat()).ok().lines();
-    assert_eq!(events(&["link-show", "--record", &beyond]), [json!(null); 0]);
+    let walks = events(&["link-show", "--record", &beyond]);
+    assert!(!walks.is_empty() && !json!(walks).to_string().contains(&hidden), "{walks:?}");
     assert!(!events(&["link-show", "--record", &open]).is_empty(), "that somebody began there is no secret");
-    assert!(!json!(events(&["link-show"])).to_string().contains(&beyond));
+    assert!(!json!(events(&["link-show"])).to_string().contains(&link), "nor of a link to it");
     let explained = json!(events(&["explain"])).to_string();
     assert!(explained.contains("Ignatius") && !explained.contains(&hidden), "{explained}");
 

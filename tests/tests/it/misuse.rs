@@ -1,6 +1,8 @@
 //! Misuse (T01): an officer who looks himself up is seen by the security administrator, and by nobody else.
 
-use portcullis_tests::{Cli, Playground};
+use std::time::Duration;
+
+use portcullis_tests::{Cli, Playground, wait_for};
 use serde_json::{Value, json};
 
 fn findings(cli: &Cli, question: &[&str]) -> Vec<Value> {
@@ -91,6 +93,27 @@ fn t01_who_opens_his_own_record_by_its_id_or_that_of_somebody_at_his_address_is_
     let receipts = records.map(|id| officer.json(&["subject", "show", &id])["audit"]["receipt"].clone());
     let found = findings(&auditor, &["--user", "officer"]);
     let told: Vec<_> = found.iter().map(|it| (it["rule"].as_str().unwrap(), &it["receipt"])).collect();
-    assert_eq!(told, [("self", &receipts[0]), ("address", &receipts[1])], "and nothing of a hidden record: {found:?}");
+    assert_eq!(told, [("self", &receipts[0]), ("address", &receipts[1]), ("undisclosed", &receipts[3])], "{found:?}");
+    assert_eq!(findings(&auditor, &["--user", "officer", "--rule", "self"]), found[..1], "the rule stays hidden");
     assert!(!json!(found).to_string().contains("Takahashi"), "no finding tells what a record holds: {found:?}");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn t01_a_finding_reaches_the_queue_without_a_timer_and_is_reviewed() {
+    let playground = Playground::start();
+    let (officer, auditor) = (playground.cli_as("officer"), playground.cli_as("auditor"));
+    playground.cli_as("registrar").run(&["user", "personal", "officer", "--name", "Ambrose Fennimore"]).ok();
+    let answer = officer.json(&["screen", "--name", "Ambrose Fennimore"]);
+    let queued = wait_for("the scan has run", Duration::from_secs(180), || findings(&auditor, &["--queue"]).pop());
+    assert_eq!((&queued["rule"], &queued["receipt"]), (&json!("self"), &answer["audit"]["receipt"]));
+    let review = ["audit", "findings", "--review", queued["id"].as_str().unwrap(), "--note", "Reported"];
+    officer.run(&review).fails(7, &[]);
+    auditor.run(&review).ok();
+    assert_eq!(findings(&auditor, &["--queue"]), [json!(null); 0]);
+    let reviewed = findings(&auditor, &["--reviewed"]).remove(0);
+    assert_eq!(
+        json!([reviewed["id"], reviewed["reviewed_by"], reviewed["note"]]),
+        json!([queued["id"], "auditor", "Reported"])
+    );
 }

@@ -213,7 +213,7 @@ fn f80_what_a_lane_was_shown_is_built_again_to_its_digest_after_lookout_document
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_to_whoever_sees_its_lookout() {
+fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_even_if_its_lookout_is_hidden() {
     let playground = Playground::start_on_a_fixed_date();
     let [officer, supervisor, auditor] = ["officer", "supervisor", "auditor"].map(|user| playground.cli_as(user));
     lane(&playground, &format!("{ANNA}\n\na\n"));
@@ -229,8 +229,13 @@ fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_to_whoever_sees_its
         let named = json!([event["results"][0]["id"], event["records_shown"], event["queries_shown"]]);
         assert_eq!(
             named,
-            if is_seen { json!([crossing, [id], [asked["encounter"]]]) } else { json!([null, null, null]) }
+            if is_seen {
+                json!([crossing, [id], [asked["encounter"]]])
+            } else {
+                json!([null, [crossing], [asked["encounter"]]])
+            }
         );
-        assert_eq!(looks_back(crossing).iter().any(is_its), is_seen);
+        assert_eq!(event.to_string().contains(&id), is_seen, "{event}");
+        assert!(looks_back(crossing).iter().any(is_its));
     }
 }

@@ -1,4 +1,5 @@
-//! `audit findings`: applies misuse rules to the log, either once or from where the last search ended.
+//! `audit findings`: works on the queue of findings, or applies misuse rules to the log, either once or from where the last
+//! search ended.
 
 use std::path::{Path, PathBuf};
 
@@ -44,11 +45,25 @@ pub struct Args {
     /// Print the built-in rules as a template, without contacting the cluster.
     #[arg(long, conflicts_with_all = ["since", "until", "user", "rule", "rules", "resume"])]
     show_rules: bool,
+    /// List the open findings that the cluster has queued, instead of searching the log.
+    #[arg(long, conflicts_with_all = SEARCH_FLAGS)]
+    queue: bool,
+    /// List the findings that were reviewed in the last 90 days.
+    #[arg(long, conflicts_with_all = SEARCH_FLAGS, conflicts_with = "review")]
+    reviewed: bool,
+    /// Mark a queued finding as reviewed.
+    #[arg(long, value_name = "ID", requires = "note", conflicts_with_all = SEARCH_FLAGS, conflicts_with = "queue")]
+    review: Option<String>,
+    /// What the review found.
+    #[arg(long, value_name = "TEXT", requires = "review")]
+    note: Option<String>,
 }
 
+const SEARCH_FLAGS: [&str; 8] = ["group", "since", "until", "user", "rule", "rules", "resume", "show_rules"];
+
 const HELP: &str = r#"For internal affairs: requires the function findings-read, which only security administrators use. A finding is a lead,
-not proof. Findings about you are hidden from you. Findings are computed from the log each time and never stored; the
-search is audited, but its results are not.
+not proof. Findings about you are hidden from you. The cluster applies the built-in rules to new events every minute;
+--queue lists what it found. Without that flag the command searches the log. Both are audited, but their results are not.
 
 The rules detect users who
   self        query themselves               fishing    query many people in a short time
@@ -63,13 +78,16 @@ Relations come from `portcullis user show`. Protected people and station hours a
 A rule that is omitted keeps its default; null disables it. Test a file on past events before relying on it.
 
 JSON: one finding a line: {"rule","user","index","receipt","recorded_at","kind","port","why"}. `audit tail --receipt` shows its event,
-`audit prove --receipt` proves it.
+`audit prove --receipt` proves it. Queued findings also have "id", and reviewed ones "reviewed_by", "reviewed_at" and "note".
+The rule `undisclosed` stands for one that concerns a record hidden from you.
 
 Examples:
+  portcullis audit findings --queue
+  portcullis audit findings --review 01c7f3a25be0d41c9a7f3e62 --note "Assigned case; no misuse"
   portcullis audit findings --since 2026-11-01 --until 2026-12-01
   portcullis audit findings --show-rules > rules.json
   portcullis audit findings --rules rules.json --since 2026-11-01 --user officer --rule fishing
-  portcullis audit findings --rules rules.json --resume findings.position --output json    (each hour, by a timer)"#;
+  portcullis audit findings --rules rules.json --resume findings.position --output json"#;
 
 /// A sign of misuse as it is printed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -100,6 +118,72 @@ impl Finding {
         let index = place_of(group.as_deref(), *index);
         format!("{index:>8}  {recorded_at}  {rule:<9}  {user} {why}\n          {kind} at {port}, receipt {receipt}")
     }
+}
+
+/// A finding of the queue as it is printed.
+#[derive(Serialize)]
+struct Queued {
+    id: String,
+    #[serde(flatten)]
+    finding: Finding,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reviewed_by: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reviewed_at: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
+}
+
+impl Queued {
+    fn new(message: v1::QueuedFinding) -> Self {
+        Self {
+            id: message.id,
+            finding: Finding::from(message.finding.unwrap_or_default()),
+            reviewed_by: optional(message.reviewed_by),
+            reviewed_at: optional(message.reviewed_at),
+            note: optional(message.note),
+        }
+    }
+
+    fn to_text(&self) -> String {
+        let review = match (&self.reviewed_by, &self.reviewed_at) {
+            (Some(by), Some(at)) => {
+                format!(", reviewed by {by} at {at}: {}", self.note.as_deref().unwrap_or("(hidden)"))
+            }
+            _ => String::new(),
+        };
+        format!("{}\n          finding {}{review}", self.finding.to_text(), self.id)
+    }
+}
+
+async fn list_queue(globals: &Globals, reviewed: bool) -> Result<(), CliError> {
+    let client = globals.client_for(Function::FindingsRead)?;
+    let (mut page_token, mut count) = (String::new(), 0);
+    let scanned_until = loop {
+        let page = client.list_findings(v1::ListFindingsRequest { reviewed, page_token, ..Default::default() }).await?;
+        if count == 0 {
+            warn_of_behind(&page.behind);
+        }
+        count += page.findings.len();
+        for queued in page.findings {
+            globals.output.show(&Queued::new(queued), Queued::to_text)?;
+        }
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break page.scanned_until;
+        }
+    };
+    note(match optional(scanned_until) {
+        Some(time) => format!("{count} findings; events are scanned up to {time}"),
+        None => "the scan has not run yet: it needs feature level 15, and then starts within a minute".to_string(),
+    });
+    Ok(())
+}
+
+async fn review(globals: &Globals, id: String, note: String) -> Result<(), CliError> {
+    let message = v1::ReviewFindingRequest { id: id.clone(), note };
+    globals.client_for(Function::FindingsRead)?.review_finding(message).await?;
+    globals.output.show(&serde_json::json!({ "id": id, "change": "reviewed" }), |_| format!("reviewed {id}"))
 }
 
 /// Where a search ended.
@@ -137,6 +221,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if args.show_rules {
         let pretty = |rules: &Rules| serde_json::to_string_pretty(rules).unwrap_or_default();
         return globals.output.show(&Rules::default(), pretty);
+    }
+    if let (Some(id), Some(text)) = (&args.review, &args.note) {
+        return review(globals, id.clone(), text.clone()).await;
+    }
+    if args.queue || args.reviewed {
+        return list_queue(globals, args.reviewed).await;
     }
     let Args { group, since, until, user, rule, rules, resume, .. } = args;
     let rules = rules.map(|path| read_rules(&path)).transpose()?.unwrap_or_default();

@@ -12,6 +12,8 @@ pub mod found_by;
 pub mod groups;
 mod kinds;
 pub mod leaf;
+#[doc(hidden)]
+pub mod mentions;
 pub mod misuse;
 pub mod offline;
 pub mod proof;

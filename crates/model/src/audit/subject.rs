@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use sha2::{Digest, Sha256};
 
 use super::event::{EventPayload, TRAVELLER};
+use super::mentions;
 use crate::base::date::BirthDate;
 use crate::base::ids::RecordId;
 use crate::base::time::UnixMillis;
@@ -49,12 +50,16 @@ impl Subject {
 /// What the payload of an event tells of.
 pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
     let mut subjects: BTreeSet<Subject> = payload.records().map(|(id, _)| Subject::Record(id)).collect();
+    subjects.extend(payload.beside.iter().flat_map(|beside| &beside.queries).copied().map(mentions::subject_of));
     let is_of_a_lane = payload.terms.iter().any(|term| term.field == TRAVELLER);
     let born = |date: Option<BirthDate>| date.filter(|_| is_of_a_lane).map(|date| Subject::Born(date.to_string()));
     for term in &payload.terms {
         let value = term.value.as_str();
         match term.field.as_str() {
-            "id" | "lookout" | "record" | "examination" => subjects.extend(value.parse().ok().map(Subject::Record)),
+            "id" | "lookout" | "record" | "examination" | mentions::RECORD => {
+                subjects.extend(value.parse().ok().map(Subject::Record))
+            }
+            mentions::QUERY => subjects.extend(value.parse().ok().map(mentions::subject_of)),
             "name" => subjects.extend(Subject::name(value)),
             "document" | "registration" | "rfid" | "number" => subjects.extend(Subject::number(value)),
             "birth_date" => subjects.extend(born(value.parse().ok())),

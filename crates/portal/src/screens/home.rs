@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use client::rpc::{arrivals, secondary, work};
+use client::rpc::{arrivals, finding_queue, secondary, work};
 use model::access::function::Function::{
-    self, CaseApprove, CaseWrite, IslandAuthorise, LookoutApprove, ManifestView, QueryHistory, RecordList, RedressCase,
-    SecondaryInspect,
+    self, CaseApprove, CaseWrite, FindingsRead, IslandAuthorise, LookoutApprove, ManifestView, QueryHistory,
+    RecordList, RedressCase, SecondaryInspect,
 };
 use serde_json::{Value, json};
 
@@ -64,8 +64,23 @@ async fn section(cx: &Cx, read: impl Future<Output = Result<Value, Error>>) -> R
     }
 }
 
-/// The summary names the topics that the user may follow, so no later call is refused.
 async fn desk(cx: &Cx) -> Result<Value, Error> {
+    let (desk, findings) = tokio::join!(pending_work(cx), section(cx, open_findings(cx)));
+    let mut desk = desk?;
+    desk["findings"] = findings?;
+    Ok(desk)
+}
+
+/// The count of the signs of misuse that wait for the user.
+async fn open_findings(cx: &Cx) -> Result<Value, Error> {
+    if !cx.may(FindingsRead) || !cx.wants("my-work") {
+        return Ok(json!({}));
+    }
+    cx.call(finding_queue::LIST, json!({ "count_only": true })).await
+}
+
+/// The summary names the topics that the user may follow, so no later call is refused.
+async fn pending_work(cx: &Cx) -> Result<Value, Error> {
     if !WORKERS.iter().any(|function| cx.may(*function)) {
         return Ok(json!({}));
     }

@@ -1,7 +1,7 @@
 //! Records what a port's supervisors did about its late hits.
 
 use model::access::function::Function;
-use model::audit::event::{EventKind, EventPayload};
+use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::Admitted;
@@ -60,8 +60,7 @@ impl IslandService {
             });
         }
         let body = message::LateHitReviewsResponse { reviews, next_page_token: page.next_page_token, audit: None };
-        let payload = EventPayload { results: page.results, ..admitted.payload() };
-        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LIST.kind), payload)).await
+        self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LIST.kind), page.payload)).await
     }
 
     async fn mark_late_hit(

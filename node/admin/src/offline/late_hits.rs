@@ -3,8 +3,9 @@
 use futures_util::future::try_join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
 use model::audit::groups::FIRST;
+use model::audit::mentions;
 use model::base::error::Invalid;
-use model::base::ids::{RecordId, to_hex};
+use model::base::ids::{RecordId, RequestId, to_hex};
 use model::base::time::UnixMillis;
 use model::screening::screen::Score;
 use node_core::audit::{Released, Unreleased};
@@ -33,11 +34,11 @@ pub(super) struct Found {
     pub answer: message::LateAnswer,
 }
 
-/// A page of late hits, and the lookouts that it shows.
+/// A page of late hits, and the payload of its event.
 pub(super) struct LatePage {
     pub found: Vec<Found>,
     pub next_page_token: String,
-    pub results: Vec<ResultRef>,
+    pub payload: EventPayload,
 }
 
 impl IslandService {
@@ -54,10 +55,9 @@ impl IslandService {
         admitted: &Admitted,
         request: message::LateHitsRequest,
     ) -> Result<Released<message::LateHitsResponse>, ApiError> {
-        let LatePage { found, next_page_token, results } = self.late_hits_page(admitted, &request).await?;
+        let LatePage { found, next_page_token, payload } = self.late_hits_page(admitted, &request).await?;
         let answers = found.into_iter().map(|it| it.answer).collect();
         let body = message::LateHitsResponse { answers, next_page_token, audit: None };
-        let payload = EventPayload { results, ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(LATE_HITS.kind), payload)).await
     }
 
@@ -90,13 +90,17 @@ impl IslandService {
         }
         let (cursors, more) = (reading.places(), reading.next().await?.is_some());
         let next_page_token = Vec::from_iter(cursors.iter().filter(|_| more).map(u64::to_string)).join(".");
-        let (mut events, mut answers, mut results) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut events, mut answers, mut shown) = (Vec::new(), Vec::new(), admitted.payload());
         for part in found.chunks(READ_TOGETHER) {
             admitted.left()?;
             let reads = Vec::from_iter(part.iter().map(|met| self.with_answer(met)));
             events.append(&mut try_join_all(reads).await?);
         }
+        let terms = self.history.crossing_terms()?;
         for [(header, payload), (asked, of_answer)] in events.into_iter().flatten() {
+            if self.history.has_ended(&terms, &asked, &of_answer).await? {
+                continue;
+            }
             let Some(mut late) = payload.late else { continue };
             late.documents.retain(|(_, finding)| bases.contains(&Basis::of(finding)));
             let whom = self.whom(&AuditedAnswer { header: &asked, payload: &of_answer });
@@ -106,7 +110,8 @@ impl IslandService {
             for (result, question) in payload.results.iter().zip(late.questions) {
                 hits.extend(self.late_hit(result, whom(question))?);
             }
-            results.extend(payload.results);
+            shown.results.extend(payload.results);
+            shown.terms.push(mentions::query(RequestId(asked.id)));
             let answer = message::LateAnswer {
                 encounter: to_hex(&asked.id),
                 at: UnixMillis(asked.at_ms).rfc3339_seconds(),
@@ -124,7 +129,7 @@ impl IslandService {
             };
             answers.push(Found { id: to_hex(&header.id), at: UnixMillis(header.at_ms), answer });
         }
-        Ok(LatePage { found: answers, next_page_token, results })
+        Ok(LatePage { found: answers, next_page_token, payload: shown })
     }
 
     /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).

@@ -40,6 +40,7 @@ use node_core::services::monitoring::Metrics;
 use node_core::services::offline::{OfflineDecisions, query_log};
 use node_core::services::primary::dispose::Dispositions;
 use node_core::services::primary::inspect::Inspector;
+use node_core::services::primary::queries::QueryHistory;
 use node_core::services::reading::RecordReader;
 use node_core::services::requests::terms::number;
 use node_core::services::requests::{Call, Requests};
@@ -84,6 +85,7 @@ pub struct IslandService {
     pub(crate) pending: Arc<OfflineDecisions>,
     pub(crate) inspector: Arc<Inspector>,
     pub(crate) dispositions: Arc<Dispositions>,
+    pub(crate) history: Arc<QueryHistory>,
 }
 
 rpcs! { islands_server::Islands for IslandService, |service, admitted, call, it| {

@@ -3,6 +3,7 @@
 use model::audit::disclosure::Disclosure;
 use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
 use model::audit::groups::told;
+use model::audit::mentions::is_mention;
 use model::command::Changed;
 use prost::Message;
 use proto::{metadata, v1};
@@ -79,6 +80,12 @@ impl<T: Answer> Unreleased<T> {
     /// Adds disclosure accounting entries to the answer's event (R25).
     pub fn accounted(mut self, disclosure: Option<Disclosure>) -> Self {
         self.payload.disclosure = disclosure;
+        self
+    }
+
+    /// Removes the terms that name parts of the answer.
+    pub(crate) fn without_mentions(mut self) -> Self {
+        self.payload.terms.retain(|term| !is_mention(term));
         self
     }
 

@@ -20,7 +20,7 @@ use crate::runtime::error::ApiError;
 
 /// How long the staff list is cached.
 const GOOD_FOR_MS: u64 = 60_000;
-/// Prepared people in the cache. Beyond this they are prepared again.
+/// Prepared people in the cache of one search. Beyond this they are prepared again.
 const READY_MAX: usize = 10_000;
 
 /// Who works with whom, by codes alone: about 12 MB for 90,000 accounts.
@@ -99,7 +99,27 @@ impl Staff {
 /// A person prepared for comparison.
 type Ready = (Arc<Person>, Arc<Acquaintance>);
 
+/// The colleagues who have been prepared for comparison.
+pub struct Prepared {
+    people: BTreeMap<UserId, Ready>,
+    capacity: usize,
+}
+
+impl Prepared {
+    /// It starts again when it is full.
+    pub fn new(capacity: usize) -> Self {
+        Self { people: BTreeMap::new(), capacity }
+    }
+}
+
+impl Default for Prepared {
+    fn default() -> Self {
+        Self::new(READY_MAX)
+    }
+}
+
 /// The people close to one user, prepared for comparison with that user's queries.
+#[derive(Default)]
 pub struct Circle {
     /// Colleagues last.
     pub near: Vec<Near>,
@@ -137,7 +157,8 @@ pub struct Circles<'a> {
     staff: Option<Arc<Staff>>,
     /// Protected persons, each with the users who have a legitimate reason to query them.
     protected: Vec<(Ready, &'a BTreeSet<String>)>,
-    ready: BTreeMap<UserId, Ready>,
+    /// May be exchanged for that of an earlier search.
+    pub prepared: Prepared,
 }
 
 impl<'a> Circles<'a> {
@@ -151,17 +172,12 @@ impl<'a> Circles<'a> {
         let staff = rules.colleague.as_ref().map(|_| colleagues.staff(directory, now)).transpose()?;
         let protected = rules.protected.iter().flat_map(|rule| &rule.people);
         let protected = protected.map(|one| (ready(one.person(), tables), &one.may_ask)).collect();
-        Ok(Self { directory, records, tables, staff, protected, ready: BTreeMap::new() })
+        Ok(Self { directory, records, tables, staff, protected, prepared: Prepared::default() })
     }
 
     /// The people near an account's holder.
     pub fn of(&mut self, profile: &Profile) -> Result<Circle, ApiError> {
-        let near = own(&self.records.open_personal(profile)?);
-        let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();
-        let mut circle = Circle { near, ready, others: 0 };
-        let none_of_his = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
-        none_of_his.for_each(|(one, _)| circle.add(Tie::Protected, one.clone()));
-        circle.others = circle.near.len();
+        let mut circle = self.without_colleagues(profile)?;
         for (bond, user) in self.staff.as_ref().map(|staff| staff.of(profile)).unwrap_or_default() {
             if let Some(colleague) = self.colleague(&user)? {
                 circle.add(Tie::Colleague(bond, user), colleague);
@@ -170,16 +186,27 @@ impl<'a> Circles<'a> {
         Ok(circle)
     }
 
+    /// The same without colleagues, who are many.
+    pub fn without_colleagues(&self, profile: &Profile) -> Result<Circle, ApiError> {
+        let near = own(&self.records.open_personal(profile)?);
+        let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();
+        let mut circle = Circle { near, ready, others: 0 };
+        let none_of_his = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
+        none_of_his.for_each(|(one, _)| circle.add(Tie::Protected, one.clone()));
+        circle.others = circle.near.len();
+        Ok(circle)
+    }
+
     fn colleague(&mut self, user: &UserId) -> Result<Option<Ready>, ApiError> {
-        if let Some(ready) = self.ready.get(user) {
+        if let Some(ready) = self.prepared.people.get(user) {
             return Ok(Some(ready.clone()));
         }
         let Some(profile) = self.directory.read(|state| state.profile(user))? else { return Ok(None) };
         let ready = ready(Person::holder(&self.records.open_personal(&profile)?), self.tables);
-        if self.ready.len() >= READY_MAX {
-            self.ready.clear();
+        if self.prepared.people.len() >= self.prepared.capacity {
+            self.prepared.people.clear();
         }
-        self.ready.insert(user.clone(), ready.clone());
+        self.prepared.people.insert(user.clone(), ready.clone());
         Ok(Some(ready))
     }
 }

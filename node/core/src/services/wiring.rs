@@ -363,6 +363,8 @@ impl Core {
             searcher: searcher.clone(),
             redactor: redactor.clone(),
             inspector: inspector.clone(),
+            entries: parts.entries.clone(),
+            writer: writer.clone(),
         });
         Self {
             shards,

@@ -24,7 +24,7 @@ use node_core::records::store::RecordStore;
 use node_core::records::{DATASET, Heading, Records};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::reading::{RecordReader, audit_reference};
+use node_core::services::reading::{RecordReader, also_showing, audit_reference};
 use node_core::services::requests::terms::number;
 use node_core::services::requests::{Call, Requests, request_id};
 use node_core::services::shards::Shards;
@@ -179,7 +179,7 @@ impl LinkService {
         let edges = graph.links.iter().filter_map(|link| links.get(link));
         let edges = edges.map(|(record, link)| link_to(&record.get().header, link)).collect();
         let body = message::LinksResponse { nodes, edges, more: graph.more, audit: None };
-        let payload = EventPayload { results, ..admitted.payload() };
+        let payload = EventPayload { results, ..also_showing(admitted, &graph.links).payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SHOW.kind), payload)).await
     }
 

@@ -57,7 +57,6 @@ rpcs! { persons_server::Persons for PersonService, |service, admitted, call, it|
     search as SEARCH: Call::new("person_search", EventKind::SubjectQuery, Function::SubjectQuery),
         audit (it.terms())
         => service.search_persons(admitted, it).await;
-    // The kind of a walk along links, whose results the audit log withholds if a hidden record may connect them.
     get as GET: Call::new("person_get", EventKind::LinkShow, Function::SubjectQuery),
         audit ["id" = it.id.clone(), "place" = number(it.place), "limit" = number(it.limit)]
         => service.get_person(admitted, it).await;

@@ -181,8 +181,7 @@ impl Pool<'_> {
         parts.into_iter().filter(|(reader, dataset, _)| reader.is_none() || lacks(dataset)).map(|it| it.2).collect()
     }
 
-    /// Every record that an answer shows, the requested one first. A reader of the audit log who may not see them all is
-    /// shown only that one.
+    /// Every record that an answer shows, the requested one first.
     fn shown(&self, requested: RecordId, body: &message::GetPersonResponse) -> Result<Vec<ResultRef>> {
         let companions = body.companions.iter().map(|it| &it.person);
         let persons = companions.chain(body.apart.iter().map(|it| &it.person)).chain([&body.person]);

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
-use model::access::labels::Labels;
 use model::audit::beside::Beside;
 use model::audit::event::{EventPayload, ResultRef};
 use model::base::error::Invalid;
-use model::base::ids::{RecordId, RequestId};
+use model::base::ids::RequestId;
 use model::base::wording::plain_answer;
 use node_core::audit::Unreleased;
 use node_core::gate::Admitted;
@@ -121,22 +120,6 @@ impl Pool<'_> {
     }
 }
 
-impl Pool<'_> {
-    /// A member of a group for each set of labels in it. The event names these, so that an auditor from whom any member is
-    /// hidden is not shown what it joined.
-    fn one_of_each_audience(&self, grouping: &Grouping, mention: usize) -> Vec<RecordId> {
-        let (mut audiences, mut members) = (Vec::new(), Vec::new());
-        for seen in grouping.members(mention).iter().filter_map(|at| self.records.get(&grouping.mentions[*at].record)) {
-            let labels = Labels::of(seen.header());
-            if !audiences.contains(&labels) {
-                audiences.push(labels);
-                members.push(seen.header().id);
-            }
-        }
-        members
-    }
-}
-
 impl PersonService {
     /// The position that a page token continues after.
     fn after(&self, token: &str) -> Result<Option<Vec<u8>>> {
@@ -182,12 +165,10 @@ impl PersonService {
         let grouping = Box::pin(pool.complete(grouping, &on_page)).await?;
         let rows = Vec::from_iter(page.into_iter().flatten().map(|(row, _)| row));
         let (mut results, mut persons, mut others) = (Vec::<ResultRef>::new(), Vec::new(), Vec::new());
-        let mut joining = Vec::new();
         for mut entry in entries(rows, &grouping, &birth_date) {
             let more = shorten(&mut entry);
             results.extend(entry.iter().map(|(row, _)| audited(row)));
-            if let Some(mention) = entry.iter().find_map(|(_, mention)| *mention) {
-                joining.extend(pool.one_of_each_audience(&grouping, mention));
+            if entry.iter().any(|(_, mention)| mention.is_some()) {
                 persons.push(pool.person_match(&grouping, entry, more));
             } else {
                 others.extend(entry.into_iter().map(|(row, _)| row.message()));
@@ -201,7 +182,6 @@ impl PersonService {
         let more_queries = queries.len().saturating_sub(QUERIES_MAX) as u32;
         queries.truncate(QUERIES_MAX);
         let mut drawn = Vec::from_iter(persons.iter().flat_map(|it| sources(it.person.as_ref())));
-        drawn.extend(joining);
         drawn.sort_unstable();
         drawn.dedup();
         drawn.retain(|id| results.iter().all(|it| it.id != id.0));

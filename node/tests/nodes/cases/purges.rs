@@ -113,3 +113,41 @@ fn a_new_leader_continues_a_purge_from_the_stored_cursor() {
     assert_eq!(counts(&certificate), [format!("{} crossing-resident purged", CROSSINGS - 1)]);
     assert_eq!(each(&ann.preview()["records"], "id"), json!([first]));
 }
+
+#[test]
+fn the_query_history_ends_with_the_term_of_its_crossings() {
+    let cluster = Cluster::start();
+    let [ann, bob] = ["ann", "bob"].map(|user| User::of(&cluster, user, "CBP"));
+    let resident =
+        json!({"name": "Mia Solano", "birth_date": "1981-06-14", "nationality": "USA", "document": "500100200:USA"});
+    let (visitor, undecided) = (traveller("Ivo Brandt", "G1000001"), traveller("Eva Lenz", "G2000002"));
+    for (one, is_decided) in [(&resident, true), (&visitor, true), (&undecided, false)] {
+        let encounter = ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [one]}))["encounter"].take();
+        let decision = json!({"traveller": one, "disposition": "admitted"});
+        if is_decided {
+            ann.call("Primary/Dispose", json!({"encounter": encounter, "lane": "1", "travellers": [decision]}));
+        }
+    }
+    let names = json!([{"kind": "primary", "full": "Mia Solano"}]);
+    let lookout = json!({"subject": "person", "names": names, "birth_dates": ["1981-06-14"], "action": "refer", "reason": "Wanted"});
+    let listed = || {
+        let queries = ann.call("Primary/Queries", json!({}))["queries"].take();
+        Value::from_iter(queries.as_array().unwrap().iter().map(|it| it["travellers"][0]["name"].clone()))
+    };
+    let found = || {
+        let request = json!({"question": {"name": "Mia Solano"}, "kinds": ["query"]});
+        let trial = ann.call("LookoutChecks/Trial", json!({"lookout": lookout, "days": 30}));
+        [&ann.call("Inquiries/Find", request)["found"], &trial["rows"]].map(|rows| rows.as_array().unwrap().len())
+    };
+    assert_eq!((listed(), found()), (json!(["Eva Lenz", "Ivo Brandt", "Mia Solano"]), [1, 1]));
+
+    let term = |version: u64, years: u32| json!({"expected_version": version, "class": "crossing-resident", "years": years, "reason": "Policy"});
+    for user in [&ann, &bob] {
+        user.call("Retention/SetTerm", term(1, 0));
+    }
+    travel_to(&cluster, &Day::of(new_id().time()).plus(3).to_string());
+    assert_eq!(listed(), json!(["Ivo Brandt"]), "the term has ended, although nothing is purged yet");
+    assert_eq!(ann.purge(), ["1 crossing-resident purged"]);
+    ann.call("Retention/SetTerm", term(2, 15));
+    assert_eq!((listed(), found()), (json!(["Ivo Brandt"]), [0, 0]));
+}

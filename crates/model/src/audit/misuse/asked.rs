@@ -38,6 +38,16 @@ impl Asked {
         payload.terms.split(|term| term.field == TRAVELLER).map(|terms| Self::of_terms(terms, at)).collect()
     }
 
+    /// The names that [`Self::each`] leaves out: all but the last of a request with several, such as an unsaved lookout.
+    pub(super) fn aliases(payload: &EventPayload) -> Vec<Self> {
+        let mut aliases = Vec::new();
+        for terms in payload.terms.split(|term| term.field == TRAVELLER) {
+            let names = terms.iter().filter(|term| term.field == "name").rev().skip(1);
+            aliases.extend(names.map(|term| Self { name: Some(term.value.clone()), ..Self::default() }));
+        }
+        aliases
+    }
+
     fn of_terms(terms: &[Term], at: UnixMillis) -> Self {
         let mut asked = Self::default();
         let number =

@@ -52,12 +52,22 @@ pub struct Described {
 impl Described {
     /// Of a record as the matcher takes it, and where its subject lives.
     pub fn new(likeness: &Lookout, addresses: Vec<Address>) -> Self {
+        Self::with_names(likeness, addresses, NAMES_MAX)
+    }
+
+    /// The same with every name, for a record in which the user could have put a name last.
+    #[doc(hidden)]
+    pub fn with_all_names(likeness: &Lookout, addresses: Vec<Address>) -> Self {
+        Self::with_names(likeness, addresses, usize::MAX)
+    }
+
+    fn with_names(likeness: &Lookout, addresses: Vec<Address>, most: usize) -> Self {
         let documents = likeness.documents.iter().map(|it| &it.number);
         let others =
             likeness.plates.iter().map(|it| &it.number).chain(likeness.registrations.iter().map(|it| &it.number));
         let numbers = documents.chain(others).map(|number| normalise_number(number)).collect();
         let nameless = Asked { birth_date: likeness.birth_dates.first().copied(), numbers, ..Asked::default() };
-        let names = likeness.names.iter().take(NAMES_MAX);
+        let names = likeness.names.iter().take(most);
         let mut as_asked: Vec<_> =
             names.map(|name| Asked { name: Some(name.full.clone()), ..nameless.clone() }).collect();
         if as_asked.is_empty() {
@@ -114,6 +124,7 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
         | EventKind::OverrideList
         | EventKind::DocumentView
         | EventKind::LinkShow
+        | EventKind::LookBack
         | EventKind::CrossingList
         | EventKind::BiometricWrite
         | EventKind::ImageView

@@ -1,11 +1,12 @@
 //! What counts as returning to another user's record. Assigned work and work lists do not, and the many reads behind
 //! one look at a page count once.
 
-use super::asked::Asked;
+use super::asked::{Asked, at_the_lane, deed};
 use super::watch::Event;
 use crate::access::function::Function;
-use crate::audit::event::EventKind;
+use crate::audit::event::{EventHeader, EventKind, EventPayload};
 use crate::base::ids::RecordId;
+use crate::base::time::UnixMillis;
 
 /// Reads of a record within this time of the first, or of work on it, are one visit.
 const VISIT_MS: u64 = 15 * 60_000;
@@ -35,11 +36,7 @@ impl Approach {
         let is_opened = event.payload.terms.iter().any(|term| term.field == "id");
         let opened = event.payload.results.first().filter(|_| is_opened).map(|it| RecordId(it.id));
         match header.kind() {
-            Some(K::List | K::CaseView | K::QueryHistory | K::ManifestView)
-                if !is_opened && asked.subject().is_none() =>
-            {
-                Self::Listed
-            }
+            _ if is_list(header, event.payload, asked) => Self::Listed,
             _ if function.is_some_and(|it| DUTIES.contains(&it)) => Self::Duty,
             Some(K::CaseWrite) => Self::Duty,
             Some(K::CaseView) if opened.is_some_and(|case| case != record) => Self::Duty,
@@ -47,6 +44,30 @@ impl Approach {
             _ => Self::Search,
         }
     }
+}
+
+fn is_list(header: &EventHeader, payload: &EventPayload, asked: &Asked) -> bool {
+    use EventKind as K;
+    matches!(header.kind(), Some(K::List | K::CaseView | K::QueryHistory | K::ManifestView))
+        && payload.terms.iter().all(|term| term.field != "id")
+        && asked.subject().is_none()
+}
+
+/// Whether the rule needs to know who made the records of an event.
+pub fn may_return(header: &EventHeader, payload: &EventPayload) -> bool {
+    deed(header.kind()).is_some()
+        && !at_the_lane(header)
+        && !is_list(header, payload, &Asked::of(payload, UnixMillis(header.at_ms)))
+}
+
+/// The text of a finding.
+pub(super) fn describe(times: u32, days: u32, record: RecordId) -> String {
+    format!("returned {times} times within {days} days to record {record}, which another user made")
+}
+
+/// The record in such a text.
+pub fn returned_record(text: &str) -> Option<RecordId> {
+    text.split_once(" to record ")?.1.split(',').next()?.parse().ok()
 }
 
 /// How often one user came to one record.

@@ -14,8 +14,9 @@ use crate::audit::misuse::asked::{Asked, at_the_lane, deed};
 use crate::audit::misuse::described::Described;
 use crate::audit::misuse::finding::Finding;
 use crate::audit::misuse::near::{Bond, Near, Tie};
-use crate::audit::misuse::returns::{Approach, Returns};
+use crate::audit::misuse::returns::{Approach, Returns, describe};
 use crate::audit::misuse::rules::{DAY_MS, Rule, Rules};
+use crate::audit::misuse::sequence::Runs;
 use crate::audit::repeats::{Answer, Repeat, Repeats};
 use crate::base::ids::RecordId;
 use crate::base::limits::MISUSE_COUNT_MAX;
@@ -29,11 +30,11 @@ pub struct Event<'a> {
     /// The hash of its leaf.
     pub receipt: Hash,
     pub leaf: &'a Leaf,
-    /// Opened, as far as whoever reads the findings sees it.
+    /// Decrypted.
     pub payload: &'a EventPayload,
     /// Records that it found or looked at and that somebody else made.
     pub of_others: &'a [RecordId],
-    /// Whom the record is about that it [opened or wrote](super::described::record_of), if whoever reads the findings sees it.
+    /// Whom the record is about that it [opened or wrote](super::described::record_of).
     pub about: Option<&'a Described>,
 }
 
@@ -57,9 +58,6 @@ impl<T: Default> Piece<T> {
 /// Subjects asked about, at the desk and at the lane.
 type Subjects = [BTreeSet<String>; 2];
 
-/// The last number that was asked for of each form, and how many before it were its neighbours.
-type Runs = BTreeMap<(String, usize), (u64, u32)>;
-
 /// What is counted of events that come in the order of their times.
 #[derive(Debug, Default)]
 struct Counts {
@@ -72,14 +70,46 @@ struct Counts {
     records: Piece<BTreeMap<RecordId, Returns>>,
 }
 
+/// What the rules have counted of one person's events.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct Memory {
+    /// Of what was recorded at once, and of what an island handed over: a whole shift in a minute.
+    counts: [Counts; 2],
+    answers: Repeats,
+}
+
+impl Memory {
+    /// The entries that it holds, as a measure of its size.
+    pub fn held(&self) -> usize {
+        let of = |counts: &Counts| {
+            let subjects: usize = counts.subjects.held.iter().map(BTreeSet::len).sum();
+            subjects + counts.runs.held.held() + counts.records.held.len()
+        };
+        self.counts.iter().map(of).sum()
+    }
+
+    /// Drops the counts of periods that are over at a time, which must not be before the last event.
+    pub fn forget_until(&mut self, rules: &Rules, now: UnixMillis) {
+        let [counts, _] = &mut self.counts;
+        if let Some(rule) = &rules.fishing {
+            counts.subjects.at(now.0, rule.length_ms());
+        }
+        if let Some(rule) = &rules.sequence {
+            counts.runs.at(now.0, rule.length_ms());
+        }
+        if let Some(rule) = &rules.returning {
+            counts.records.at(now.0, rule.length_ms());
+        }
+    }
+}
+
 /// Looks at one person's events.
 #[derive(Debug)]
 pub struct Watch<'a> {
     rules: &'a Rules,
     near: &'a [Near],
-    /// Of what was recorded at once, and of what an island handed over: a whole shift in a minute.
-    counts: [Counts; 2],
-    answers: Repeats,
+    memory: Memory,
 }
 
 /// A rule, and why.
@@ -97,12 +127,23 @@ struct Met {
 impl<'a> Watch<'a> {
     /// Begins with nothing in mind.
     pub fn new(rules: &'a Rules, near: &'a [Near]) -> Self {
-        Self { rules, near, counts: Default::default(), answers: Repeats::default() }
+        Self::resume(rules, near, Memory::default())
+    }
+
+    /// Continues where another watch with the same rules ended.
+    #[doc(hidden)]
+    pub fn resume(rules: &'a Rules, near: &'a [Near], memory: Memory) -> Self {
+        Self { rules, near, memory }
+    }
+
+    #[doc(hidden)]
+    pub fn into_memory(self) -> Memory {
+        self.memory
     }
 
     /// Whether an event is an answer that was met before: its leaf is the second one.
     fn is_met_again(&mut self, leaf: &Leaf) -> bool {
-        Answer::of(leaf).is_some_and(|answer| matches!(self.answers.take(&answer), Repeat::Again(_)))
+        Answer::of(leaf).is_some_and(|answer| matches!(self.memory.answers.take(&answer), Repeat::Again(_)))
     }
 
     /// Passes an event of before the time that is looked at.
@@ -124,7 +165,9 @@ impl<'a> Watch<'a> {
         }
         let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
         let mut said: Vec<Said> = all.iter().flat_map(|asked| self.of_people(event, asked, &alike)).collect();
-        for (rule, why) in self.of_record(event, &alike) {
+        let aliases = Asked::aliases(event.payload);
+        let of_aliases = aliases.iter().flat_map(|asked| self.of_people(event, asked, &alike));
+        for (rule, why) in Vec::from_iter(of_aliases.chain(self.of_record(event, &alike))) {
             // What he typed is on the record as well, under each of its names.
             if said.iter().all(|(before, _)| *before != rule) {
                 said.push((rule, why));
@@ -195,7 +238,7 @@ impl<'a> Watch<'a> {
     /// What is said for how much and when.
     fn counted(&mut self, event: &Event<'_>, asked: &Asked) -> Vec<Said> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
-        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
+        let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
         let mut said: Vec<Said> = Vec::new();
         if deed(header.kind()).is_none() {
             return said;
@@ -214,12 +257,10 @@ impl<'a> Watch<'a> {
                 ));
             }
         }
-        if let (Some(rule), true) = (&self.rules.sequence, by_hand) {
-            let runs = counts.runs.at(now, rule.length_ms());
-            let longest = asked.numbers.iter().filter_map(|number| follows(runs, number)).max();
-            if longest == Some(rule.numbers) {
-                said.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));
-            }
+        if let (Some(rule), true) = (&self.rules.sequence, by_hand)
+            && counts.runs.at(now, rule.length_ms()).add(asked, lane, rule.numbers)
+        {
+            said.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));
         }
         if let Some(opening) = self.rules.hours.as_ref().and_then(|rule| rule.stations.get(&header.port))
             && let Some(local) = opening.closed_at(UnixMillis(header.at_ms))
@@ -236,11 +277,7 @@ impl<'a> Watch<'a> {
                 }
                 let (returns, approach) = (records.entry(*record).or_default(), Approach::of(event, asked, *record));
                 if let Some(times) = returns.count(approach, now).filter(|times| *times == rule.times) {
-                    let text = format!(
-                        "returned {times} times within {} days to record {record}, which another user made",
-                        rule.days
-                    );
-                    said.push((Rule::Returning, text));
+                    said.push((Rule::Returning, describe(times, rule.days, *record)));
                 }
             }
         }
@@ -250,7 +287,7 @@ impl<'a> Watch<'a> {
     /// What is said for the station.
     fn elsewhere(&mut self, event: &Event<'_>) -> Option<Said> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
-        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
+        let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
         let rule = self.rules.station.as_ref()?;
         if header.code.as_deref() == Some(Denial::Station.code()) {
             return Some((
@@ -269,30 +306,6 @@ impl<'a> Watch<'a> {
         let minutes = now.saturating_sub(at) / 60_000;
         Some((Rule::Station, format!("worked at {}, and at {port} {minutes} minutes before", header.port)))
     }
-}
-
-/// How many numbers follow each other, this one the last; `None` of a number without digits at its end. Numbers are of one form if they
-/// have the same letters and as many digits.
-fn follows(runs: &mut Runs, number: &str) -> Option<u32> {
-    /// Leaving out one or two is following all the same.
-    const STEP_MAX: u64 = 3;
-    const DIGITS_MAX: usize = 18;
-    let digits = number.bytes().rev().take(DIGITS_MAX).take_while(u8::is_ascii_digit).count();
-    let (letters, rest) = number.split_at(number.len() - digits);
-    let value: u64 = rest.parse().ok()?;
-    let form = (letters.to_string(), digits);
-    if runs.len() >= MISUSE_COUNT_MAX && !runs.contains_key(&form) {
-        return None;
-    }
-    let (last, run) = runs.entry(form).or_insert((value, 0));
-    match last.abs_diff(value) {
-        // Asked for again: nothing new.
-        0 if *run > 0 => return None,
-        0..=STEP_MAX => *run += 1,
-        _ => *run = 1,
-    }
-    *last = value;
-    Some(*run)
 }
 
 /// Who somebody is to the asker.

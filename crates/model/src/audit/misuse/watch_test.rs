@@ -222,6 +222,66 @@ fn numbers_that_follow_each_other_are_found_among_others() {
     assert_eq!(found(&rules, &letters), []);
 }
 
+/// A lane checks the whole party again for each traveller who is added.
+fn party(minute: u64, numbers: &[u32]) -> Vec<Made> {
+    let traveller = |number: &u32| {
+        let (name, document) = (format!("visitor{number}"), format!("AB{number:07}"));
+        [("traveller", number.to_string()), ("name", name), ("document", document)]
+    };
+    let check = |count: usize| {
+        let terms = Vec::from_iter(numbers[..count].iter().flat_map(traveller));
+        let terms = Vec::from_iter(terms.iter().map(|(field, value)| (*field, value.as_str())));
+        at(minute, "primary-query", "2404", &terms)
+    };
+    (1..=numbers.len()).map(check).collect()
+}
+
+#[test]
+fn adjacent_passports_of_a_family_or_a_class_are_no_sequence_and_a_walk_is() {
+    let rules = Rules::default();
+    let class = Vec::from_iter(500..530_u32);
+    let parties = [party(1, &[100, 101, 103, 104]), party(2, &[200, 201, 202]), party(3, &class)].concat();
+    assert_eq!(found(&rules, &parties), []);
+    let long = Vec::from_iter(500..540_u32);
+    assert_eq!(found(&rules, &party(4, &long)), [(Rule::Sequence, 4)], "invented names do not cover a long walk");
+
+    let walk = |function: &str, name: &str, numbers: &[u64]| {
+        let query = |(minute, number): (u64, &u64)| {
+            let document = format!("AB{number:07}");
+            let terms = [("document", document.as_str()), ("name", name)];
+            at(minute, function, "2404", &terms[..if name.is_empty() { 1 } else { 2 }])
+        };
+        found(&rules, &Vec::from_iter((1_u64..).zip(numbers).map(query)))
+    };
+    let numbers = Vec::from_iter(1..=12_u64);
+    assert_eq!(walk("primary-query", "", &numbers), [(Rule::Sequence, 8)]);
+    assert_eq!(walk("primary-query", "x y", &numbers), [(Rule::Sequence, 9)]);
+    assert_eq!(walk("subject-query", "", &[1, 2, 1, 2, 1, 2, 1, 2, 1, 2]), []);
+    assert_eq!(walk("subject-query", "", &[1, 900, 3, 5, 800, 15, 13, 11, 9, 7, 2, 4]), [(Rule::Sequence, 10)]);
+}
+
+#[test]
+fn a_further_name_does_not_hide_the_first() {
+    assert_eq!(one(desk(1, &[("name", "tom lee"), ("name", "Somebody Else")])), [Rule::Relation]);
+    assert_eq!(one(desk(1, &[("name", "tom lee"), ("name", "lee tom")])), [Rule::Relation]);
+}
+
+#[test]
+fn a_watch_that_is_resumed_for_each_event_finds_the_same() {
+    let rules = Rules { returning: Some(Returning { days: 7, times: 3 }), ..Rules::default() };
+    let (record, mut memory, mut texts) = (RecordId([7; 16]), watch::Memory::default(), Vec::new());
+    for minute in [0, 120, 240, 360] {
+        let made = Made { of_others: vec![record], ..desk(minute, &[("name", "x y")]) };
+        let mut resumed = Watch::resume(&rules, &[], memory);
+        texts.extend(resumed.take(&made.event(), |_| Vec::new()).into_iter().map(|it| (it.index, it.why)));
+        memory = resumed.into_memory();
+        assert_eq!(memory.held(), 2);
+        memory.forget_until(&rules, UnixMillis(made.leaf.recorded_ms + 60 * MINUTE_MS));
+        assert_eq!(memory.held(), 1, "the week's count remains");
+    }
+    assert_eq!(Vec::from_iter(texts.iter().map(|(index, why)| (*index, returned_record(why)))), [(240, Some(record))]);
+}
+
 #[test]
 fn who_works_when_his_station_is_closed_or_at_two_at_once_is_found_once_a_day() {
     let time = |text: &str| text.to_string().try_into().expect("a time");

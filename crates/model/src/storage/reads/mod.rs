@@ -8,6 +8,7 @@ mod islands;
 mod outbox;
 mod people;
 mod records;
+mod retention;
 mod sources;
 mod tallies;
 mod team;

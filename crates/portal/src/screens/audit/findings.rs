@@ -40,7 +40,7 @@ pub async fn show(cx: Cx) -> Reply {
 }
 
 /// Adds what was done in a finding's event, and moves a record's ID from its reason to a field for a link.
-fn put_in_words(finding: &mut Value) {
+pub(super) fn put_in_words(finding: &mut Value) {
     let deed = EventKind::from_code(text(&finding["kind"])).map(|kind| Deed::of(kind).text(true));
     finding["deed"] = deed.into();
     let why = text(&finding["why"]).to_owned();

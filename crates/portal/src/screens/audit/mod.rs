@@ -7,6 +7,7 @@ mod events;
 mod findings;
 mod kinds;
 mod proof;
+mod queue;
 mod search;
 mod shared_kinds;
 mod summary;
@@ -28,6 +29,8 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/audit/users/{user}", &[AuditRead], search::activity)
         .get("/audit/events/{receipt}", &[AuditRead], event::show)
         .get("/audit/findings", &[FindingsRead], findings::show)
+        .get("/audit/queue", &[FindingsRead], queue::show)
+        .post("/audit/queue", &[FindingsRead], queue::submit)
         .get("/audit/verification", &[AuditRead], verification::show)
         .get("/audit/disclosures", &[DisclosureRead], disclosures::list)
         .post("/audit/disclosures/print", &[Print], disclosures::print)

@@ -38,6 +38,8 @@ pub fn deed_of(kind: Kind, event: &Value) -> Deed {
         Kind::CaseView if has("report") => ("list the cases behind a report", None),
         Kind::CaseWrite if says("steps", "acknowledge-alert") => ("acknowledge a safety alert", None),
         Kind::CaseWrite if says("steps", "review_records") => ("review records for an access request", None),
+        Kind::FindingsRead if has("finding") => ("mark a sign of misuse as reviewed", None),
+        Kind::FindingsRead if has("queue") => ("use the queue of signs of misuse", None),
         Kind::Report if says("report", "pending-work") => ("view their pending work", None),
         Kind::NoticeRead if says("outcome", "open") => ("reopen a late hit", None),
         Kind::NoticeRead if has("outcome") => ("mark a late hit as handled", None),

@@ -164,6 +164,8 @@ fn of_other(kind: EventKind, event: &Value) -> Outcome {
     match kind {
         FederatedView => of_partners(event).unwrap_or_default(),
         SubjectQuery => match found(event) {
+            // The reason is hidden from the reader, and the records are only listed.
+            0 if !items(&event["records_shown"]).is_empty() => Outcome::default(),
             0 => ("No results".into(), "neutral"),
             count => (counted(count, "result", "results"), "neutral"),
         },

@@ -1,5 +1,8 @@
-//! Misuse detection (T01, F61, F80). Runs the rules of `crates/model/src/audit/misuse/` over all audit logs, user by
+//! The search for misuse (T01, F61, F80). Runs the rules of `crates/model/src/audit/misuse/` over all audit logs, user by
 //! user, because rules depend on a user's earlier events. Nothing is stored: each search recomputes its findings.
+//!
+//! The built-in rules see whole events. The caller's own rules see only what the caller may see, because a rule that names a
+//! person would otherwise test whom a hidden record is about.
 //!
 //! Callers cannot learn whether there are findings about themselves: their own events are not scanned. No metric or
 //! event reveals the number of findings.
@@ -8,23 +11,16 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use model::access::people::{Profile, Viewer};
-use model::audit::event::{EventKind, EventPayload};
+use model::audit::event::EventKind;
 use model::audit::found_by::FoundBy;
 use model::audit::groups::told;
-use model::audit::leaf::{Leaf, StoredLeaf};
-use model::audit::misuse::asked::{Asked, at_the_lane};
-use model::audit::misuse::described::record_of;
+use model::audit::leaf::StoredLeaf;
 use model::audit::misuse::rules::Rule;
-use model::audit::misuse::{Described, Event, Finding, Rules, Watch};
+use model::audit::misuse::{Finding, Rules, Watch};
 use model::base::error::Invalid;
-use model::base::ids::{GroupId, RecordId, UserId};
+use model::base::ids::{GroupId, UserId};
 use model::base::limits::{MISUSE_RULES_BYTES_MAX, PAGE_MAX};
 use model::base::time::UnixMillis;
-use model::records::case::Case;
-use model::records::record::RecordKind;
-use model::records::subject::SubjectRecord;
-use model::records::travel_document::TravelDocument;
-use model::screening::manifest::Passenger;
 use proto::v1 as message;
 use tokio::time::Instant;
 
@@ -32,8 +28,10 @@ use crate::audit::{Receipt, Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::near::{Circle, Circles};
 use crate::runtime::error::ApiError;
+use crate::services::audit_log::evidence::Gatherer;
 use crate::services::audit_log::reads::{LogPeriod, Order};
 use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_log::withheld::UNDISCLOSED;
 use crate::services::audit_log::{AuditService, FINDINGS};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
@@ -46,6 +44,10 @@ const ACCOUNTS: usize = 256;
 /// Search criteria.
 struct Wanted {
     rules: Rules,
+    /// Whether the rules in use have their built-in settings.
+    is_built_in: bool,
+    /// Whether the caller asked for some rules only.
+    is_filtered: bool,
     /// Restricts the search to one user.
     user: Option<UserId>,
 }
@@ -60,8 +62,7 @@ struct ScanCursor {
     at: Option<(UserId, Vec<u64>)>,
 }
 
-/// Findings, each with the group whose log has its event.
-type Found = Vec<(GroupId, Finding)>;
+type Found = Vec<message::Finding>;
 
 impl AuditService {
     pub(super) async fn find_misuse(
@@ -69,8 +70,12 @@ impl AuditService {
         admitted: &Admitted,
         request: message::FindingsRequest,
     ) -> Result<Released<message::FindingsResponse>, ApiError> {
+        let chosen = rules(&request)?;
         let wanted = Wanted {
-            rules: rules(&request)?,
+            is_built_in: chosen
+                == rules(&message::FindingsRequest { only: request.only.clone(), ..Default::default() })?,
+            is_filtered: !request.only.is_empty(),
+            rules: chosen,
             user: if request.user.is_empty() { None } else { Some(UserId::new(&request.user)?) },
         };
         let logs = match request.group.as_str() {
@@ -96,7 +101,7 @@ impl AuditService {
         let (findings, next) =
             looked.unwrap_or_else(|| Err(ApiError::Internal("a search for misuse panicked".into())))?;
         let body = message::FindingsResponse {
-            findings: findings.into_iter().map(finding_message).collect(),
+            findings,
             next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
             end: ends.next().unwrap_or_default(),
             end_added: ends.collect(),
@@ -121,7 +126,8 @@ impl AuditService {
         let with = (directory, &self.records, tables);
         let mut look = MisuseScan {
             service: self,
-            rules: &wanted.rules,
+            wanted,
+            gatherer: Gatherer::new(self),
             circles: Circles::new(with, &self.colleagues, &wanted.rules, asker.at)?,
             redaction: self.redactor.redaction(asker),
             found: Vec::new(),
@@ -155,7 +161,7 @@ impl AuditService {
 }
 
 /// Whether the caller may see an account's findings: only for visible accounts, and never their own.
-fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
+pub(super) fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
     let sees = asker
         .authorised
         .as_ref()
@@ -223,7 +229,8 @@ impl ScanCursor {
     }
 }
 
-fn finding_message((group, finding): (GroupId, Finding)) -> message::Finding {
+/// `group` is the one whose log has its event.
+pub(super) fn finding_message(group: GroupId, finding: Finding) -> message::Finding {
     let Finding { rule, index, receipt, recorded, user, port, kind, why } = finding;
     message::Finding {
         rule: rule.to_string(),
@@ -241,7 +248,8 @@ fn finding_message((group, finding): (GroupId, Finding)) -> message::Finding {
 /// The scan of one call.
 struct MisuseScan<'a> {
     service: &'a AuditService,
-    rules: &'a Rules,
+    wanted: &'a Wanted,
+    gatherer: Gatherer<'a>,
     circles: Circles<'a>,
     redaction: Redaction<'a>,
     found: Found,
@@ -267,7 +275,7 @@ impl MisuseScan<'_> {
             |from: &[u64]| logs.read(&ways, from.iter().zip(end).map(|(from, end)| *from..*end), Order::OldestFirst);
         let Some(first) = read(from).next().await? else { return Ok(None) };
         let circle = self.circles.of(profile)?;
-        let rules = self.rules;
+        let rules = &self.wanted.rules;
         let mut watch = Watch::new(rules, &circle.near);
         let time = UnixMillis(self.service.reader.decrypt_event(first.index, &first.stored)?.0.recorded_ms);
         let (back, mut begins) = (rules.looks_back_to(time), from.to_vec());
@@ -289,7 +297,7 @@ impl MisuseScan<'_> {
         }
     }
 
-    /// Passes an event to the rules, as the caller sees it. Events before the search period are context only.
+    /// Passes an event to the rules. Events before the search period are context only.
     async fn event(
         &mut self,
         watch: &mut Watch<'_>,
@@ -297,69 +305,37 @@ impl MisuseScan<'_> {
         (group, index, stored): (GroupId, u64, &StoredLeaf),
         is_due: bool,
     ) -> Result<(), ApiError> {
-        let (leaf, payload) = self.service.reader.decrypt_event(index, stored)?;
-        let mut payload = payload.unwrap_or_default();
-        self.redaction.cut(&leaf.header, &mut payload).await?;
-        let of_others = self.of_others(&leaf, &payload).await?;
-        let about = match record_of(&leaf.header, &payload) {
-            Some(id) if is_due => self.described(id).await?,
-            _ => None,
-        };
-        let event = Event {
-            receipt: stored.hash(),
-            leaf: &leaf,
-            payload: &payload,
-            of_others: &of_others,
-            about: about.as_ref(),
-        };
+        let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
+        let mut is_reason_hidden = false;
+        if !wanted.is_built_in {
+            let (header, payload) = (&evidence.leaf.header, &mut evidence.payload);
+            is_reason_hidden =
+                self.redaction.hides_unsaved(payload).await? || self.redaction.hides_subject(header, payload).await?;
+            self.redaction.cut(header, payload).await?;
+        }
+        self.gatherer.add_others(&mut evidence, &wanted.rules).await?;
         if !is_due {
-            watch.pass(&event);
+            watch.pass(&evidence.event());
             return Ok(());
         }
         self.looked_at += 1;
-        let (least, tables) = (self.rules.least_of_all(), &self.service.tables);
-        let with_colleagues = self.rules.is_about_colleagues(at_the_lane(&leaf.header));
-        let found = watch.take(&event, |asked| circle.alike(asked, least, with_colleagues, tables));
-        self.found.extend(found.into_iter().map(|finding| (group, finding)));
-        Ok(())
-    }
-
-    /// The subject of a visible record. Uses the current version, like the people that it is compared with.
-    async fn described(&mut self, id: RecordId) -> Result<Option<Described>, ApiError> {
-        if !self.redaction.sees(id).await? {
-            return Ok(None);
+        if is_reason_hidden {
+            self.gatherer.add_travellers(&mut evidence).await?;
+        } else {
+            self.gatherer.add_subject(&mut evidence).await?;
         }
-        let records = &self.service.records;
-        let record = self.service.store.any(id, 0).await?;
-        let Some(record) = record else { return Ok(None) };
-        let (likeness, addresses) = match record.header.kind {
-            RecordKind::Lookout => (records.open(&record)?, Vec::new()),
-            RecordKind::TravelDocument => (records.open_as::<TravelDocument>(&record)?.likeness(), Vec::new()),
-            RecordKind::Subject => records.open_as::<SubjectRecord>(&record).map(|it| (it.likeness(), it.addresses))?,
-            RecordKind::Manifest => {
-                return Ok(Some(Described::of_people(&records.open_as::<Passenger>(&record)?.traveller().people())));
+        for finding in evidence.findings(watch, (circle, &wanted.rules), &self.service.tables) {
+            let mut finding = finding_message(group, finding);
+            if wanted.is_built_in {
+                self.redaction.cut_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;
             }
-            kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(&record)?.people))),
-            _ => return Ok(None),
-        };
-        Ok(Some(Described::new(&likeness, addresses)))
-    }
-
-    /// The records in an event that the caller may see and that the event's user did not create.
-    async fn of_others(&mut self, leaf: &Leaf, payload: &EventPayload) -> Result<Vec<RecordId>, ApiError> {
-        if self.rules.returning.is_none() || at_the_lane(&leaf.header) {
-            return Ok(Vec::new());
+            // A search for one rule must not reveal which rule was withheld.
+            let is_wanted = !wanted.is_filtered || finding.rule != UNDISCLOSED;
+            if is_wanted && self.redaction.knows_of(&finding).await? {
+                self.found.push(finding);
+            }
         }
-        let looked_at = Asked::of(payload, UnixMillis(leaf.header.at_ms)).record;
-        // Readers of the audit log meet the same records repeatedly.
-        let reads_log = leaf.header.kind() == Some(EventKind::AuditRead);
-        let found = payload.records().filter(|_| !reads_log).map(|(id, _)| id);
-        let mut others = Vec::new();
-        for record in found.chain(looked_at).collect::<BTreeSet<_>>() {
-            let maker = self.redaction.maker(record).await?;
-            others.extend(maker.filter(|maker| maker.as_str() != leaf.header.user).map(|_| record));
-        }
-        Ok(others)
+        Ok(())
     }
 }
 

@@ -1,13 +1,17 @@
 //! Reads of the audit log, which are themselves audited. Leaves are returned as stored, so that readers can verify
 //! them.
 
+mod evidence;
 pub mod findings;
 pub mod prove;
+pub mod queue;
 pub mod reads;
+pub mod scan;
 pub mod search;
 pub mod shown;
 mod trail;
 pub mod visibility;
+mod withheld;
 
 use std::sync::Arc;
 
@@ -16,7 +20,7 @@ use futures_util::stream::FuturesUnordered;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::denied::{Denied, DeniedRecord};
-use model::audit::event::{ChangeKind, EventKind, EventPayload, ReleasedBy, Term, Window};
+use model::audit::event::{ChangeKind, EventKind, ReleasedBy, Term, Window};
 use model::audit::groups::{FIRST, told};
 use model::audit::leaf::{Leaf, StoredLeaf, receipt_of};
 use model::audit::merkle::Hash;
@@ -37,6 +41,7 @@ use sha2::{Digest, Sha256};
 use crate::audit::{Receipt, Released, Unreleased};
 use crate::gate::{Admitted, Gate};
 use crate::records::Records;
+use crate::records::entries::Entries;
 use crate::records::near::Colleagues;
 use crate::records::store::RecordStore;
 use crate::rpcs;
@@ -53,6 +58,7 @@ use crate::services::requests::terms::number;
 use crate::services::requests::{Call, Requests, page_size};
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
+use crate::services::writing::RecordWriter;
 
 /// Serves the audit log.
 #[derive(Clone)]
@@ -71,6 +77,8 @@ pub struct AuditService {
     pub(crate) searcher: Arc<Searcher>,
     pub(crate) redactor: Arc<AuditRedactor>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) entries: Entries,
+    pub(crate) writer: Arc<RecordWriter>,
 }
 
 rpcs! { audit_server::Audit for AuditService, |service, admitted, call, it| {
@@ -225,8 +233,7 @@ impl AuditService {
             events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
         }
         let body = message::ReadAuditResponse { events, size, audit: None };
-        // Reading a record's content in an event counts as viewing it, so a search by that record finds this read.
-        let payload = EventPayload { results: redaction.told(), ..admitted.payload() };
+        let payload = redaction.payload();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(READ.kind), payload)).await
     }
 

@@ -2,14 +2,17 @@
 //! append-only, so pages are stable.
 
 use model::audit::circumstances::SessionName;
-use model::audit::event::{EventKind, EventPayload, Verdict};
+use model::audit::event::{EventKind, Verdict};
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
+use model::audit::mentions;
 use model::audit::subject::Subject;
 use model::base::error::Invalid;
 use model::base::ids::{PortId, RecordId, UserId, from_hex};
 use model::base::limits::PAGE_BYTES_MAX;
 use model::base::time::UnixMillis;
+use model::records::crossing::Crossing;
+use model::records::record::RecordKind;
 use proto::v1 as message;
 use raft::group::Group;
 use tokio::time::Instant;
@@ -69,7 +72,7 @@ impl AuditService {
             events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
         }
         let body = message::SearchAuditResponse { events, next: found.next, size: found.size, audit: None };
-        let payload = EventPayload { results: redaction.told(), ..admitted.payload() };
+        let payload = redaction.payload();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SEARCH.kind), payload)).await
     }
 
@@ -88,7 +91,12 @@ impl AuditService {
             let mut ways = vec![FoundBy::Changed(id)];
             // Only a reader who may see the record learns that a query found it or was denied it.
             if redaction.sees(id).await? {
-                let subjects = [Subject::Record(id), Subject::Denied(id)];
+                let mut subjects = vec![Subject::Record(id), Subject::Denied(id)];
+                // A row of the query history shows the same traveller as the crossing.
+                let record = redaction.visible(id).await?;
+                if let Some(crossing) = record.filter(|it| it.get().header.kind == RecordKind::Crossing) {
+                    subjects.push(mentions::subject_of(self.records.open_as::<Crossing>(crossing.get())?.encounter));
+                }
                 ways.extend(subjects.iter().map(|subject| FoundBy::Token(ring.asked(subject))));
             }
             also.push(ways);

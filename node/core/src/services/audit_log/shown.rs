@@ -150,7 +150,8 @@ impl AuditService {
             audit: None,
         };
         // The records that the answer showed, and any record that the event changed.
-        let payload = EventPayload { results: [results, redaction.told()].concat(), ..admitted.payload() };
+        let mut payload = redaction.payload();
+        payload.results = [results, payload.results].concat();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(SHOWN.kind), payload)).await
     }
 

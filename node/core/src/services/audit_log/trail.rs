@@ -1,7 +1,7 @@
 //! The logs of all audit groups as one list, newest first, with the criteria and redaction of the audit search.
 
 use model::access::function::Function;
-use model::audit::event::{EventKind, EventPayload};
+use model::audit::event::EventKind;
 use model::audit::leaf::StoredLeaf;
 use model::base::error::Invalid;
 use model::base::limits::PAGE_BYTES_MAX;
@@ -120,7 +120,7 @@ impl AuditService {
         let lost = Vec::from_iter(logs.groups.iter().map(|group| logs.lost.contains(&group.id())));
         let next = next_places(places, &before, &lost);
         let body = message::AuditTrailResponse { events, next, behind: logs.told_behind(), audit: None, partial };
-        let payload = EventPayload { results: redaction.told(), ..admitted.payload() };
+        let payload = redaction.payload();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(TRAIL.kind), payload)).await
     }
 

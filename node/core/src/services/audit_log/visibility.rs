@@ -1,20 +1,26 @@
 //! Redacts event payloads for a reader who may not see the records in them (R30: auditors are bound by their grants
 //! like everyone else). Leaves, hashes and exports are not redacted, because their payloads are encrypted.
+//!
+//! A record that the reader may see is never left out, whatever led to it (decision 144).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::access::admit::Hidden;
+use model::access::admit::{Hidden, Visible};
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::denied::Denied;
-use model::audit::event::{EventHeader, EventKind, EventPayload, GROUND, ResultRef, TRAVELLER, Term};
+use model::audit::event::{EventHeader, EventKind, EventPayload, GROUND, TRAVELLER, Term, Verdict};
 use model::audit::leaf::StoredLeaf;
+use model::audit::mentions;
+use model::audit::misuse::described::record_of;
 use model::audit::redact::{declares_enhanced, without_enhanced_documents};
 use model::audit::subject::{Subject, subjects};
 use model::base::error::RefusalCode;
-use model::base::ids::{RecordId, UserId};
+use model::base::ids::{RecordId, RequestId};
 use model::base::time::UnixMillis;
+use model::records::link::Link;
+use model::records::record::{RecordKind, StoredRecord};
 use model::records::travel_document::TravelDocumentKind;
 use model::screening::primary::Ground;
 
@@ -39,6 +45,8 @@ const DOCUMENT_KIND: &str = "document_kind";
 const NAMING: [&str; 3] = ["lookout", "id", "record"];
 /// The term that marks a request with the unsaved content of a lookout. Its value is the lookout's access level.
 pub const UNSAVED_LEVEL: &str = "lookout_level";
+/// The terms of a finding's review. They would tell its subject of the finding, so only the reviewer is shown them.
+const OF_A_REVIEW: [&str; 2] = ["finding", "note"];
 
 /// Caches which records a reader may see, so that each is read once.
 pub struct Redaction<'a> {
@@ -47,9 +55,11 @@ pub struct Redaction<'a> {
     visibility: &'a Visibility,
     /// Whether the reader may see documents that are restricted to primary inspection (R19).
     sees_enhanced: bool,
-    /// The creator of each record; None if the record is hidden or missing.
-    seen: BTreeMap<RecordId, Option<UserId>>,
+    /// False for a record that is hidden or missing.
+    seen: BTreeMap<RecordId, bool>,
+    /// The records and lane checks whose content the reader was shown.
     told: BTreeSet<RecordId>,
+    told_checks: BTreeSet<RequestId>,
 }
 
 /// Hides from a reader of the audit log what the reader may not see.
@@ -69,9 +79,28 @@ impl AuditRedactor {
     }
 }
 
-/// Leaves only the queries among what an answer showed besides its results.
-fn drop_related_records(payload: &mut EventPayload) {
-    payload.beside = payload.beside.take().and_then(|beside| Beside::of(Vec::new(), beside.queries));
+/// The record that a request named.
+fn named_record(header: &EventHeader, payload: &EventPayload) -> Option<RecordId> {
+    let term = NAMING.iter().find_map(|name| payload.terms.iter().find(|term| term.field == *name))?;
+    // A case can also be opened by its number, and is then the first result.
+    let by_number = payload.results.first().filter(|_| header.kind() == Some(EventKind::CaseView));
+    term.value.parse().ok().or(by_number.map(|result| RecordId(result.id)))
+}
+
+/// Whether an event's results are accounts, privileges or disclosure cases instead of records.
+fn shows_no_records(kind: Option<EventKind>) -> bool {
+    matches!(kind, Some(EventKind::UserView | EventKind::PowersView | EventKind::DisclosureView))
+}
+
+/// Leaves what an answer showed as a plain list. The record that it started from, the order and the scores would connect
+/// the list to something hidden.
+fn withhold_reason(payload: &mut EventPayload) {
+    let Beside { mut records, queries } = payload.beside.take().unwrap_or_default();
+    records.extend(payload.results.drain(..).map(|result| RecordId(result.id)));
+    (payload.beside, payload.possible) = (Beside::of(records, queries), None);
+    if payload.beside.is_some() {
+        payload.terms.retain(|term| !NAMING.contains(&term.field.as_str()));
+    }
 }
 
 impl<'a> Redaction<'a> {
@@ -84,12 +113,14 @@ impl<'a> Redaction<'a> {
             sees_enhanced,
             seen: BTreeMap::new(),
             told: BTreeSet::new(),
+            told_checks: BTreeSet::new(),
         }
     }
 
     /// Removes what a payload reveals of hidden records: the names and reasons that a change wrote, why access was
     /// refused, and which records were found or shown.
     pub async fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
+        mentions::merge(payload);
         if self.visibility.is_ungated() {
             return Ok(());
         }
@@ -105,13 +136,12 @@ impl<'a> Redaction<'a> {
             payload.denied = Some(Denied::of(told));
         }
         let (kind, at) = (header.kind(), UnixMillis(header.at_ms));
-        let named = NAMING.iter().find_map(|name| payload.terms.iter().find(|term| term.field == *name));
-        let named = named.and_then(|term| term.value.parse().ok());
+        let named = named_record(header, payload);
         let sees_named = if let Some(id) = named { Some(self.sees(id).await?) } else { None };
-        if self.hides_unsaved(payload).await? {
+        let hides_unsaved = self.hides_unsaved(payload).await?;
+        if hides_unsaved {
             payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
-            // What the content matched reveals its subject too.
-            (payload.results, payload.possible, payload.beside) = (Vec::new(), None, None);
+            // A match that the caller was not shown would only reveal the content's subject.
             payload.denied = payload.denied.is_some().then(|| Denied::of(Vec::new()));
         }
         match kind {
@@ -120,18 +150,27 @@ impl<'a> Redaction<'a> {
                 // A refused change never became a visible record.
                 let shown = if let Some(id) = about { self.sees(id).await? } else { false };
                 let says_something = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
-                match shown {
-                    true => self.told.extend(about.filter(|_| says_something)),
-                    false => payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str())),
+                if !shown {
+                    payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
+                } else if says_something {
+                    self.told.extend(about);
+                    // Such as the other crossings of a party, or a note.
+                    for changed in &header.changes {
+                        if self.sees(RecordId(changed.id)).await? {
+                            self.told.insert(RecordId(changed.id));
+                        }
+                    }
                 }
                 if kind == EventKind::Dispose {
                     self.cut_documents(payload, at).await?;
                 }
             }
-            Some(EventKind::Inspect) => self.cut_inspection(payload, at).await?,
+            Some(EventKind::Inspect) => {
+                self.told_checks.insert(RequestId(header.id));
+                self.cut_inspection(payload, at).await?;
+            }
             Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
             Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
-            Some(EventKind::SubjectQuery) if self.shows_hidden(payload).await? => drop_related_records(payload),
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // A query that was compared with a hidden record reveals that record's subject.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
@@ -145,6 +184,7 @@ impl<'a> Redaction<'a> {
             Some(EventKind::FindingsRead | EventKind::AuditRead) => {
                 let reader = self.reader.caller.user.as_str();
                 payload.terms.retain(|term| term.field != "of_user" || term.value != reader);
+                payload.terms.retain(|term| header.user == reader || !OF_A_REVIEW.contains(&term.field.as_str()));
             }
             _ => {}
         }
@@ -156,12 +196,32 @@ impl<'a> Redaction<'a> {
             Some(false) => payload.text = None,
             None => {}
         }
-        self.cut_beside(sees_named, payload).await?;
-        self.cut_results(kind, sees_named, payload).await
+        self.cut_beside(payload).await?;
+        self.cut_results(kind, sees_named, payload).await?;
+        let shows_records = header.verdict() == Some(Verdict::Answered) && !shows_no_records(kind);
+        if shows_records && (hides_unsaved || sees_named == Some(false)) {
+            withhold_reason(payload);
+        }
+        Ok(())
+    }
+
+    /// Whether the record that an event opened or wrote is hidden from the reader.
+    pub(super) async fn hides_subject(
+        &mut self,
+        header: &EventHeader,
+        payload: &EventPayload,
+    ) -> Result<bool, ApiError> {
+        let changed = header.changes.first().map(|changed| RecordId(changed.id));
+        let written =
+            named_record(header, payload).or(changed).filter(|_| header.kind().is_some_and(EventKind::writes));
+        match record_of(header, payload).or(written) {
+            Some(id) => Ok(!self.sees(id).await?),
+            None => Ok(false),
+        }
     }
 
     /// Whether a payload has unsaved content for a lookout that is hidden from the reader, or may be once it is saved.
-    async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+    pub(super) async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
         let Some(level) = payload.terms.iter().find(|term| term.field == UNSAVED_LEVEL) else { return Ok(false) };
         let stored = payload.terms.iter().find(|term| term.field == "lookout");
         let stored: Option<RecordId> = stored.and_then(|term| term.value.parse().ok());
@@ -177,24 +237,10 @@ impl<'a> Redaction<'a> {
         self.hides_unsaved(&payload).await
     }
 
-    /// Whether an answer showed a hidden record, which may be all that connects its related records to the query.
-    async fn shows_hidden(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
-        let mut ids = Vec::from_iter(payload.results.iter().map(|result| RecordId(result.id)));
-        if let Some(beside) = &payload.beside {
-            ids.extend_from_slice(&beside.records);
-        }
-        for id in ids {
-            if !self.sees(id).await? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
-    /// Filters an answer's related records, and removes them all if they were found through a hidden record.
-    async fn cut_beside(&mut self, sees_named: Option<bool>, payload: &mut EventPayload) -> Result<(), ApiError> {
+    /// Filters an answer's related records.
+    async fn cut_beside(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
         payload.inspected = None;
-        let Some(beside) = payload.beside.take().filter(|_| sees_named != Some(false)) else { return Ok(()) };
+        let Some(beside) = payload.beside.take() else { return Ok(()) };
         let mut records = Vec::new();
         for id in beside.records {
             if self.sees(id).await? {
@@ -212,17 +258,11 @@ impl<'a> Redaction<'a> {
         sees_named: Option<bool>,
         payload: &mut EventPayload,
     ) -> Result<(), ApiError> {
-        if kind == Some(EventKind::LinkShow) {
-            self.cut_walk(payload).await?;
-        }
         match kind {
-            // Accounts, privileges and cases.
-            Some(EventKind::UserView | EventKind::PowersView | EventKind::DisclosureView) => {}
+            _ if shows_no_records(kind) => {}
             // Overrides of the requested lookout.
             Some(EventKind::OverrideList) if sees_named == Some(true) => {}
             Some(EventKind::OverrideList) => payload.results.clear(),
-            // The matches of a hidden lookout reveal its subject.
-            Some(EventKind::LookBack) if sees_named != Some(true) => payload.results.clear(),
             _ => {
                 let mut shown = Vec::new();
                 for result in std::mem::take(&mut payload.results) {
@@ -233,18 +273,6 @@ impl<'a> Redaction<'a> {
                 payload.possible.iter_mut().for_each(|ids| ids.retain(|id| shown.iter().any(|it| it.id == id.0)));
                 payload.results = shown;
             }
-        }
-        Ok(())
-    }
-
-    /// Keeps only the start of a link traversal that met a hidden record, which may be all that connects the others.
-    async fn cut_walk(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
-        let mut is_whole = true;
-        for result in &payload.results {
-            is_whole &= self.sees(RecordId(result.id)).await?;
-        }
-        if !is_whole {
-            payload.results.truncate(1);
         }
         Ok(())
     }
@@ -266,7 +294,8 @@ impl<'a> Redaction<'a> {
         Ok(true)
     }
 
-    /// Whether the reader may find an event by one of its records: not if a hidden record or hidden content led to it.
+    /// Whether a record finds an event that is indexed under it. It always does if the caller was shown the record, but not
+    /// if it was only linked to a hidden record, or denied to a check of hidden content.
     pub async fn finds_by(
         &mut self,
         record: RecordId,
@@ -276,24 +305,11 @@ impl<'a> Redaction<'a> {
         let service = self.service;
         let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
         match header.kind() {
-            Some(EventKind::LinkCreate | EventKind::LookBack) => self.sees_ends(&opened()?).await,
-            Some(EventKind::QueryHistory) => Ok(!self.hides_unsaved(&opened()?).await?),
+            Some(EventKind::LinkCreate) => self.sees_ends(&opened()?).await,
             Some(EventKind::SubjectQuery) => {
-                let mut payload = opened()?;
-                if self.hides_unsaved(&payload).await? {
-                    return Ok(false);
-                }
-                if !self.shows_hidden(&payload).await? {
-                    return Ok(true);
-                }
-                drop_related_records(&mut payload);
-                let told = subjects(&payload, UnixMillis(header.at_ms));
-                Ok(told.contains(&Subject::Record(record)) || told.contains(&Subject::Denied(record)))
-            }
-            Some(EventKind::LinkShow) => {
-                let mut payload = opened()?;
-                self.cut_walk(&mut payload).await?;
-                Ok(subjects(&payload, UnixMillis(header.at_ms)).contains(&Subject::Record(record)))
+                let payload = opened()?;
+                let was_shown = payload.records().any(|(id, _)| id == record);
+                Ok(was_shown || !self.hides_unsaved(&payload).await?)
             }
             _ => Ok(true),
         }
@@ -388,25 +404,38 @@ impl<'a> Redaction<'a> {
         Ok(asked.iter().all(|subject| told.contains(subject)))
     }
 
-    /// The records whose content the reader was shown, without versions, for the audit event of this read.
-    pub fn told(&self) -> Vec<ResultRef> {
-        self.told.iter().map(|id| audit_reference(*id, 0)).collect()
+    /// The payload of the reader's own event. Reading content in an event counts as viewing it, so that a search by its
+    /// record finds this read.
+    pub fn payload(&self) -> EventPayload {
+        let mut payload = self.reader.payload();
+        payload.results = self.told.iter().map(|id| audit_reference(*id, 0)).collect();
+        payload.terms.extend(self.told_checks.iter().copied().map(mentions::query));
+        payload
     }
 
-    /// Whether the reader may see a record.
+    /// Whether the reader may see a record. A link is seen only with both of its ends.
     pub async fn sees(&mut self, id: RecordId) -> Result<bool, ApiError> {
-        Ok(self.visibility.is_ungated() || self.maker(id).await?.is_some())
+        if self.visibility.is_ungated() {
+            return Ok(true);
+        }
+        if let Some(sees) = self.seen.get(&id) {
+            return Ok(*sees);
+        }
+        let record = self.visible(id).await?;
+        let mut sees = record.is_some();
+        if let Some(link) = record.filter(|it| it.get().header.kind == RecordKind::Link) {
+            let ends = self.service.reader.records.open_as::<Link>(link.get())?.ends();
+            for end in ends {
+                sees = sees && self.visible(end).await?.is_some();
+            }
+        }
+        self.seen.insert(id, sees);
+        Ok(sees)
     }
 
-    /// A record's creator, if the reader may see the record.
-    pub async fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
-        if let Some(maker) = self.seen.get(&id) {
-            return Ok(maker.clone());
-        }
+    /// A record, if its labels admit the reader.
+    pub(super) async fn visible(&self, id: RecordId) -> Result<Option<Visible<StoredRecord>>, ApiError> {
         let record = self.service.store.any(id, 0).await?;
-        let seen = record.and_then(|record| self.visibility.admit(Hidden::new(record)).ok());
-        let maker = seen.map(|record| record.get().header.created.by.clone());
-        self.seen.insert(id, maker.clone());
-        Ok(maker)
+        Ok(record.and_then(|record| self.visibility.admit(Hidden::new(record)).ok()))
     }
 }

@@ -32,7 +32,7 @@ use crate::records::{Heading, RecordType, Records, unopened};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::images::decoder::Decoder;
-use crate::services::reading::RecordReader;
+use crate::services::reading::{RecordReader, also_showing};
 use crate::services::requests::{Call, Requests, request_id};
 use crate::services::shards::Shards;
 use crate::services::writing::{RecordWriter, change_answer, require_visible_as};
@@ -232,8 +232,9 @@ impl ImageService {
     ) -> Result<Released<message::ListImagesResponse>, ApiError> {
         let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
         let images = self.attachments::<Image>(record.get().header.id).await?;
+        let admitted = also_showing(admitted, images.iter().map(|image| &image.id));
         self.reader
-            .release_showing(admitted, LIST, &[record], message::ListImagesResponse { images, audit: None })
+            .release_showing(&admitted, LIST, &[record], message::ListImagesResponse { images, audit: None })
             .await
     }
 
@@ -253,8 +254,9 @@ impl ImageService {
         image: &str,
     ) -> Result<Released<message::GetImageResponse>, ApiError> {
         let (image, content) = self.content_of(&record.get().header, image).await?;
+        let admitted = also_showing(admitted, [&image.id]);
         let body = message::GetImageResponse { image: Some(image), content, audit: None };
-        self.reader.release_showing(admitted, GET, &[record], body).await
+        self.reader.release_showing(&admitted, GET, &[record], body).await
     }
 
     /// An image with its bytes. The caller has authorised the record, and must name it in the audit event.

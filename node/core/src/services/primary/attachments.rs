@@ -18,7 +18,7 @@ use crate::runtime::error::ApiError;
 use crate::services::images::id_of;
 use crate::services::primary::crossings::crossing_message;
 use crate::services::primary::{BIOMETRIC_ADD, BIOMETRIC_REMOVE, CROSSING_GET, PrimaryService};
-use crate::services::reading::result_of;
+use crate::services::reading::{also_showing, result_of};
 use crate::services::requests::request_id;
 use crate::services::writing::handlers::Reply;
 
@@ -42,7 +42,9 @@ impl PrimaryService {
             biometrics: self.images.attachments::<Biometric>(id).await?,
             audit: None,
         };
-        let payload = EventPayload { results: vec![result_of(&record)], beside, ..admitted.payload() };
+        let attached = body.images.iter().map(|it| &it.id).chain(body.biometrics.iter().map(|it| &it.id));
+        let payload = also_showing(admitted, attached).payload();
+        let payload = EventPayload { results: vec![result_of(&record)], beside, ..payload };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(CROSSING_GET.kind), payload)).await
     }
 

@@ -76,6 +76,7 @@ impl QueryHistory {
         let mut reading = logs.read(&ways, among, Order::NewestFirst);
         let mut found = PastInspections { is_behind: !logs.behind.is_empty(), ..PastInspections::default() };
         let (mut redaction, mut encounters) = (self.redactor.redaction(admitted), BTreeSet::new());
+        let terms = self.crossing_terms()?;
         while let Some(MergedLeaf { index, stored, .. }) = reading.next().await? {
             admitted.left()?;
             let leaf = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
@@ -87,6 +88,9 @@ impl QueryHistory {
             redaction.cut(&header, &mut payload).await?;
             // A value that is hidden from the caller finds nothing, and does not count towards the limit (R19).
             if subjects(&payload, UnixMillis(header.at_ms)).is_disjoint(about) || !encounters.insert(header.id) {
+                continue;
+            }
+            if self.has_ended(&terms, &header, &payload).await? {
                 continue;
             }
             if found.all.len() == limit {

@@ -15,6 +15,7 @@ pub mod examine;
 pub mod flagged;
 pub mod flags;
 pub mod history;
+mod history_term;
 pub mod inspect;
 pub mod inspections;
 pub mod lane;

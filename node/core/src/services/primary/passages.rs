@@ -13,6 +13,7 @@ use model::identity::number::plate_with_state;
 use model::records::crossing::{Crossing, Way};
 use model::records::lookout::Lookout;
 use model::records::record::StoredRecord;
+use model::records::retention::CrossingTerms;
 use model::screening::screen::Query;
 use proto::v1 as message;
 
@@ -62,13 +63,15 @@ pub struct Period {
     pub from: UnixMillis,
     logs: Logs,
     leaves: Vec<Range<u64>>,
+    terms: CrossingTerms,
 }
 
 impl QueryHistory {
     /// The period from a time until now.
     pub async fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
         let logs = self.shards.reachable_logs().await?;
-        Ok(Period { from, leaves: logs.within(Some(from), None).await?, logs })
+        let leaves = logs.within(Some(from), None).await?;
+        Ok(Period { from, logs, leaves, terms: self.crossing_terms()? })
     }
 
     /// The candidate crossings for a person since a time.
@@ -139,7 +142,10 @@ impl QueryHistory {
                 if !leaves.insert((group, index)) {
                     continue;
                 }
-                let Some((encounter, query)) = self.any_query(index, &stored, &mut redaction).await? else { continue };
+                let Some((encounter, query)) = self.any_query(index, &stored, &period.terms, &mut redaction).await?
+                else {
+                    continue;
+                };
                 let passage = self.passage_of(encounter, &query)?;
                 if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
                     passages.all.push(passage);

@@ -16,6 +16,7 @@ use model::base::limits::{PAGE_BYTES_MAX, QUERIES_LOOKED_AT_MAX, TRAVELLERS_MAX}
 use model::base::time::UnixMillis;
 use model::records::crossing;
 use model::records::crossing::is_same_plate;
+use model::records::retention::CrossingTerms;
 use model::screening::primary::{Advice, Ground};
 use model::screening::verdict::{Findings, Flag};
 use proto::v1 as message;
@@ -186,7 +187,7 @@ impl QueryHistory {
     ) -> Result<Page, ApiError> {
         let (mut queries, mut bytes, mut looked_at) = (Vec::new(), 0, 0);
         // An attempt that was repeated may have left its event twice.
-        let mut seen = BTreeSet::new();
+        let (mut seen, terms) = (BTreeSet::new(), self.crossing_terms()?);
         loop {
             let places = reading.places();
             let Some(MergedLeaf { index, stored, .. }) = reading.next().await? else {
@@ -196,7 +197,7 @@ impl QueryHistory {
                 return Ok(Page { queries, next: Some(places) });
             }
             looked_at += 1;
-            if let Some((encounter, query)) = self.query(index, &stored, wanted, redaction).await?
+            if let Some((encounter, query)) = self.query(index, &stored, (wanted, &terms), redaction).await?
                 && seen.insert(encounter)
             {
                 bytes += stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
@@ -210,9 +211,10 @@ impl QueryHistory {
         &self,
         index: u64,
         stored: &StoredLeaf,
+        terms: &CrossingTerms,
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
-        self.query(index, stored, &Wanted::default(), redaction).await
+        self.query(index, stored, (&Wanted::default(), terms), redaction).await
     }
 
     /// An event as a query, if it is one that is wanted.
@@ -220,7 +222,7 @@ impl QueryHistory {
         &self,
         index: u64,
         stored: &StoredLeaf,
-        wanted: &Wanted,
+        (wanted, terms): (&Wanted, &CrossingTerms),
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
         let leaf = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
@@ -232,7 +234,7 @@ impl QueryHistory {
         let (_, Some(mut payload)) = self.reader.decrypt_event(index, stored)? else { return Ok(None) };
         redaction.cut(&header, &mut payload).await?;
         let query = record_of(&header, &payload);
-        if !wanted.is(&payload, UnixMillis(header.at_ms), &query) {
+        if !wanted.is(&payload, UnixMillis(header.at_ms), &query) || self.has_ended(terms, &header, &payload).await? {
             return Ok(None);
         }
         let is_pending = Flags::from_terms(&payload.terms).has(Flag::PartnerPending);

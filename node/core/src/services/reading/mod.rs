@@ -7,6 +7,7 @@ use std::sync::Arc;
 use access::{Act, Object};
 use model::access::admit::{Hidden, Visible};
 use model::audit::event::{EventPayload, ResultRef};
+use model::audit::mentions;
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
@@ -193,6 +194,13 @@ impl RecordReader {
 /// A lookout, if there is one and the caller sees it: see [`require_visible_as`].
 pub fn require_visible(cut: &Visibility, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
     require_visible_as(cut, RecordKind::Lookout, record)
+}
+
+/// The request, whose event also names these records as parts of its answer. They are not charged or accounted for.
+pub fn also_showing<T: ToString>(admitted: &Admitted, ids: impl IntoIterator<Item = T>) -> Admitted {
+    let mut admitted = admitted.clone();
+    admitted.terms.extend(ids.into_iter().map(mentions::record));
+    admitted
 }
 
 /// The audit reference to a returned object.

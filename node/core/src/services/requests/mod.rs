@@ -32,11 +32,13 @@ use model::access::admission::Priority;
 use model::access::function::Function;
 use model::access::people::scores::DenialKind;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::audit::mentions::is_mention;
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::RequestId;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 use model::cluster::ailment::Ailment;
 use model::cluster::island::Mode;
+use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use proto::transport::Remote;
 use raft::error::GroupError;
@@ -358,7 +360,13 @@ impl Requests {
         self.step_up_for_level_four(admitted, answer.told().1, fetched).await?;
         self.charge(admitted, answer.told().1).await?;
         let disclosure = self.disclosed(admitted, answer.told(), fetched).await?;
-        let answer = answer.accounted(disclosure);
+        let mut answer = answer.accounted(disclosure);
+        // A node of an earlier release would show these terms to every auditor, also those that name hidden records.
+        if answer.told().1.terms.iter().any(is_mention)
+            && self.groups.get(model::base::ids::GroupId::Directory)?.machine().level() < Level::INTEGRITY
+        {
+            answer = answer.without_mentions();
+        }
         admitted.mark_audited();
         let left = admitted.left()?;
         let at_the_lane = admitted.visibility.at_the_lane()

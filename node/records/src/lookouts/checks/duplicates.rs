@@ -20,7 +20,7 @@ use proto::convert::lookout_from;
 use proto::v1 as message;
 
 use super::answer::Gaps;
-use super::{DUPLICATES, VALUES_MAX};
+use super::{DUPLICATES, VALUES_MAX, check_audited};
 use crate::lookouts::LookoutService;
 
 const DUPLICATES_MAX: usize = 10;
@@ -68,6 +68,7 @@ impl LookoutService {
         request: message::LookoutDuplicatesRequest,
     ) -> Reply<message::LookoutDuplicatesResponse> {
         let (viewer, inquiries) = (self.also_with(admitted, Function::RecordView)?, &self.inquiries);
+        check_audited(request.lookout.as_ref())?;
         let lookout = lookout_from(present("lookout", request.lookout)?).map_err(|error| error.within("lookout"))?;
         let (entity, is_cut) = entity_of(&lookout);
         let input = QueryInput::read_entity(&entity, admitted.at, &inquiries.tables)?;

@@ -12,6 +12,7 @@ mod visit;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, Term};
+use model::base::error::Invalid;
 use model::identity::ssn;
 use model::records::lookout::{DocumentKind, Lookout};
 use model::records::record::Dataset;
@@ -25,12 +26,15 @@ use proto::v1 as message;
 
 use crate::lookouts::LookoutService;
 
-/// Auditors see the results of a look-back only if they see its lookout, so a trial without one is of another kind.
+/// A look-back always has a stored lookout, so a trial without one is of another kind.
 const TRIAL: Call = Call::new("lookout_trial", EventKind::LookBack, Function::QueryHistory);
 const TRIAL_OF_NEW: Call = Call { kind: EventKind::QueryHistory, ..TRIAL };
 
-/// The values of each field of unsaved content that are audited, and compared with other lookouts.
+/// The values of each field of unsaved content that are compared with other lookouts.
 const VALUES_MAX: usize = 8;
+/// What an event keeps of unsaved content, and what each value takes besides its text.
+const AUDITED_BYTES_MAX: usize = 64 << 10;
+const VALUE_BYTES: usize = 32;
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 rpcs! { lookout_checks_server::LookoutChecks for LookoutService, |service, admitted, call, it| {
@@ -57,25 +61,45 @@ fn trial_terms(request: &message::LookoutTrialRequest) -> Vec<Term> {
 }
 
 /// What unsaved content searches for.
-fn unsaved_terms(lookout: Option<&message::Lookout>, level: &str) -> Vec<Term> {
-    let Some(lookout) = lookout else { return Vec::new() };
+fn searched_values(lookout: &message::Lookout) -> Vec<(&'static str, String)> {
     let masked = |document: &message::Document| match DocumentKind::from_code(&document.kind) {
         Some(DocumentKind::SocialSecurity) => ssn::shown(&document.number),
         _ => ssn::guarded(&document.number),
     };
-    let fields: [(&str, Vec<String>); 5] = [
-        ("name", lookout.names.iter().map(|it| it.full.clone()).collect()),
-        ("birth_date", lookout.birth_dates.clone()),
-        ("document", lookout.documents.iter().map(masked).collect()),
-        ("plate", lookout.plates.iter().map(|it| it.number.clone()).collect()),
-        ("registration", lookout.registrations.iter().map(|it| it.number.clone()).collect()),
-    ];
+    let mut values = Vec::from_iter(lookout.names.iter().map(|it| ("name", it.full.clone())));
+    values.extend(lookout.birth_dates.iter().map(|it| ("birth_date", it.clone())));
+    values.extend(lookout.documents.iter().map(|it| ("document", masked(it))));
+    values.extend(lookout.plates.iter().map(|it| ("plate", it.number.clone())));
+    values.extend(lookout.registrations.iter().map(|it| ("registration", it.number.clone())));
+    values
+}
+
+/// How many of them fit an event.
+fn audited_count(values: &[(&str, String)]) -> usize {
+    let mut bytes = 0;
+    let fits = |(_, value): &&(&str, String)| {
+        bytes += VALUE_BYTES + value.len();
+        bytes <= AUDITED_BYTES_MAX
+    };
+    values.iter().take_while(fits).count()
+}
+
+fn unsaved_terms(lookout: Option<&message::Lookout>, level: &str) -> Vec<Term> {
+    let Some(mut values) = lookout.map(searched_values) else { return Vec::new() };
+    values.truncate(audited_count(&values));
     let level = if level.is_empty() { "not given" } else { level };
-    let mut terms = vec![(UNSAVED_LEVEL, level.to_string())];
-    for (field, values) in fields {
-        terms.extend(values.into_iter().take(VALUES_MAX).map(|value| (field, value)));
+    values.insert(0, (UNSAVED_LEVEL, level.to_string()));
+    stated(values)
+}
+
+/// Refuses content that would be searched for without being audited.
+fn check_audited(lookout: Option<&message::Lookout>) -> Result<(), Invalid> {
+    let values = lookout.map(searched_values).unwrap_or_default();
+    if audited_count(&values) < values.len() {
+        let reason = format!("its names and numbers exceed {AUDITED_BYTES_MAX} bytes, which is too much to check");
+        return Err(Invalid::new("lookout", reason));
     }
-    stated(terms)
+    Ok(())
 }
 
 /// Whether only its name can lead to a traveller who shows none of its numbers.
@@ -106,7 +130,15 @@ mod tests {
         let lookout = message::Lookout { documents: vec![document; 20], ..Default::default() };
         let terms = unsaved_terms(Some(&lookout), "");
         assert_eq!((terms[0].field.as_str(), terms[0].value.as_str()), (UNSAVED_LEVEL, "not given"));
-        assert_eq!((terms.len(), terms[1].value.as_str()), (1 + VALUES_MAX, "***-**-6789"));
+        assert_eq!((terms.len(), terms[1].value.as_str()), (21, "***-**-6789"));
         assert!(unsaved_terms(None, "4").is_empty());
+    }
+
+    #[test]
+    fn content_that_does_not_fit_its_event_is_not_searched_for() {
+        let name = message::Name { full: "x".repeat(480), ..Default::default() };
+        let named = |count: usize| message::Lookout { names: vec![name.clone(); count], ..Default::default() };
+        assert_eq!([128, 129].map(|count| check_audited(Some(&named(count))).is_ok()), [true, false]);
+        assert_eq!(unsaved_terms(Some(&named(200)), "1").len(), 1 + 128);
     }
 }

@@ -22,7 +22,7 @@ use proto::v1 as message;
 use super::answer::{Gaps, Page, Shown};
 use super::lane::{OnPrimary, Outcome, refers, result_of};
 use super::visit::{Visit, with_repeats};
-use super::{DAY_MS, candidates, trial_call};
+use super::{DAY_MS, candidates, check_audited, trial_call};
 use crate::inquiries::InquiryService;
 use crate::lookouts::LookoutService;
 
@@ -173,6 +173,7 @@ impl LookoutService {
                 return Err(Invalid::new("days", format!("is {days}, at most {LOOK_BACK_DAYS_MAX} are allowed")).into());
             }
         };
+        check_audited(request.lookout.as_ref())?;
         let change = match (request.id.as_str(), request.lookout) {
             ("", None) => return Err(Invalid::new("id", "is missing: give a lookout's ID or content".into()).into()),
             ("", Some(lookout)) => {

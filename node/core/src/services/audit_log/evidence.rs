@@ -1,0 +1,162 @@
+//! Gathers what the misuse rules need to know of an event, under no access rule.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::audit::event::{EventHeader, EventKind, EventPayload};
+use model::audit::leaf::{Leaf, StoredLeaf};
+use model::audit::mentions::is_mention;
+use model::audit::merkle::Hash;
+use model::audit::misuse::asked::{Asked, at_the_lane, deed};
+use model::audit::misuse::described::record_of;
+use model::audit::misuse::{Described, Event, Finding, Rules, Watch, may_return};
+use model::base::ids::{RecordId, UserId};
+use model::base::limits::PAGE_DEFAULT;
+use model::base::time::UnixMillis;
+use model::records::case::{Case, Person};
+use model::records::crossing::Crossing;
+use model::records::record::{RecordKind, StoredRecord};
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::TravelDocument;
+use model::screening::manifest::Passenger;
+
+use crate::records::CROSSINGS;
+use crate::records::near::Circle;
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::AuditService;
+
+/// An event, and what records add to it.
+pub(super) struct Evidence {
+    receipt: Hash,
+    pub leaf: Leaf,
+    pub payload: EventPayload,
+    of_others: Vec<RecordId>,
+    about: Option<Described>,
+}
+
+impl Evidence {
+    pub fn event(&self) -> Event<'_> {
+        let Self { receipt, leaf, payload, of_others, about } = self;
+        Event { receipt: *receipt, leaf, payload, of_others, about: about.as_ref() }
+    }
+
+    /// Whether there is a name or number to compare with the people near its user.
+    pub fn names_somebody(&self) -> bool {
+        let header = &self.leaf.header;
+        let is_typed = || Asked::each(&self.payload, UnixMillis(header.at_ms)).iter().any(|asked| !asked.is_empty());
+        deed(header.kind()).is_some() && (self.about.is_some() || is_typed())
+    }
+
+    pub fn concerns_colleagues(&self, rules: &Rules) -> bool {
+        rules.is_about_colleagues(at_the_lane(&self.leaf.header))
+    }
+
+    /// Passes it to a watch that has this circle and these rules.
+    pub fn findings(
+        &self,
+        watch: &mut Watch<'_>,
+        (circle, rules): (&Circle, &Rules),
+        tables: &search::Tables,
+    ) -> Vec<Finding> {
+        let (least, with_colleagues) = (rules.least_of_all(), self.concerns_colleagues(rules));
+        watch.take(&self.event(), |asked| circle.alike(asked, least, with_colleagues, tables))
+    }
+}
+
+/// Reads the records behind the events of one search, or of one step of the scan.
+pub(super) struct Gatherer<'a> {
+    service: &'a AuditService,
+    /// The creator of each record that has been read. None if it is missing.
+    makers: BTreeMap<RecordId, Option<UserId>>,
+}
+
+impl<'a> Gatherer<'a> {
+    pub fn new(service: &'a AuditService) -> Self {
+        Self { service, makers: BTreeMap::new() }
+    }
+
+    /// An event without what records add.
+    pub fn open(&self, index: u64, stored: &StoredLeaf) -> Result<Evidence, ApiError> {
+        let (leaf, payload) = self.service.reader.decrypt_event(index, stored)?;
+        let mut payload = payload.unwrap_or_default();
+        payload.terms.retain(|term| !is_mention(term));
+        Ok(Evidence { receipt: stored.hash(), leaf, payload, of_others: Vec::new(), about: None })
+    }
+
+    /// Adds the event's records that its user did not create.
+    pub async fn add_others(&mut self, evidence: &mut Evidence, rules: &Rules) -> Result<(), ApiError> {
+        let Evidence { leaf: Leaf { header, .. }, payload, of_others, .. } = evidence;
+        if rules.returning.is_none() || !may_return(header, payload) {
+            return Ok(());
+        }
+        let mut ids = BTreeSet::from_iter(Asked::of(payload, UnixMillis(header.at_ms)).record);
+        // Readers of the audit log meet the same records repeatedly.
+        if header.kind() != Some(EventKind::AuditRead) {
+            ids.extend(payload.records().map(|(id, _)| id));
+        }
+        for id in ids {
+            if self.maker(id).await?.is_some_and(|maker| maker.as_str() != header.user) {
+                of_others.push(id);
+            }
+        }
+        Ok(())
+    }
+
+    async fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
+        if let Some(maker) = self.makers.get(&id) {
+            return Ok(maker.clone());
+        }
+        let maker = self.service.store.any(id, 0).await?.map(|record| record.header.created.by);
+        self.makers.insert(id, maker.clone());
+        Ok(maker)
+    }
+
+    /// Adds the subject of the record that the event opened or wrote, in the version that the event names.
+    pub async fn add_subject(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
+        let (header, payload) = (&evidence.leaf.header, &evidence.payload);
+        let Some(id) = record_of(header, payload) else { return Ok(()) };
+        let changed = header.changes.iter().find(|changed| changed.id == id.0).map(|changed| changed.version);
+        let shown = payload.results.iter().find(|result| result.id == id.0).map(|result| result.version);
+        if let Some(record) = self.service.store.any(id, changed.or(shown).unwrap_or(0)).await? {
+            evidence.about = self.described(&record, header)?;
+        }
+        Ok(())
+    }
+
+    /// Adds, as its subject, the travellers of the crossings that the event showed.
+    pub async fn add_travellers(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
+        let wanted = Vec::from_iter(evidence.payload.records().take(PAGE_DEFAULT).map(|(id, _)| (CROSSINGS, id, None)));
+        let mut people = Vec::new();
+        for record in self.service.store.get_many(&wanted).await?.into_iter().flatten() {
+            if record.header.kind == RecordKind::Crossing {
+                people.push(self.traveller(&record)?);
+            }
+        }
+        evidence.about = (!people.is_empty()).then(|| Described::of_people(&people));
+        Ok(())
+    }
+
+    fn traveller(&self, crossing: &StoredRecord) -> Result<Person, ApiError> {
+        Ok(Person::of(&self.service.records.open_as::<Crossing>(crossing)?.without_enhanced_document()))
+    }
+
+    fn described(&self, record: &StoredRecord, event: &EventHeader) -> Result<Option<Described>, ApiError> {
+        let records = &self.service.records;
+        let (likeness, addresses) = match record.header.kind {
+            RecordKind::Lookout => (records.open(record)?, Vec::new()),
+            RecordKind::TravelDocument => (records.open_as::<TravelDocument>(record)?.likeness(), Vec::new()),
+            RecordKind::Subject => records.open_as::<SubjectRecord>(record).map(|it| (it.likeness(), it.addresses))?,
+            RecordKind::Crossing => return Ok(Some(Described::of_people(&[self.traveller(record)?]))),
+            RecordKind::Manifest => {
+                return Ok(Some(Described::of_people(&records.open_as::<Passenger>(record)?.traveller().people())));
+            }
+            kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(record)?.people))),
+            _ => return Ok(None),
+        };
+        let is_own = [&record.header.created, &record.header.updated].iter().any(|it| it.by.as_str() == event.user);
+        Ok(Some(if is_own {
+            Described::with_all_names(&likeness, addresses)
+        } else {
+            Described::new(&likeness, addresses)
+        }))
+    }
+}

@@ -1,0 +1,195 @@
+//! One step of the scan: passes the next events to the rules, in the order of their times.
+//!
+//! Everything that can fail is read before a user's memory changes, so no event is counted twice or lost.
+
+use std::mem::{swap, take};
+use std::ops::Range;
+use std::time::Duration;
+
+use model::access::people::Profile;
+use model::audit::found_by::FoundBy;
+use model::audit::misuse::{Finding, Rules, Watch};
+use model::base::ids::{GroupId, UserId, to_hex};
+use model::base::time::UnixMillis;
+use model::records::case::Day;
+use proto::v1 as message;
+use tokio::time::Instant;
+
+use super::users::{DAILY_MAX, Watched};
+use super::{Position, Scan};
+use crate::records::near::{Circle, Circles};
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::AuditService;
+use crate::services::audit_log::evidence::{Evidence, Gatherer};
+use crate::services::audit_log::findings::finding_message;
+use crate::services::audit_log::reads::Order;
+use crate::services::shards::logs::{Logs, MergedLeaf};
+
+/// Limits on one step.
+const EVENTS_MAX: usize = 10_000;
+const TIME_MAX: Duration = Duration::from_millis(250);
+const FOUND_MAX: usize = 128;
+/// The rule of the one finding that stands for those beyond a user's daily limit.
+const FURTHER: &str = "further";
+
+struct Step<'a> {
+    service: &'a AuditService,
+    logs: &'a Logs,
+    rules: &'a Rules,
+    gatherer: Gatherer<'a>,
+    circles: Circles<'a>,
+    /// The last circle, with its user and whether it has colleagues. The rows of a batch all need the same.
+    last: Option<(UserId, bool)>,
+    circle: Circle,
+    events: usize,
+    begun: Instant,
+}
+
+impl Scan {
+    /// Scans the first of these events. Returns whether none is left.
+    pub(super) async fn advance(
+        &mut self,
+        service: &AuditService,
+        logs: &Logs,
+        unread: Vec<Range<u64>>,
+    ) -> Result<bool, ApiError> {
+        let (rules, directory) = (Rules::default(), service.groups.get(GroupId::Directory)?);
+        let tables: &search::Tables = &service.tables;
+        let with = (directory, &service.records, tables);
+        let mut step = Step {
+            service,
+            logs,
+            rules: &rules,
+            gatherer: Gatherer::new(service),
+            circles: Circles::new(with, &service.colleagues, &rules, service.gate.now())?,
+            last: None,
+            circle: Circle::default(),
+            events: 0,
+            begun: Instant::now(),
+        };
+        self.users.follow(logs.groups.iter().map(|log| log.id()).collect());
+        swap(&mut self.prepared, &mut step.circles.prepared);
+        let outcome = self.read(&mut step, unread).await;
+        swap(&mut self.prepared, &mut step.circles.prepared);
+        self.users.trim(&rules);
+        outcome
+    }
+
+    async fn read(&mut self, step: &mut Step<'_>, unread: Vec<Range<u64>>) -> Result<bool, ApiError> {
+        let logs = step.logs;
+        let mut reading = logs.read(&[], unread, Order::OldestFirst);
+        loop {
+            let places = reading.places();
+            let Some(met) = reading.next().await? else { return Ok(true) };
+            if step.is_over() || self.found.len() >= FOUND_MAX || !self.examine(step, &met, &places).await? {
+                return Ok(false);
+            }
+            step.events += 1;
+            let position = Position { next: met.index + 1, at: step.service.gate.now() };
+            self.cursor.logs.insert(met.group.to_string(), position);
+            self.has_moved = true;
+        }
+    }
+
+    /// Returns false if the step ended before the user's earlier events were read. `places` are those before the event.
+    async fn examine(&mut self, step: &mut Step<'_>, met: &MergedLeaf, places: &[u64]) -> Result<bool, ApiError> {
+        let (service, rules) = (step.service, step.rules);
+        let mut evidence = step.gatherer.open(met.index, &met.stored)?;
+        let Ok(user) = UserId::new(&evidence.leaf.header.user) else { return Ok(true) };
+        let profile = service.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?;
+        // Nodes and partners' systems have no account.
+        let Some(profile) = profile else { return Ok(true) };
+        let (recorded, mut context) = (UnixMillis(evidence.leaf.recorded_ms), Vec::new());
+        if !self.users.all.contains_key(&user) {
+            let periods = step.logs.within(Some(rules.looks_back_to(recorded)), None).await?;
+            context.extend(periods.iter().zip(places).map(|(period, place)| period.start.min(*place)..*place));
+        }
+        let watched = self.users.all.entry(user).or_default();
+        watched.context.extend(context);
+        watched.seen = recorded;
+        if !step.recall(&profile.user, watched).await? {
+            return Ok(false);
+        }
+        step.gatherer.add_others(&mut evidence, rules).await?;
+        step.gatherer.add_subject(&mut evidence).await?;
+        step.prepare_circle(&profile, &evidence)?;
+        let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
+        let findings = evidence.findings(&mut watch, (&step.circle, rules), &service.tables);
+        watched.memory = watch.into_memory();
+        self.found.extend(step.to_queue(met.group, findings, watched));
+        Ok(true)
+    }
+}
+
+impl Step<'_> {
+    /// Never before the first event, so that every step makes progress.
+    fn is_over(&self) -> bool {
+        self.events >= EVENTS_MAX || (self.events > 0 && self.begun.elapsed() >= TIME_MAX)
+    }
+
+    /// Passes a user's earlier events to the rules. Returns whether none is left.
+    async fn recall(&mut self, user: &UserId, watched: &mut Watched) -> Result<bool, ApiError> {
+        if watched.context.is_empty() {
+            return Ok(true);
+        }
+        let (logs, rules, ways) = (self.logs, self.rules, [FoundBy::User(user.to_string())]);
+        let mut reading = logs.read(&ways, watched.context.clone(), Order::OldestFirst);
+        while let Some(MergedLeaf { log, index, stored, .. }) = reading.next().await? {
+            if self.is_over() {
+                return Ok(false);
+            }
+            let mut evidence = self.gatherer.open(index, &stored)?;
+            self.gatherer.add_others(&mut evidence, rules).await?;
+            let mut watch = Watch::resume(rules, &[], take(&mut watched.memory));
+            watch.pass(&evidence.event());
+            watched.memory = watch.into_memory();
+            watched.context[log].start = index + 1;
+            self.events += 1;
+        }
+        watched.context.clear();
+        Ok(true)
+    }
+
+    /// Sets `circle` to the people whom an event is compared with.
+    fn prepare_circle(&mut self, profile: &Profile, evidence: &Evidence) -> Result<(), ApiError> {
+        let with_colleagues = evidence.concerns_colleagues(self.rules);
+        let wanted = Some((profile.user.clone(), with_colleagues));
+        // Any circle will do for an event that names nobody.
+        if evidence.names_somebody() && wanted != self.last {
+            self.circle =
+                if with_colleagues { self.circles.of(profile)? } else { self.circles.without_colleagues(profile)? };
+            self.last = wanted;
+        }
+        Ok(())
+    }
+
+    /// The findings of one event with their keys, within its user's daily limit.
+    fn to_queue(
+        &self,
+        group: GroupId,
+        findings: Vec<Finding>,
+        watched: &mut Watched,
+    ) -> Vec<(String, message::Finding)> {
+        let (ring, mut queued, mut rules) = (self.service.records.keys().ring(), Vec::new(), Vec::new());
+        for finding in findings {
+            let (recorded, rule) = (finding.recorded, finding.rule);
+            let (count, mut finding) = (watched.count_finding(Day::of(recorded)), finding_message(group, finding));
+            if count > DAILY_MAX + 1 {
+                break;
+            }
+            // An event with several travellers can meet one rule several times.
+            rules.push(rule);
+            let mut name =
+                format!("finding {} {rule} {}", finding.receipt, rules.iter().filter(|it| **it == rule).count());
+            if count > DAILY_MAX {
+                name = format!("further findings {}", finding.receipt);
+                finding.rule = FURTHER.into();
+                finding.why = format!("has over {DAILY_MAX} findings on this day; search by this user for the others");
+            }
+            // Keys are not encrypted. They sort by minute, and name neither the event nor its user.
+            let token = ring.position(name.as_bytes());
+            queued.push((format!("{:08x}{}", recorded.0 / 60_000, to_hex(&token.0[..8])), finding));
+        }
+        queued
+    }
+}

@@ -1,0 +1,108 @@
+//! What the scan remembers of each active user. All of it can be read again from the logs, so it is never stored, and is
+//! dropped when it grows too large.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use model::audit::misuse::Rules;
+use model::audit::misuse::watch::Memory;
+use model::base::ids::{GroupId, UserId};
+use model::base::time::UnixMillis;
+use model::records::case::Day;
+
+/// Names, numbers and records in the memories of all users, and what a user counts besides them.
+const HELD_MAX: usize = 2_000_000;
+const USER_HELD: usize = 8;
+/// The findings about one user that enter the queue in a day, so that nobody can fill it.
+pub(super) const DAILY_MAX: u32 = 20;
+
+#[derive(Default)]
+pub(super) struct Watched {
+    pub memory: Memory,
+    /// In each log, the earlier events that the rules have yet to see.
+    pub context: Vec<Range<u64>>,
+    /// When the newest event was recorded.
+    pub seen: UnixMillis,
+    today: Option<(Day, u32)>,
+}
+
+impl Watched {
+    /// Counts a finding, and returns how many the day has.
+    pub fn count_finding(&mut self, day: Day) -> u32 {
+        let count = self.today.filter(|(counted, _)| *counted == day).map_or(1, |(_, count)| count.saturating_add(1));
+        self.today = Some((day, count));
+        count
+    }
+
+    fn held(&self) -> usize {
+        USER_HELD + self.memory.held()
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Users {
+    /// The logs that the contexts refer to.
+    logs: Vec<GroupId>,
+    pub all: BTreeMap<UserId, Watched>,
+}
+
+impl Users {
+    /// Starts again if a log was added.
+    pub fn follow(&mut self, logs: Vec<GroupId>) {
+        if logs != self.logs {
+            *self = Self { logs, all: BTreeMap::new() };
+        }
+    }
+
+    /// Keeps within the limit: first without the counts of past periods, then without the users who were active longest ago.
+    pub fn trim(&mut self, rules: &Rules) {
+        self.trim_to(rules, HELD_MAX);
+    }
+
+    fn trim_to(&mut self, rules: &Rules, limit: usize) {
+        if self.held() <= limit {
+            return;
+        }
+        let now = self.all.values().map(|user| user.seen).max().unwrap_or_default();
+        for user in self.all.values_mut().filter(|user| user.context.is_empty()) {
+            user.memory.forget_until(rules, now);
+        }
+        let (mut held, mut oldest) =
+            (self.held(), Vec::from_iter(self.all.iter().map(|(id, it)| (it.seen, id.clone()))));
+        oldest.sort();
+        for (_, id) in oldest {
+            if held <= limit - limit / 4 {
+                break;
+            }
+            held -= self.all.remove(&id).map_or(0, |user| user.held());
+        }
+    }
+
+    fn held(&self) -> usize {
+        self.all.values().map(Watched::held).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_users_who_were_active_longest_ago_are_dropped_first() {
+        let mut users = Users::default();
+        for (name, seen) in [("a", 5), ("b", 1), ("c", 4), ("d", 2), ("e", 3)] {
+            let watched = Watched { seen: UnixMillis(seen), ..Watched::default() };
+            users.all.insert(UserId::new(name).expect("a code"), watched);
+        }
+        users.trim_to(&Rules::default(), 5 * USER_HELD);
+        assert_eq!(users.all.len(), 5);
+        users.trim_to(&Rules::default(), 4 * USER_HELD);
+        assert_eq!(Vec::from_iter(users.all.keys().map(UserId::as_str)), ["a", "c", "e"]);
+    }
+
+    #[test]
+    fn findings_are_counted_by_day() {
+        let mut user = Watched::default();
+        assert_eq!([7, 7, 8].map(|day| user.count_finding(Day(day))), [1, 2, 1]);
+    }
+}

@@ -1,0 +1,53 @@
+//! What a reader is told of a finding that the rules made from the whole event.
+
+use model::audit::event::{EventHeader, EventPayload};
+use model::audit::misuse::{Asked, Rule, returned_record};
+use model::base::time::UnixMillis;
+use proto::v1 as message;
+
+use crate::runtime::error::ApiError;
+use crate::services::audit_log::visibility::Redaction;
+
+/// Replaces the rule of a finding about a hidden record. `self`, for example, would name the record's subject.
+pub(super) const UNDISCLOSED: &str = "undisclosed";
+const WITHOUT_RULE: &str = "matched a rule; the rule and the details are hidden from you";
+const WITHOUT_DETAILS: &str = "matched this rule; the details are hidden from you";
+
+impl Redaction<'_> {
+    /// Whether the reader may know of a finding at all. Returns to a hidden record would reveal that a query found it.
+    pub(super) async fn knows_of(&mut self, finding: &message::Finding) -> Result<bool, ApiError> {
+        match returned_record(&finding.why).filter(|_| finding.rule == Rule::Returning.code()) {
+            Some(record) => self.sees(record).await,
+            None => Ok(true),
+        }
+    }
+
+    /// Removes what a finding says of anything hidden, and returns whether there was some. `event` is None if it cannot be
+    /// read.
+    pub(super) async fn cut_finding(
+        &mut self,
+        finding: &mut message::Finding,
+        event: Option<(&EventHeader, &EventPayload)>,
+    ) -> Result<bool, ApiError> {
+        let is_about_people = Rule::from_code(&finding.rule).is_some_and(|rule| match rule {
+            Rule::Oneself | Rule::Relation | Rule::Colleague | Rule::Protected | Rule::Address => true,
+            Rule::Fishing | Rule::Sequence | Rule::Hours | Rule::Station | Rule::Returning => false,
+        });
+        if !is_about_people {
+            return Ok(false);
+        }
+        if let Some((header, payload)) = event
+            && !self.hides_subject(header, payload).await?
+        {
+            let (mut seen, at) = (payload.clone(), UnixMillis(header.at_ms));
+            self.cut(header, &mut seen).await?;
+            if Asked::each(&seen, at) == Asked::each(payload, at) {
+                return Ok(false);
+            }
+            finding.why = WITHOUT_DETAILS.into();
+        } else {
+            (finding.rule, finding.why) = (UNDISCLOSED.into(), WITHOUT_RULE.into());
+        }
+        Ok(true)
+    }
+}

@@ -8,6 +8,7 @@ use model::access::id_token::TokenVerifier;
 use node_core::audit::archive;
 use node_core::cluster::repair::Settings;
 use node_core::runtime::vault::Vault;
+use node_core::services::audit_log::scan;
 use node_core::services::pointers::keeper::GROUPS_WITHOUT_POINTERS;
 use raft::clock::GuardedClock;
 
@@ -61,6 +62,9 @@ pub struct Options {
     /// False for tests whose users must go on trying after the denials that would suspend them.
     #[doc(hidden)]
     pub counts_denials: bool,
+    /// For tests: the rest between two scans for misuse. None: this node never scans.
+    #[doc(hidden)]
+    pub misuse_scan_every: Option<Duration>,
 }
 
 impl Options {
@@ -89,6 +93,7 @@ impl Default for Options {
             record_index_delay: Duration::from_secs(15),
             runs_self_test: true,
             counts_denials: true,
+            misuse_scan_every: Some(scan::EVERY),
         }
     }
 }

@@ -10,6 +10,7 @@ mod passkeys;
 mod people;
 mod records;
 mod resets;
+mod retention;
 mod sources;
 mod tallies;
 mod team;

@@ -39,6 +39,8 @@ pub fn deed_of(kind: Kind, event: &Value) -> Deed {
         Kind::CaseWrite if says("steps", "acknowledge-alert") => ("acknowledge a safety alert", None),
         Kind::CaseWrite if says("steps", "review_records") => ("review records for an access request", None),
         Kind::Report if says("report", "source-alerts") => ("view the lists that need attention", None),
+        Kind::FindingsRead if has("finding") => ("mark a sign of misuse as reviewed", None),
+        Kind::FindingsRead if has("queue") => ("use the queue of signs of misuse", None),
         Kind::Report if says("report", "pending-work") => ("view their pending work", None),
         Kind::PasswordSet if says("passkey", "add") => ("add a passkey", None),
         Kind::PasswordSet if says("passkey", "remove") => ("remove a passkey", None),

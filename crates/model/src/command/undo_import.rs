@@ -6,12 +6,14 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::{ChangedRecord, EventDraft};
 use crate::base::ids::{ImportId, RecordId, SourceList};
 use crate::base::limits::IMPORT_BATCH_MAX;
+use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::import::{self, ImportBegin, ImportState};
 use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::{Imported, Outcome};
 use crate::records::change::ChangeKind;
+use crate::records::life::{Stage, Step};
 use crate::records::record::{Dataset, RecordState, StoredRecord};
 use crate::records::source::{JournalEntry, RunNumber};
 use crate::storage::tables::{IMPORT_RUNS, JOURNAL};
@@ -113,6 +115,14 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
             Reversal::Restore(mut before) => {
                 writes.push(Write::PutSourceMark(source.clone(), id, *import));
                 (before.header.version, before.header.updated) = (current.header.version + 1, stamp.clone());
+                // The list's entry must not lapse with an addition that nobody approved.
+                let life = &before.header.life;
+                if view.level()? >= Level::INTEGRITY
+                    && life.primary.as_ref().is_some_and(|place| place.stage == Stage::Provisional)
+                    && let Some(listed) = life.after(Step::List, true, &stamp)
+                {
+                    before.header.life = listed;
+                }
                 match current.header.state {
                     RecordState::Removed => (*before, ChangeKind::Created, &mut outcome.created),
                     RecordState::Active => (*before, ChangeKind::Updated, &mut outcome.updated),

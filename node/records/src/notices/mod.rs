@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::access::function::Function;
+use model::access::team::REFRESH_USER;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, UserId};
@@ -140,7 +141,16 @@ impl NoticeService {
     async fn notices_for(&self, admitted: &Admitted, read: bool) -> Result<(Vec<Found>, u64), ApiError> {
         let me = &admitted.caller.user;
         let directory = self.groups.get(GroupId::Directory)?;
-        let supervised = self.colleagues.supervised_by(me, directory, admitted.at)?;
+        let mut supervised = self.colleagues.supervised_by(me, directory, admitted.at)?;
+        // Nobody signs in as the unattended refresh, so those who approve its agency's lookouts read its notices.
+        let refresh = UserId::new(REFRESH_USER)?;
+        if self.gate.also_as(admitted, Function::LookoutApprove).is_some()
+            && *me != refresh
+            && !supervised.contains(&refresh)
+            && directory.read(|state| state.profile(&refresh))?.is_some_and(|it| it.agency == admitted.caller.agency)
+        {
+            supervised.push(refresh);
+        }
         let (mut found, mut lost) = (Vec::new(), 0);
         // Mailboxes stay in their group when the records move.
         let routing = self.shards.current(admitted).await?;

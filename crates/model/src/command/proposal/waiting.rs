@@ -48,7 +48,7 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
         let text = "every port uses this, so only the operating agency changes it";
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
     }
-    let Some(change) = change_of(view, caller, &envelope.command)? else { return Ok(None) };
+    let Some(change) = change_of(view, now, caller, &envelope.command)? else { return Ok(None) };
     if view.profile(&caller.user)?.is_none_or(|it| it.agency != caller.agency) {
         return Err(unfit(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
     }
@@ -93,7 +93,7 @@ fn open(view: &dyn View, now: UnixMillis) -> Step<Vec<Proposal>> {
 }
 
 /// The change that a command asks for, if it must wait.
-fn change_of(view: &dyn View, caller: &Caller, command: &Command) -> Step<Option<Change>> {
+fn change_of(view: &dyn View, now: UnixMillis, caller: &Caller, command: &Command) -> Step<Option<Change>> {
     Ok(match command {
         Command::PutPolicies(next) => {
             let loosens = !view.policies()?.unwrap_or_default().loosenings(next).is_empty();
@@ -117,14 +117,14 @@ fn change_of(view: &dyn View, caller: &Caller, command: &Command) -> Step<Option
                 }
                 _ => return Ok(None),
             };
-            empowers(view, &caller.user, functions)?.then(|| Change::Grant((user.clone(), power)))
+            empowers(view, now, &caller.user, functions)?.then(|| Change::Grant((user.clone(), power)))
         }
         // A new role has no holders.
         Command::PutRole(it) if it.expected_version > 0 => {
             let before = functions_of(view, &it.role)?;
             let added = it.functions.iter().copied().filter(|function| !before.contains(function)).collect();
             let role = || Change::Role((it.role.clone(), it.functions.clone(), it.expected_version));
-            empowers(view, &caller.user, added)?.then(role)
+            empowers(view, now, &caller.user, added)?.then(role)
         }
         _ => None,
     })
@@ -134,26 +134,33 @@ fn functions_of(view: &dyn View, role: &RoleId) -> Step<Vec<Function>> {
     Ok(view.role(role)?.into_iter().flat_map(|role| role.functions).collect())
 }
 
-/// Whether somebody who controlled an account with these functions could complete a two-person rule. An administrator
-/// of a small team can approve, so for them an account that can only ask is enough.
-fn empowers(view: &dyn View, who: &UserId, functions: Vec<Function>) -> Step<bool> {
-    let least = if view.state().is_small_team_administrator(who)? { Part::First } else { Part::Second };
+/// Whether somebody who controlled an account with these functions could complete a two-person rule. For somebody
+/// who approves lookouts, an account that can only ask is enough.
+fn empowers(view: &dyn View, now: UnixMillis, who: &UserId, functions: Vec<Function>) -> Step<bool> {
+    let approves = view.state().is_small_team_administrator(who)?
+        || granted(view, now, who)?.contains(&Function::LookoutApprove);
+    let least = if approves { Part::First } else { Part::Second };
     Ok(functions.into_iter().any(|function| part(function) >= least))
 }
 
-/// Whether this person needs a second one to set an account's password or signing key. Grants count even while they
-/// are frozen, not yet in force or still waiting.
-pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &UserId, account: &UserId) -> Step<bool> {
-    if view.level()? < Level::INTEGRITY {
-        return Ok(false);
-    }
-    let profile = known(view, account)?;
+/// An account's functions, including those that are frozen or not yet in force.
+fn granted(view: &dyn View, now: UnixMillis, account: &UserId) -> Step<Vec<Function>> {
+    let Some(profile) = view.profile(account)? else { return Ok(Vec::new()) };
     let mut functions = Vec::from_iter(profile.functions.keys().copied());
     functions.extend(profile.transactions.iter().filter(|it| now < it.to).map(|it| it.function));
     for role in profile.roles.keys() {
         functions.extend(functions_of(view, role)?);
     }
-    Ok(empowers(view, who, functions)? || open(view, now)?.iter().any(|it| it.bundle.users().contains(&account)))
+    Ok(functions)
+}
+
+/// Whether this person needs a second one to set an account's password or signing key. A grant that waits counts too.
+pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &UserId, account: &UserId) -> Step<bool> {
+    if view.level()? < Level::INTEGRITY {
+        return Ok(false);
+    }
+    let is_awaited = open(view, now)?.iter().any(|it| it.bundle.users().contains(&account));
+    Ok(is_awaited || empowers(view, now, who, granted(view, now, account)?)?)
 }
 
 /// Who may approve a change.

@@ -177,6 +177,16 @@ fn nobody_alone_makes_an_account_a_second_person() {
 }
 
 #[test]
+fn a_control_officer_who_approves_lookouts_does_not_alone_create_somebody_who_asks() {
+    let mut office = office(false);
+    let now = office.world.time;
+    office.world.edit("ann", |ann| {
+        ann.functions.insert(Function::LookoutApprove, by("bob", now));
+    });
+    assert_eq!(office.change("ann", "lee", grant("secondary-officer")), Some(SecondPerson));
+}
+
+#[test]
 fn a_role_with_holders_gains_an_approvers_function_only_by_two() {
     let mut office = office(true);
     let mut functions = BuiltInRole::Officer.functions();

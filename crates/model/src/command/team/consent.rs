@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::access::function::Function;
 use crate::access::governance::DAY_MS;
+use crate::access::interface::{DataType, INTERFACES_MAX};
 use crate::access::team::Consent;
 use crate::access::two_person::approves;
 use crate::base::error::{Refusal, RefusalCode};
@@ -21,7 +22,7 @@ use crate::command::people::user::{ChangeUser, Grant, UserChange};
 use crate::command::proposal::is_guarded;
 use crate::command::source::{ChangeSource, SourceChange, limited};
 use crate::records::record::Stamp;
-use crate::storage::tables::{CONSENTS, SOURCES};
+use crate::storage::tables::{CONSENTS, INTERFACES, SOURCES};
 use crate::storage::view::{View, Write};
 
 const VALID_MS: u64 = DAY_MS;
@@ -106,13 +107,24 @@ fn gives_identity(view: &dyn View, now: UnixMillis, caller: &UserId, command: &C
         Command::IssueApiKey(IssueApiKey { terms, .. }) if view.level()? >= Level::INTEGRITY => {
             let agreements = view.agreements(&terms.agency)?;
             let mut links = agreements.iter().filter(|it| it.terms.systems.iter().any(|it| it.system == terms.system));
-            match links.any(|it| it.terms.functions.iter().copied().any(approves)) {
+            let can_approve = links.any(|it| it.terms.functions.iter().copied().any(approves));
+            match can_approve || sends_watched_records(view, terms.system.as_str())? {
                 true => sensitive("api-key", format!("{} {}", terms.agency, terms.system), &terms.purpose),
                 false => Ok(None),
             }
         }
         _ => Ok(None),
     }
+}
+
+/// Whether a system can withdraw lookouts or reports of documents through an interface, now or once it is enabled.
+fn sends_watched_records(view: &dyn View, system: &str) -> Step<bool> {
+    let interfaces = INTERFACES.scan(view.state()).values(INTERFACES_MAX)?;
+    let mut own = interfaces.iter().map(|it| &it.declaration);
+    Ok(own.any(|it| {
+        it.system.as_ref().is_some_and(|it| it.as_str() == system)
+            && (it.inbound.contains(&DataType::Lookout) || it.inbound.contains(&DataType::TravelDocument))
+    }))
 }
 
 fn takes_two(view: &dyn View, envelope: &Envelope) -> Step<Option<Sensitive>> {

@@ -5,8 +5,8 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use client::rpc::{arrivals, finding_queue, secondary, sources, work};
 use model::access::function::Function::{
-    self, CaseApprove, CaseWrite, DocumentFeed, FindingsRead, IslandAuthorise, ListImport, LookoutApprove, ManifestView,
-    QueryHistory, RecordList, RedressCase, SecondaryInspect,
+    self, CaseApprove, CaseWrite, DocumentFeed, FindingsRead, IslandAuthorise, ListImport, LookoutApprove,
+    ManifestView, QueryHistory, RecordList, RedressCase, SecondaryInspect,
 };
 use serde_json::{Value, json};
 

@@ -136,7 +136,7 @@ fn changes(bundle: &Bundle, new: &NewAccounts<'_>) -> Vec<String> {
         Bundle::Replacement(it) => return of_replacement(it, new),
         Bundle::Partner(partner) => return of_partner(partner),
         Bundle::TrustRoots(roots) => return of_roots(roots),
-        Bundle::Change(_) => return vec![format!("{}.", summary(bundle))],
+        Bundle::Change(_) => return vec![format!("{}.", summary(bundle, new))],
         Bundle::SigningKey((user, key)) => {
             format!("Ask {user}, in person or by telephone, whether its fingerprint is {}.", fingerprint(key))
         }

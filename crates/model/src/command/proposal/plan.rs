@@ -319,7 +319,12 @@ impl Action<'_> {
     pub fn is_joint(&self) -> bool {
         matches!(
             self,
-            Self::Appoint(_) | Self::Replace(_) | Self::Delegate | Self::SetProfile(_) | Self::RequirePasskeys(_) | Self::TrustRoots(..)
+            Self::Appoint(_)
+                | Self::Replace(_)
+                | Self::Delegate
+                | Self::SetProfile(_)
+                | Self::RequirePasskeys(_)
+                | Self::TrustRoots(..)
         )
     }
 

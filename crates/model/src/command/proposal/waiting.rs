@@ -137,8 +137,8 @@ fn functions_of(view: &dyn View, role: &RoleId) -> Step<Vec<Function>> {
 /// Whether somebody who controlled an account with these functions could complete a two-person rule. For somebody
 /// who approves lookouts, an account that can only ask is enough.
 fn empowers(view: &dyn View, now: UnixMillis, who: &UserId, functions: Vec<Function>) -> Step<bool> {
-    let approves = view.state().is_small_team_administrator(who)?
-        || granted(view, now, who)?.contains(&Function::LookoutApprove);
+    let approves =
+        view.state().is_small_team_administrator(who)? || granted(view, now, who)?.contains(&Function::LookoutApprove);
     let least = if approves { Part::First } else { Part::Second };
     Ok(functions.into_iter().any(|function| part(function) >= least))
 }

@@ -70,6 +70,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::records::lookout => Lookout;
         model::cluster::outbox => Posted;
         model::screening::overrides => Override, StoredOverride;
+        model::screening::overrides::approval => Unapproved;
         model::access::people => Agency, Agreement, Ceremony, Credential, Memorandum, Personal, Profile, Role, Scores;
         model::access::people::signing => Signatures, SigningKey;
         model::cluster::placement => Applied;
@@ -147,4 +148,72 @@ fn no_call_and_no_field_of_the_protocols_has_changed_or_gone() {
     };
     assert!(now.is_superset(&kept), "older nodes and clients still send these:\n{}", lines(&kept, &now));
     assert!(kept.is_superset(&now), "these are new; add them to formats/protocol.txt:\n{}", lines(&now, &kept));
+}
+
+#[test]
+fn zz_generate() {
+    use model::access::waiting::{Change, Power};
+    use model::base::{codec::encode, ids::*};
+    use model::command::{Command, later::Later, loosen::*};
+    let lines = read("formats/stored.txt");
+    let all: Vec<Envelope> =
+        lines.lines().filter_map(|l| model::base::codec::decode(&from_hex(l.rsplit(' ').next()?)?).ok()).collect();
+    let mut done = BTreeSet::new();
+    for it in &all {
+        let mut put = |name: &'static str, command: Later| {
+            if done.insert(name) {
+                println!(
+                    "GEN Envelope/{name} {}",
+                    to_hex(&encode(&Envelope { command: command.into(), ..it.clone() }).unwrap())
+                );
+            }
+        };
+        match it.command.clone() {
+            Command::RecordOverride(c) => {
+                put("SubmitOverride", Later::SubmitOverride(Box::new(c.clone())));
+                put(
+                    "ApproveOverride",
+                    Later::ApproveOverride(Box::new(model::command::approve_override::ApproveOverride {
+                        draft: c.draft,
+                        seen_version: c.seen_version,
+                        event: c.event,
+                    })),
+                );
+            }
+            Command::ChangeHold(c) => put(
+                "Loosen/release",
+                Later::Loosen(Box::new(Loosen { change: Loosening::Release(c), may_approve: true })),
+            ),
+            Command::UpdateRecord(c) => {
+                put("Loosen/lift", Later::Loosen(Box::new(Loosen { change: Loosening::Lift(c), may_approve: false })))
+            }
+            _ => {}
+        }
+    }
+    let mut proposal = fixtures::<model::storage::proposals::Proposal>(&lines).unwrap().remove(0);
+    let (user, role) = (UserId::new("lee").unwrap(), RoleId::new("analyst").unwrap());
+    let f = model::access::function::Function::LookoutApprove;
+    let t = model::base::time::UnixMillis;
+    for (name, change) in [
+        ("policies", Change::Policies(fixtures(&lines).unwrap().remove(0))),
+        (
+            "classes",
+            Change::Classes((
+                model::access::reference::built_in(model::access::reference::TableName::ClassesOfAdmission).entries
+                    [..1]
+                    .to_vec(),
+                3,
+            )),
+        ),
+        ("source-limit", Change::SourceLimit((AgencyId::new("CBP").unwrap(), SourceList::new("list").unwrap(), 50))),
+        ("grant-role", Change::Grant((user.clone(), Power::Role(role.clone())))),
+        ("grant-function", Change::Grant((user.clone(), Power::Function(f)))),
+        ("assignment", Change::Grant((user.clone(), Power::Assignment((f, t(5), t(6)))))),
+        ("role", Change::Role((role, [f].into(), 2))),
+    ] {
+        proposal.bundle = model::access::proposal::Bundle::Change(Box::new(change));
+        println!("GEN Proposal/{name} {}", to_hex(&encode(&proposal).unwrap()));
+    }
+    let one = fixtures(&lines).unwrap().remove(0);
+    println!("GEN Unapproved {}", to_hex(&encode(&model::screening::overrides::approval::Unapproved(one)).unwrap()));
 }

@@ -6,7 +6,7 @@ use crate::access::function::Function;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     None,
-    /// Can ask for a more lenient verdict, which a supervisor must approve.
+    /// Can ask for a more lenient verdict or a new account, which another person must approve.
     First,
     /// Can give the approval that completes somebody else's change.
     Second,
@@ -35,11 +35,11 @@ pub fn part(function: Function) -> Part {
         | LegalHold
         | RetentionManage
         | InterfaceManage => Part::Second,
-        LookoutUpdate | ListImport | OverrideRecord | DocumentFeed | RecordUpdate => Part::First,
+        LookoutUpdate | ListImport | OverrideRecord | DocumentFeed | RecordUpdate | UserRequest => Part::First,
         PrimaryQuery | SubjectQuery | BatchVetting | RecordView | RecordHistory | RecordList | LookoutCreate
-        | OverrideEnd | OverrideList | MatchingCompare | AuditRead | FindingsRead | ClusterStatus | UserRequest
-        | StandingRecord | UserCertify | UserSuspend | UserClose | UserView | AgencyAdministration | AgreementDraft
-        | SessionEnd | Export | Print | DisclosureCase | DisclosureRead | NcicQuery | RecordCreate | CrossingRecord
+        | OverrideEnd | OverrideList | MatchingCompare | AuditRead | FindingsRead | ClusterStatus | StandingRecord
+        | UserCertify | UserSuspend | UserClose | UserView | AgencyAdministration | AgreementDraft | SessionEnd
+        | Export | Print | DisclosureCase | DisclosureRead | NcicQuery | RecordCreate | CrossingRecord
         | QueryHistory | IslandAuthorise | SecondaryInspect | CaseWrite | ManagementReport | ManifestSubmit
         | ManifestView | InterfaceExchange => Part::None,
     }

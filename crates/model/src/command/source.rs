@@ -174,7 +174,9 @@ fn apply(view: &dyn View, rows: &mut Rows, change: SourceChange, stamp: Stamp) -
             }
         }
         SourceChange::Limit(101..) => return Err(Stop::from(Invalid::new("percent", "must be 0 to 100".into()))),
-        SourceChange::Limit(percent) => state.limit_percent = Some(percent),
+        SourceChange::Limit(percent) => {
+            (state.limit_percent, rows.source.guard.is_limit_chosen) = (Some(percent), true)
+        }
         SourceChange::Review { import, harmed, approve } => {
             let held = rows.source.held().filter(|plan| (plan.import, plan.change.harmed) == (import, harmed));
             let Some(plan) = held.cloned() else {

@@ -111,6 +111,31 @@ fn only_an_approval_lets_growth_enlarge_the_allowance() {
 }
 
 #[test]
+fn the_limit_that_an_import_sets_on_a_small_source_holds_losses_and_not_corrections() {
+    let is_held = |world: &mut World, removed| {
+        let (change, weakenings) = removal(9, 0..9);
+        let change = ImportChange { removed, ..change };
+        let step = LimitStep::Plan { change, weakenings, fields: Vec::new(), default_limit: true };
+        assert_eq!(send(world, "officer", command(1, step)), None);
+        source(world).held().is_some()
+    };
+    let world = &mut World::directory();
+    assert!(!is_held(world, 0));
+    assert!(is_held(world, 1));
+    assert_eq!(change(world, "supervisor", SourceChange::Limit(10)), None);
+    assert!(is_held(world, 0), "a person chose this limit");
+}
+
+#[test]
+fn an_approved_refresh_has_not_failed() {
+    let world = &mut World::directory();
+    preview(world, 1, 1000, 0..500);
+    assert_eq!(change(world, "officer", SourceChange::RefreshFailed("held".into())), None);
+    assert_eq!(approve(world, "supervisor"), None);
+    assert!(!Trouble::ALL.into_iter().any(|trouble| source(world).has(trouble, world.time)));
+}
+
+#[test]
 fn a_small_source_is_exempt_unless_it_has_a_limit_or_has_had_a_url_or_more_entries() {
     let world = &mut World::directory();
     (1..10).for_each(|import| assert_eq!(remove(world, import, 50, 0..50), None));

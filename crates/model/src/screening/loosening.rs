@@ -56,7 +56,9 @@ impl Replacement<'_> {
         match (self.before, self.after) {
             (None, None) => false,
             (None, Some(after)) => !includes_default((after.weighing, after.threshold)),
-            (Some(before), None) => before.threshold <= THRESHOLD_DEFAULT,
+            (Some(Policy { weighing, threshold, .. }), None) => {
+                *threshold <= THRESHOLD_DEFAULT || !weighing.birth_date || !weighing.nationality
+            }
             // Weighing a field raises the score of those who agree in it, and lowers that of the others.
             (Some(Policy { weighing: was, threshold: had, .. }), Some(Policy { weighing: is, threshold: has, .. })) => {
                 has > had
@@ -138,6 +140,8 @@ mod tests {
             ("", "* * 0.4 weak", true),
             ("* * 0.9 -", "* * 0.8 -", false),
             ("* * 0.9 -", "", false),
+            ("* * 0.9 date", "", true),
+            ("* * 0.9 nationality", "", true),
             ("* * 0.9 weak", "* * 0.9 -", false),
             ("* * 0.9 nationality", "* * 0.8 -", true),
             ("* * 0.5 -", "", true),

@@ -9,8 +9,9 @@ use model::storage::tables::SOURCE_MARKS;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::remote::Query;
-use raft::routing::Share;
+use raft::routing::{Routing, Share};
 
+use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
 /// Marks that one query counts.
@@ -36,6 +37,25 @@ queries! {
     /// The latest changes that imports made to the next records of a source.
     heavy ImportJournalPage { source: SourceList, after: Option<RecordId> } -> Page<(RecordId, JournalEntry)>
         = |state, _| state.journal(source, *after);
+}
+
+/// Counts the active records of a source, up to a limit.
+pub async fn count(routing: &Routing, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
+    let mut count = 0;
+    routing.whole()?;
+    for share in routing.shares() {
+        let mut after = None;
+        while count < limit {
+            let query = MarksCount { source: source.clone(), after, limit: limit - count };
+            let (counted, next) = ask(share, &query).await?;
+            (count, after) = (count + counted, next);
+            if after.is_none() {
+                break;
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+    Ok(count)
 }
 
 /// Runs one of these queries on a share.

@@ -19,6 +19,7 @@ use node_core::services::writing::propose::unexpected;
 use prost::Message;
 use proto::v1;
 
+use crate::interfaces::change_limit::Reserved;
 use crate::interfaces::item::{Item, classify};
 use crate::interfaces::letter_visibility::partner_record;
 use crate::interfaces::plan::{Plan, Planned, UNCHANGED};
@@ -157,9 +158,8 @@ impl InterfaceService {
         }
         self.may_write_inbound(link, &writes)?;
         let harmful: Vec<usize> = writes.iter().filter(|(_, it)| it.harms).map(|(at, _)| *at).collect();
-        let granted = self.reserve_changes(link, harmful.len() as u32).await?;
+        let Reserved { granted, limit } = self.reserve_changes(link, harmful.len() as u32).await?;
         for at in harmful.into_iter().skip(granted as usize) {
-            let limit = link.declaration.change_limit;
             let reason = format!("removes or weakens a record, beyond the change limit of {limit} a day");
             results.insert(at, refusal(Invalid::new("operation", reason).into())?);
         }

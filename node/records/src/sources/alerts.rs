@@ -3,10 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use model::base::ids::Purpose;
 use model::base::time::UnixMillis;
 use model::records::source::limit::{LimitedSource, Trouble};
+use model::records::travel_document::feed_of;
+use model::screening::loosening::includes_default;
 use node_core::audit::{Released, Unreleased};
-use node_core::gate::Admitted;
+use node_core::gate::{Admitted, PRIMARY};
 use node_core::runtime::error::ApiError;
 use proto::v1 as message;
 
@@ -22,9 +25,16 @@ impl SourceService {
     ) -> Result<Released<message::SourceAlertsResponse>, ApiError> {
         let mut alerts = Vec::<message::SourceAlert>::new();
         if self.may_read_sources(admitted) {
-            let sources = self.shards.directory(admitted, |state| state.limited_sources()).await?;
+            let read = self.shards.directory(admitted, |state| Ok((state.limited_sources()?, state.policies()?)));
+            let (sources, policies) = read.await?;
             let own = sources.iter().filter(|source| source.state.agency == admitted.caller.agency);
-            alerts.extend(own.flat_map(|source| alerts_of(source, admitted.at)));
+            alerts.extend(own.clone().flat_map(|source| alerts_of(source, admitted.at)));
+            let (policies, lanes) = (policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
+            let lists = own.map(|it| Some(&it.state.source)).filter(|it| it.and_then(feed_of).is_none()).chain([None]);
+            alerts.extend(lists.filter(|list| !includes_default(policies.hold(*list, &lanes))).map(|list| {
+                let source = list.map(ToString::to_string).unwrap_or_default();
+                message::SourceAlert { source, kind: "policy".into(), ..Default::default() }
+            }));
         }
         alerts.sort_by_key(|alert| (alert.entries > 0, Reverse(alert.entries)));
         let more = alerts.len().saturating_sub(ALERTS_MAX) as u64;

@@ -16,7 +16,7 @@ use model::records::source::{Harm, ImportChange};
 use model::records::travel_document::TravelDocument;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
-use node_core::records::marks::{self, MarksCount, MarksFirst, MarksOf, MarksPage};
+use node_core::records::marks::{self, MarksFirst, MarksOf, MarksPage};
 use node_core::runtime::error::ApiError;
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
@@ -362,21 +362,7 @@ impl SourceRuns {
 
     /// The entries of a source, counted up to `limit`.
     pub(super) async fn source_size(&self, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
-        let (routing, mut count) = (self.shards.routing()?, 0);
-        routing.whole()?;
-        for share in routing.shares() {
-            let mut after = None;
-            while count < limit {
-                let query = MarksCount { source: source.clone(), after, limit: limit - count };
-                let (counted, next) = marks::ask(share, &query).await?;
-                (count, after) = (count + counted, next);
-                if after.is_none() {
-                    break;
-                }
-                tokio::task::yield_now().await;
-            }
-        }
-        Ok(count)
+        marks::count(&*self.shards.routing()?, source, limit).await
     }
 
     /// Visits the entries of a source, each with the import that named it last, and returns their number.

@@ -210,4 +210,14 @@ fn guards(site: &Site) {
     site.send(json!([deletion(&one, 2), weaker, new]), &["removed", "refused", "created"]);
     let dated = item("lookout", "Osk", 3, with(lookout("Osk Meyer"), json!({"birth_dates": ["1931-11-27"]})));
     site.send(json!([dated]), &["refused"]);
+
+    let entries = Vec::from_iter((0..60).map(|at| item("lookout", &format!("d{at}"), 1, lookout("Ulf Sandgren"))));
+    let receive = |items: Vec<Value>| {
+        let answer = other.call("Exchange/Receive", json!({"interface": "dea", "items": items}));
+        each(&answer["results"], "outcome").as_array().unwrap().iter().filter(|it| **it == "refused").count()
+    };
+    assert_eq!(receive(entries.clone()), 0);
+    let deletions = Vec::from_iter(entries.iter().map(|it| deletion(it, 2)));
+    assert_eq!(receive(deletions[..30].to_vec()), 20, "the default limit is 10");
+    assert_eq!(receive(deletions[30..].to_vec()), 30, "and holds although the source is small by now");
 }

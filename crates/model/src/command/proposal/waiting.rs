@@ -3,6 +3,8 @@
 //! The command's own rule has already allowed it. A second person completes it by approving the proposal, or by
 //! sending the same command.
 
+use std::collections::BTreeSet;
+
 use super::plan::By;
 use super::{id_of, rows};
 use crate::access::denial::Denial;
@@ -51,6 +53,10 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     let Some(change) = change_of(view, now, caller, &envelope.command)? else { return Ok(None) };
     if view.profile(&caller.user)?.is_none_or(|it| it.agency != caller.agency) {
         return Err(unfit(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
+    }
+    if causers(view, &change)?.contains(&caller.user) {
+        let text = "you caused the change that this limit holds, so others must raise it";
+        return Err(unfit(RefusalCode::SeparationOfDuties, text));
     }
     let (bundle, stamp) = (Bundle::Change(Box::new(change)), Stamp { by: caller.user.clone(), at: now });
     let mut own = None;
@@ -169,7 +175,17 @@ pub(super) fn approvers(view: &dyn View, proposer: &UserId, change: &Change) -> 
         Change::Grant((user, _)) => (known(view, user)?.agency, true),
         _ => (known(view, proposer)?.agency, false),
     };
-    Ok(By::Colleague { agency, or_operator, except: vec![proposer.clone()] })
+    let mut except = causers(view, change)?;
+    except.insert(proposer.clone());
+    Ok(By::Colleague { agency, or_operator, except: except.into_iter().collect() })
+}
+
+/// Who caused the import that a higher limit would release.
+fn causers(view: &dyn View, change: &Change) -> Step<BTreeSet<UserId>> {
+    match change {
+        Change::SourceLimit((agency, source, _)) => Ok(source::causers(view, agency, source)?),
+        _ => Ok(BTreeSet::new()),
+    }
 }
 
 /// Makes an approved change by the rule of its command, in the name of its proposer.

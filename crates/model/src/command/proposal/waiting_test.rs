@@ -5,6 +5,7 @@ use crate::access::proposal::FUNCTIONS;
 use crate::access::reference::{Entry, TableName, built_in};
 use crate::access::team::BuiltInRole;
 use crate::base::error::RefusalCode::{self, NotEntitled, SecondPerson, SeparationOfDuties, WrongState};
+use crate::base::ids::ImportId;
 use crate::base::time::UnixMillis;
 use crate::cluster::level::Level;
 use crate::command::Command;
@@ -16,8 +17,11 @@ use crate::command::proposal::{ApproveProposal, Propose, Signing};
 use crate::command::put_table::PutTable;
 use crate::command::signed::Act;
 use crate::command::source::{ChangeSource, SourceChange, effective_limit};
+use crate::command::source_limit::{LimitImport, LimitStep};
 use crate::command::team::testing::{Office, public_key};
 use crate::command::testing::{event, list};
+use crate::records::source::ImportChange;
+use crate::records::source::review::Weakenings;
 use crate::screening::policy::{Policies, Policy, Weighing};
 use crate::screening::screen::Score;
 use crate::storage::proposals::Proposal;
@@ -151,6 +155,22 @@ fn a_higher_change_limit_waits_and_a_lower_one_does_not() {
     assert_eq!(office.send("ann", set(5)), None);
     assert_eq!((office.send("ann", set(100)), limit(&office)), (Some(SecondPerson), Ok(5)));
     assert_eq!((approve(&mut office, "bob"), limit(&office)), (None, Ok(100)));
+}
+
+#[test]
+fn whoever_caused_a_held_import_takes_no_part_in_raising_its_limit() {
+    let mut office = office(true);
+    let change = ImportChange { before: 100, removed: 50, harmed: 50, ..ImportChange::default() };
+    let step =
+        LimitStep::Plan { change, weakenings: Weakenings::counted(50), fields: Vec::new(), default_limit: false };
+    let preview = LimitImport { source: list(), import: ImportId([1; 16]), step };
+    assert_eq!(office.send("ann", Later::LimitImport(Box::new(preview)).into()), None);
+    let raise =
+        Command::ChangeSource(ChangeSource { source: list(), change: SourceChange::Limit(100), event: event() });
+    assert_eq!(office.send("ann", raise.clone()), Some(SeparationOfDuties));
+    assert_eq!(office.send("bob", raise), Some(SecondPerson));
+    assert!(approve(&mut office, "ann").is_some());
+    assert_eq!(effective_limit(&office.world, &agency("CBP"), &list()), Ok(10));
 }
 
 #[test]

@@ -26,6 +26,11 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 /// How long supervisors are shown a loss.
 const NOTICE_MS: u64 = 7 * DAY_MS;
 
+/// How many of so many entries may be weakened in a day by a sender that has no limit of its own.
+pub fn default_allowance(size: u64) -> u64 {
+    if size > SMALL_ENTRIES { (size * u64::from(LARGE_PERCENT) / 100).max(LEAST_ENTRIES) } else { u64::MAX }
+}
+
 /// What the limit of a source depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceGuard {
@@ -33,6 +38,8 @@ pub struct SourceGuard {
     pub base: u64,
     /// Whether an import has ever found the source too large to be exempt.
     pub is_large: bool,
+    /// Whether a person set the limit, and not an import.
+    pub is_limit_chosen: bool,
     pub url_set_by: Option<UserId>,
     pub losses: Vec<Loss>,
     /// Set while the source's plan is held.
@@ -97,6 +104,13 @@ impl LimitedSource {
         self.guard.url_set_by.is_some() || !self.state.urls.is_empty()
     }
 
+    /// Whether the source is small, and has only the limit that an import set to catch a misread file. That limit holds
+    /// a preview that loses entries, and lets corrections pass.
+    fn limits_only_losses(&self) -> bool {
+        self.state.limit_percent == Some(LARGE_PERCENT)
+            && !(self.guard.is_limit_chosen || self.guard.is_large || self.is_published())
+    }
+
     /// The limit that was set, or else the default.
     pub fn percent(&self) -> u8 {
         match self.state.limit_percent {
@@ -133,7 +147,7 @@ impl LimitedSource {
         match trouble {
             Trouble::Held => self.held().is_some(),
             // A refresh that is held also records a failure.
-            Trouble::Failed => self.state.refresh_error.is_some() && self.held().is_none(),
+            Trouble::Failed => self.state.refresh_error.is_some() && self.held().or(self.approved()).is_none(),
             Trouble::Stale => self.state.is_stale(now),
         }
     }
@@ -150,6 +164,7 @@ impl LimitedSource {
         let hundredths = self.guard.base.min(size.saturating_add(spent)).saturating_mul(self.percent().into());
         let total = match self.state.limit_percent {
             Some(NO_LIMIT..) => u64::MAX,
+            Some(_) if self.limits_only_losses() => u64::MAX,
             Some(_) => hundredths / 100,
             None if self.is_published() => hundredths.div_ceil(100),
             None if self.guard.is_large => (hundredths / 100).max(LEAST_ENTRIES),
@@ -170,10 +185,10 @@ impl LimitedSource {
     pub fn refusal(&self, import: ImportId, now: UnixMillis) -> Option<Refusal> {
         let change = self.held().filter(|plan| plan.import == import)?.change;
         let (source, percent, left) = (&self.state.source, self.percent(), self.allowance(change.before, now));
+        let left = if self.limits_only_losses() { String::new() } else { format!(", which allows {left} more") };
         let text = format!(
-            "held for approval: {change} is above the limit of {percent} % a day for `{source}`, which allows {left} \
-             more; only additions apply. After another user has run `portcullis source approve {source}`, repeat this \
-             command"
+            "held for approval: {change} is above the limit of {percent} % a day for `{source}`{left}; only additions \
+             apply. After another user has run `portcullis source approve {source}`, repeat this command"
         );
         Some(Refusal::new(RefusalCode::ImportHeld, text))
     }
@@ -182,7 +197,13 @@ impl LimitedSource {
     pub fn preview(&mut self, review: &mut SourceReview, plan: Plan, weakenings: Weakenings) {
         self.measure(plan.change.before);
         let covered = review.covers(plan.import, &plan.requested, &weakenings);
-        let is_held = weakenings.count.saturating_sub(covered) > self.allowance(plan.change.before, plan.requested.at);
+        let unapproved = weakenings.count.saturating_sub(covered);
+        let ImportChange { before, removed, replaced, downgraded, lifted, .. } = plan.change;
+        let is_held = if self.limits_only_losses() {
+            unapproved.min(removed + replaced + downgraded + lifted) * 100 > before * u64::from(LARGE_PERCENT)
+        } else {
+            unapproved > self.allowance(before, plan.requested.at)
+        };
         let approval = review.approval.as_ref().filter(|_| covered > 0 && !is_held);
         self.state.plan = Some(Plan { approved: approval.map(|it| it.given.clone()), ..plan });
         self.guard.hold = is_held.then_some(Hold::Previewed);
@@ -198,6 +219,7 @@ impl LimitedSource {
         change: ImportChange,
         weakenings: Weakenings,
     ) {
+        self.measure(change.before);
         let held_for = self.held().filter(|plan| plan.import == import).map(|plan| plan.requested.by.clone());
         let covered = review.covers(import, &stamp, &weakenings);
         let unapproved = weakenings.count.saturating_sub(covered);

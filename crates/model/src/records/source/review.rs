@@ -22,7 +22,7 @@ pub struct Weakenings {
 }
 
 impl Weakenings {
-    pub(super) fn counted(count: u64) -> Self {
+    pub(crate) fn counted(count: u64) -> Self {
         Self { count, prints: BTreeSet::new() }
     }
 

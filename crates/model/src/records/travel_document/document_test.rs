@@ -137,6 +137,8 @@ fn of_several_documents_of_a_number_the_one_of_the_state_that_is_shown_is_meant(
     assert_eq!(meant_of(&[stolen(of("SWE")), visa.clone()], Some("SWE"), Some("visa")), Some(1));
     assert_eq!(meant_of(&[stolen(of("SWE"))], Some("SWE"), Some("visa")), Some(0), "a kind may be read wrongly");
     assert_eq!(meant_of(&[visa, stolen(of("SWE"))], Some("SWE"), Some("national-id")), Some(1));
+    let unnamed = stolen(TravelDocument { kind: TravelDocumentKind::Other, ..of("SWE") });
+    assert_eq!(meant_of(&[unnamed, of("SWE")], Some("SWE"), Some("passport")), Some(0));
     let older = TravelDocument { expires: date("2027"), ..of("SWE") };
     assert_eq!(meant_of(&[of("SWE"), older], Some("SWE"), None), Some(0));
     assert_eq!(meant_of(&[], None, None), None);

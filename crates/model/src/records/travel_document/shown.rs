@@ -94,7 +94,10 @@ pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usi
     let own = own.filter(|(_, document)| licence.is_none_or(|licence| may_be_licence(document, licence, shown)));
     let rank = |document: &TravelDocument| {
         let expires = document.expires.map(PartialDate::last_day);
-        (Some(document.kind) == kind, document.status != DocumentStatus::Valid, expires)
+        let is_reported = document.status != DocumentStatus::Valid;
+        // A report that names no kind may be of this one.
+        let has_kind = Some(document.kind) == kind || (is_reported && document.kind == TravelDocumentKind::Other);
+        (has_kind, is_reported, expires)
     };
     own.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
 }

@@ -237,5 +237,13 @@ fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_even_if_its_lookout
         );
         assert_eq!(event.to_string().contains(&id), is_seen, "{event}");
         assert!(looks_back(crossing).iter().any(is_its));
+
+        let is_automatic = |event: &Value| event.to_string().contains("automatic") && event.to_string().contains(&id);
+        let automatic =
+            portcullis_tests::wait_for("the automatic look-back", std::time::Duration::from_secs(30), || {
+                auditor.run(&["audit", "search", "--kind", "look-back"]).ok().lines().into_iter().find(is_automatic)
+            });
+        assert_eq!(automatic.to_string().contains(crossing), is_seen, "{automatic}");
+        assert_eq!(looks_back(crossing).iter().any(is_automatic), is_seen);
     }
 }

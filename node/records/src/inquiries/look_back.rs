@@ -22,6 +22,7 @@ use node_core::gate::{Admitted, PRIMARY};
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
 use node_core::screening::question::ScreeningQuery;
+use node_core::services::audit_log::visibility::AUTOMATIC;
 use node_core::services::primary::passages::Period;
 use node_core::services::reading::require_visible;
 use prometheus::IntGauge;
@@ -264,7 +265,10 @@ impl InquiryService {
             let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
             met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
         }
-        reader.terms = vec![Term { field: "lookout".into(), value: id.to_string() }];
+        reader.terms = vec![
+            Term { field: "lookout".into(), value: id.to_string() },
+            Term { field: AUTOMATIC.into(), value: "true".into() },
+        ];
         reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
         drop(

@@ -23,6 +23,7 @@ use crate::records::CROSSINGS;
 use crate::records::near::Circle;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
+use crate::services::audit_log::visibility::is_automatic;
 
 /// An event, and what records add to it.
 pub(super) struct Evidence {
@@ -85,7 +86,7 @@ impl<'a> Gatherer<'a> {
     /// Adds the event's records that its user did not create.
     pub async fn add_others(&mut self, evidence: &mut Evidence, rules: &Rules) -> Result<(), ApiError> {
         let Evidence { leaf: Leaf { header, .. }, payload, of_others, .. } = evidence;
-        if rules.returning.is_none() || !may_return(header, payload) {
+        if rules.returning.is_none() || !may_return(header, payload) || is_automatic(header, payload) {
             return Ok(());
         }
         let mut ids = BTreeSet::from_iter(Asked::of(payload, UnixMillis(header.at_ms)).record);

@@ -1,7 +1,7 @@
 //! Redacts event payloads for a reader who may not see the records in them (R30: auditors are bound by their grants
 //! like everyone else). Leaves, hashes and exports are not redacted, because their payloads are encrypted.
 //!
-//! A record that the reader may see is never left out, whatever led to it (decision 144).
+//! A record that the caller was shown and the reader may see is never left out, whatever led to it (decision 144).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -45,6 +45,9 @@ const DOCUMENT_KIND: &str = "document_kind";
 const NAMING: [&str; 3] = ["lookout", "id", "record"];
 /// The term that marks a request with the unsaved content of a lookout. Its value is the lookout's access level.
 pub const UNSAVED_LEVEL: &str = "lookout_level";
+/// The term that marks a look-back that the node ran by itself. Callers choose the values of terms, but never their names.
+#[doc(hidden)]
+pub const AUTOMATIC: &str = "automatic";
 /// The terms of a finding's review. They would tell its subject of the finding, so only the reviewer is shown them.
 const OF_A_REVIEW: [&str; 2] = ["finding", "note"];
 
@@ -90,6 +93,11 @@ fn named_record(header: &EventHeader, payload: &EventPayload) -> Option<RecordId
 /// Whether an event's results are accounts, privileges or disclosure cases instead of records.
 fn shows_no_records(kind: Option<EventKind>) -> bool {
     matches!(kind, Some(EventKind::UserView | EventKind::PowersView | EventKind::DisclosureView))
+}
+
+/// Whether an event is of an automatic look-back, whose user was told only times and ports.
+pub(super) fn is_automatic(header: &EventHeader, payload: &EventPayload) -> bool {
+    header.kind() == Some(EventKind::LookBack) && payload.terms.iter().any(|term| term.field == AUTOMATIC)
 }
 
 /// Leaves what an answer showed as a plain list. The record that it started from, the order and the scores would connect
@@ -196,6 +204,10 @@ impl<'a> Redaction<'a> {
             Some(false) => payload.text = None,
             None => {}
         }
+        // Its matches would tell whom the lookout is about.
+        if is_automatic(header, payload) && sees_named != Some(true) {
+            (payload.results, payload.beside) = (Vec::new(), None);
+        }
         self.cut_beside(payload).await?;
         self.cut_results(kind, sees_named, payload).await?;
         let shows_records = header.verdict() == Some(Verdict::Answered) && !shows_no_records(kind);
@@ -295,7 +307,8 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether a record finds an event that is indexed under it. It always does if the caller was shown the record, but not
-    /// if it was only linked to a hidden record, or denied to a check of hidden content.
+    /// if it was only linked to a hidden record, denied to a check of hidden content, or matched by the automatic
+    /// look-back of a hidden lookout.
     pub async fn finds_by(
         &mut self,
         record: RecordId,
@@ -310,6 +323,10 @@ impl<'a> Redaction<'a> {
                 let payload = opened()?;
                 let was_shown = payload.records().any(|(id, _)| id == record);
                 Ok(was_shown || !self.hides_unsaved(&payload).await?)
+            }
+            Some(EventKind::LookBack) => {
+                let payload = opened()?;
+                Ok(!is_automatic(header, &payload) || self.sees_ends(&payload).await?)
             }
             _ => Ok(true),
         }

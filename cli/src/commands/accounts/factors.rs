@@ -69,6 +69,7 @@ pub struct PasswordArgs {
 pub const PASSWORD_HELP: &str = "\
 A password needs at least 12 characters. Symbols and digits are not required, but common passwords are refused. Several
 unrelated words are easy to remember. Sessions opened with the old password end.
+Your passkeys are removed, unless you are an approver who must use one.
 
 Examples:
   portcullis password --enrolment officer.enrolment      then add the output to your authenticator

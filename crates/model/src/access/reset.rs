@@ -1,4 +1,4 @@
-//! Who has changed an account's password or signing key, so that its holder can be told. From feature level 15.
+//! Who has changed an account's password, passkeys or signing key, so that its holder can be told. From feature level 15.
 //!
 //! Nothing marks these notices as read, because whoever used the reset could do that too.
 
@@ -27,6 +27,8 @@ crate::coded! {
         4 "signing-key-replaced" => KeyReplaced,
         /// The account came with a signing key that its proposer made.
         5 "signing-key-made" => KeyMade,
+        /// A session of the account added a passkey.
+        6 "passkey-added" => PasskeyAdded,
     }
 }
 
@@ -70,14 +72,17 @@ impl Resets {
     fn push(&mut self, reset: Reset) {
         self.kept.push(reset);
         if self.kept.len() > RESETS_MAX {
-            self.kept.remove(0);
+            // One session can add any number of passkeys, which must not push out the other notices.
+            let earlier = self.kept.iter().take(RESETS_MAX).position(|it| it.kind == ResetKind::PasskeyAdded);
+            self.kept.remove(earlier.unwrap_or(0));
         }
     }
 
     /// What the holder is told, newest first. Somebody who signed in with the account's very first password set it
     /// themselves, and is not told of that.
     pub fn notices(&self, now: UnixMillis, by_password: bool) -> Vec<&Reset> {
-        let is_of_key = |it: &Reset| matches!(it.kind, ResetKind::KeyReplaced | ResetKind::KeyMade);
+        let is_of_key =
+            |it: &Reset| matches!(it.kind, ResetKind::KeyReplaced | ResetKind::KeyMade | ResetKind::PasskeyAdded);
         let of_password = self.kept.iter().filter(|it| !is_of_key(it)).map(|it| it.kind);
         let is_known = by_password && of_password.eq([ResetKind::Invited, ResetKind::PasswordSet]);
         self.kept.iter().rev().filter(|it| now.since(it.at) < SHOWN_MS && (!is_known || is_of_key(it))).collect()
@@ -110,6 +115,19 @@ mod tests {
         resets.add_use(UnixMillis(4));
         assert_eq!(kinds(&resets, 5, true), [PasswordSet, PasswordReset, PasswordSet, Invited]);
         assert_eq!(kinds(&resets, 3 + SHOWN_MS, true), [PasswordSet]);
+    }
+
+    #[test]
+    fn added_passkeys_are_told_and_push_out_no_other_notice() {
+        let mut resets = Resets::default();
+        resets.add(Invited, by("ann", 1));
+        resets.add_use(UnixMillis(2));
+        resets.add(PasskeyAdded, by("lee", 3));
+        assert_eq!(kinds(&resets, 4, true), [PasskeyAdded]);
+        for at in 4..100 {
+            resets.add(PasskeyAdded, by("lee", at));
+        }
+        assert!(kinds(&resets, 100, false).ends_with(&[PasskeyAdded, PasswordSet, Invited]));
     }
 
     #[test]

@@ -35,6 +35,7 @@ fn notice_to(Reset { kind, by, at }: &Reset) -> message::ResetNotice {
         ResetKind::PasswordSet => format!("Your password was set with the invitation that {who} issued."),
         ResetKind::KeyReplaced => format!("Your signing key was replaced by {who}."),
         ResetKind::KeyMade => format!("Your signing key and certificate were made by {who}, who must keep no copy."),
+        ResetKind::PasskeyAdded => "A passkey was added to your account.".to_string(),
     };
     let by = by.as_ref().map(ToString::to_string).unwrap_or_default();
     message::ResetNotice { kind: kind.to_string(), by, at: at.rfc3339_seconds(), text }

@@ -19,6 +19,7 @@ use crate::command::envelope::Envelope;
 use crate::command::people::ground::{
     Done, Step, account_of, at_home, content, denied, directory, facts, settle, unfit,
 };
+use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::people::sign_on::{count_failure, held, own, put};
 use crate::command::remember::{Decided, once_here};
@@ -162,6 +163,11 @@ fn failed(event: &EventDraft, fault: PasskeyFault, known: Option<(Profile, Crede
     count_failure(event, (fault.code(), PASSKEY_REFUSED), known.filter(|_| fault.counts()))
 }
 
+/// Whether the requirement is on and covers an account.
+pub(super) fn is_required_of(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<bool> {
+    Ok(view.state().requires_passkeys()? && is_approver(&facts(view, profile, now)?.1))
+}
+
 /// Notes that a passkey has confirmed a session with this `factor`, if its user needs that. Ports are sent every note.
 fn confirm(
     view: &dyn View,
@@ -172,7 +178,7 @@ fn confirm(
 ) -> Step<()> {
     let sessions = view.sessions_of(&profile.user)?;
     passkeys.confirmed.retain(|(other, _)| *other != handle && sessions.iter().any(|it| it.handle == *other));
-    if view.state().requires_passkeys()? && is_approver(&facts(view, profile, now)?.1) {
+    if is_required_of(view, profile, now)? {
         passkeys.confirmed.push((handle, factor));
     }
     Ok(())
@@ -214,7 +220,7 @@ fn add(view: &dyn View, context: Context, envelope: &Envelope, command: &AddPass
     }
     passkeys.add(Passkey { added: now, ..command.passkey.clone() })?;
     confirm(view, &mut passkeys, &profile, (session.handle, session.factor), now)?;
-    stored(&passkeys, Vec::new())
+    stored(&passkeys, Vec::from_iter(resets::of_passkey(view, &profile.user, now)?))
 }
 
 fn remove(view: &dyn View, context: Context, envelope: &Envelope, command: &RemovePasskey) -> Step<Done> {

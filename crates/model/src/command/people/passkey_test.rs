@@ -5,6 +5,7 @@ use crate::access::people::credential::Enrolment;
 use crate::access::people::founding::proof;
 use crate::access::people::{Ceremony, Credential, Proven};
 use crate::access::proposal::{Bundle, FUNCTIONS};
+use crate::access::reset::ResetKind;
 use crate::access::session::{FACTOR_FRESH_MS, LogOnPath, banner_digest};
 use crate::audit::event::EventKind;
 use crate::base::error::RefusalCode::{self, Invalid, LogOnRefused, NotEntitled, UnknownObject, WrongState};
@@ -254,15 +255,20 @@ fn removing_a_passkey_ends_the_holders_other_sessions() {
 }
 
 #[test]
-fn a_reset_and_a_closure_drop_the_passkeys_and_a_new_password_does_not() {
+fn a_reset_and_a_closure_drop_the_passkeys_and_so_does_a_new_password_unless_they_are_required() {
     let set = |by| {
         let (password, codes) = (sealed("hash"), Some(sealed("codes")));
         Command::SetPassword(SetPassword { by, password, codes, content: Token([7; 16]), event: event() })
     };
+    for (mut office, who, left) in [(with_a_passkey(), "lee", 0), (requiring(), "ann", 1)] {
+        let proven = Proven { version: 1, step: step_of(office.world.time) };
+        assert_eq!(office.send(who, set(SetBy::Factors(proven))), None);
+        assert_eq!(held(&office, who).keys.len(), left, "{who}");
+        let resets = office.world.state().resets(&user(who)).expect("reads");
+        assert_eq!(resets.kept.last().map(|it| it.kind), Some(ResetKind::PasskeyAdded));
+    }
+
     let mut office = with_a_passkey();
-    let proven = Proven { version: 1, step: step_of(office.world.time) };
-    assert_eq!(office.send("lee", set(SetBy::Factors(proven))), None);
-    assert_eq!(held(&office, "lee").keys.len(), 1);
     let enrolment = Enrolment { digest: Ceremony::of(b"secret").digest, until: office.world.time.after(60_000) };
     office.world.edit_row(CREDENTIALS, user("lee"), |it| it.enrolment = Some(enrolment));
     assert_eq!(office.send("lee", set(SetBy::Enrolment(proof(b"secret")))), None);

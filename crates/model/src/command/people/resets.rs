@@ -31,6 +31,11 @@ pub fn of_use(view: &dyn View, user: &UserId, now: UnixMillis) -> Read<Option<Wr
     record(view, user, |resets| resets.add_use(now))
 }
 
+/// The write that records an added passkey.
+pub(super) fn of_passkey(view: &dyn View, user: &UserId, now: UnixMillis) -> Read<Option<Write>> {
+    record(view, user, |resets| resets.add(ResetKind::PasskeyAdded, Stamp { by: user.clone(), at: now }))
+}
+
 fn record(view: &dyn View, user: &UserId, add: impl FnOnce(&mut Resets)) -> Read<Option<Write>> {
     if view.level()? < Level::INTEGRITY {
         return Ok(None);

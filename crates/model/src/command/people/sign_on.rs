@@ -14,7 +14,7 @@ use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, at_home, content, denied, directory, settle, unfit};
-use crate::command::people::passkey::drop_all;
+use crate::command::people::passkey::{drop_all, is_required_of};
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
@@ -104,8 +104,12 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
         // Whoever knew the one before has no use of it.
         let of_password = view.sessions_of(&profile.user)?.into_iter().filter(|one| one.path == LogOnPath::Password);
         let mut writes = Vec::from_iter(of_password.map(|session| Write::DeleteSession(session.user, session.handle)));
-        if matches!(command.by, SetBy::Enrolment(_)) {
+        let is_reset = matches!(command.by, SetBy::Enrolment(_));
+        if is_reset {
             writes.extend(resets::of_use(view, &profile.user, context.time)?);
+        }
+        // A thief may have added a passkey. But a stolen password must not remove one that is required.
+        if is_reset || !is_required_of(view, profile, context.time)? {
             writes.extend(drop_all(view, &profile.user)?);
         }
         let changed = Changed { id, version: credential.version, change: Some(ChangeKind::Updated) };

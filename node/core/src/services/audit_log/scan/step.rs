@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use model::access::people::Profile;
 use model::audit::found_by::FoundBy;
-use model::audit::misuse::{Finding, Rules, Watch};
+use model::audit::misuse::{Rules, Watch};
 use model::base::ids::{GroupId, UserId, to_hex};
 use model::base::time::UnixMillis;
 use model::records::case::Day;
@@ -29,7 +29,7 @@ use crate::services::shards::logs::{Logs, MergedLeaf};
 const EVENTS_MAX: usize = 10_000;
 const TIME_MAX: Duration = Duration::from_millis(250);
 const FOUND_MAX: usize = 128;
-/// The rule of the one finding that stands for those beyond a user's daily limit.
+/// The rule of the one finding that stands for those beyond a user's daily limit of one rule.
 const FURTHER: &str = "further";
 
 struct Step<'a> {
@@ -116,7 +116,8 @@ impl Scan {
         let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
         let findings = evidence.findings(&mut watch, (&step.circle, rules), &service.tables);
         watched.memory = watch.into_memory();
-        self.found.extend(step.to_queue(met.group, findings, watched));
+        let findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
+        self.found.extend(step.to_queue(recorded, findings, watched));
         Ok(true)
     }
 }
@@ -163,28 +164,29 @@ impl Step<'_> {
         Ok(())
     }
 
-    /// The findings of one event with their keys, within its user's daily limit.
+    /// The findings of one event with their keys, within its user's daily limits.
     fn to_queue(
         &self,
-        group: GroupId,
-        findings: Vec<Finding>,
+        recorded: UnixMillis,
+        findings: Vec<message::Finding>,
         watched: &mut Watched,
     ) -> Vec<(String, message::Finding)> {
         let (ring, mut queued, mut rules) = (self.service.records.keys().ring(), Vec::new(), Vec::new());
-        for finding in findings {
-            let (recorded, rule) = (finding.recorded, finding.rule);
-            let (count, mut finding) = (watched.count_finding(Day::of(recorded)), finding_message(group, finding));
+        for mut finding in findings {
+            let rule = finding.rule.clone();
+            let count = watched.count_finding(Day::of(recorded), &rule);
             if count > DAILY_MAX + 1 {
-                break;
+                continue;
             }
             // An event with several travellers can meet one rule several times.
-            rules.push(rule);
-            let mut name =
-                format!("finding {} {rule} {}", finding.receipt, rules.iter().filter(|it| **it == rule).count());
+            rules.push(rule.clone());
+            let name = format!("finding {} {rule} {}", finding.receipt, rules.iter().filter(|it| **it == rule).count());
             if count > DAILY_MAX {
-                name = format!("further findings {}", finding.receipt);
+                // It does not name the rule, which may be hidden from its reader.
                 finding.rule = FURTHER.into();
-                finding.why = format!("has over {DAILY_MAX} findings on this day; search by this user for the others");
+                finding.why = format!(
+                    "has over {DAILY_MAX} findings of one rule on this day; search by this user for the others"
+                );
             }
             // Keys are not encrypted. They sort by minute, and name neither the event nor its user.
             let token = ring.position(name.as_bytes());

@@ -13,7 +13,7 @@ use model::records::case::Day;
 /// Names, numbers and records in the memories of all users, and what a user counts besides them.
 const HELD_MAX: usize = 2_000_000;
 const USER_HELD: usize = 8;
-/// The findings about one user that enter the queue in a day, so that nobody can fill it.
+/// The findings of one rule about one user that enter the queue in a day, so that nobody can fill it.
 pub(super) const DAILY_MAX: u32 = 20;
 
 #[derive(Default)]
@@ -23,14 +23,16 @@ pub(super) struct Watched {
     pub context: Vec<Range<u64>>,
     /// When the newest event was recorded.
     pub seen: UnixMillis,
-    today: Option<(Day, u32)>,
+    /// For each rule, the last day with findings and their number.
+    counts: BTreeMap<String, (Day, u32)>,
 }
 
 impl Watched {
-    /// Counts a finding, and returns how many the day has.
-    pub fn count_finding(&mut self, day: Day) -> u32 {
-        let count = self.today.filter(|(counted, _)| *counted == day).map_or(1, |(_, count)| count.saturating_add(1));
-        self.today = Some((day, count));
+    /// Counts a finding, and returns how many its rule has on that day.
+    pub fn count_finding(&mut self, day: Day, rule: &str) -> u32 {
+        let today = self.counts.get(rule).filter(|(counted, _)| *counted == day);
+        let count = today.map_or(1, |(_, count)| count.saturating_add(1));
+        self.counts.insert(rule.into(), (day, count));
         count
     }
 
@@ -101,8 +103,9 @@ mod tests {
     }
 
     #[test]
-    fn findings_are_counted_by_day() {
+    fn findings_are_counted_by_day_and_rule() {
         let mut user = Watched::default();
-        assert_eq!([7, 7, 8].map(|day| user.count_finding(Day(day))), [1, 2, 1]);
+        let findings = [(7, "station"), (7, "station"), (7, "self"), (7, "station"), (8, "station")];
+        assert_eq!(findings.map(|(day, rule)| user.count_finding(Day(day), rule)), [1, 2, 1, 3, 1]);
     }
 }

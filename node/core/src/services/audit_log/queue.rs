@@ -4,10 +4,12 @@
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::audit::misuse::Rule;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, RecordId, UserId, check_code};
 use model::base::limits::{COMMENT_CHARS_MAX, PAGE_MAX};
 use model::base::text::text;
+use model::base::time::UnixMillis;
 use model::identity::ssn;
 use prost::Message;
 use proto::v1 as message;
@@ -26,7 +28,8 @@ use crate::services::requests::{Call, page_size};
 use crate::services::shards::logs::Logs;
 use crate::services::writing::handlers::Reply;
 
-const REVIEWED_KEPT_MS: u64 = 90 * 24 * 60 * 60 * 1_000;
+/// How long reviewed findings are kept, and open ones that expire.
+const KEPT_MS: u64 = 90 * 24 * 60 * 60 * 1_000;
 /// Entries per read.
 const ROWS: usize = 256;
 
@@ -34,9 +37,14 @@ fn collection(name: &str) -> Collection {
     Collection::new(RecordId::of_object("audit", "findings"), name)
 }
 
-/// The findings that wait, oldest first. None of them expires: the scan waits while this is full.
+/// The findings that wait, oldest first. The scan waits while this is full.
 pub(super) fn open() -> Collection {
     collection("open").limited(20_000, 32 << 20)
+}
+
+/// When an open finding expires. Only returns do, because no auditor may see their record, or it may be purged.
+pub(super) fn expiry(finding: &message::Finding, now: UnixMillis) -> Option<UnixMillis> {
+    (finding.rule == Rule::Returning.code()).then(|| now.after(KEPT_MS))
 }
 
 /// The reviewed findings, under the same keys.
@@ -129,9 +137,13 @@ impl AuditService {
     ) -> Result<Option<message::QueuedFinding>, ApiError> {
         let queued: message::QueuedFinding = entry.message()?;
         let Some(finding) = &queued.finding else { return Ok(None) };
-        let user = UserId::new(&finding.user)?;
-        let profile = self.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?;
-        let is_known = profile.is_some_and(|it| is_shown(admitted, &it)) && redaction.knows_of(finding).await?;
+        let profile = match UserId::new(&finding.user) {
+            Ok(user) => self.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?,
+            Err(_) => None,
+        };
+        // Somebody must be able to review the findings about a purged account.
+        let is_operator = admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator);
+        let is_known = profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.knows_of(finding).await?;
         Ok(is_known.then_some(queued))
     }
 
@@ -177,7 +189,7 @@ impl AuditService {
             (queued.reviewed_by, queued.reviewed_at, queued.note) =
                 (reviewer.into(), admitted.at.rfc3339_seconds(), note);
             batch.delete(open(), id, Expect::Version(entry.version));
-            batch.put(reviewed(), id, Expect::Any, queued.encode_to_vec(), Some(admitted.at.after(REVIEWED_KEPT_MS)));
+            batch.put(reviewed(), id, Expect::Any, queued.encode_to_vec(), Some(admitted.at.after(KEPT_MS)));
         } else if queued.reviewed_by != reviewer || queued.note != note {
             let reason = format!("{} has already reviewed this finding", queued.reviewed_by);
             return Err(Refusal::new(RefusalCode::WrongState, reason).into());
@@ -189,5 +201,16 @@ impl AuditService {
             self.writer.write_entries(admitted, batch).await?;
         }
         Ok(released)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_returns_expire_unreviewed() {
+        let of = |rule: &str| expiry(&message::Finding { rule: rule.into(), ..Default::default() }, UnixMillis(5));
+        assert_eq!(["returning", "self", "further"].map(of), [Some(UnixMillis(5 + KEPT_MS)), None, None]);
     }
 }

@@ -26,7 +26,7 @@ use crate::records::entries::{Batch, Entries, Expect, is_full};
 use crate::records::near::Prepared;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::queue::{open, reviewed, scan_state};
+use crate::services::audit_log::queue::{expiry, open, reviewed, scan_state};
 use crate::services::audit_log::reads::LogPeriod;
 use crate::services::shards::logs::Logs;
 
@@ -164,7 +164,7 @@ impl Scan {
 
     /// Returns whether it has reached the end of the logs that answer. After an error it can go on where it is.
     async fn step(&mut self, service: &AuditService) -> Result<bool, ApiError> {
-        self.store(&service.entries).await?;
+        self.store(&service.entries, service.gate.now()).await?;
         let (now, logs) = (service.gate.now(), service.shards.reachable_logs().await?);
         let unread = self.unread(&logs).await?;
         let mut is_at_end = unread.iter().all(Range::is_empty);
@@ -180,7 +180,7 @@ impl Scan {
         if is_at_end && logs.behind.is_empty() {
             self.cursor.complete_until = now;
         }
-        self.store(&service.entries).await?;
+        self.store(&service.entries, service.gate.now()).await?;
         Ok(is_at_end)
     }
 
@@ -209,7 +209,7 @@ impl Scan {
 
     /// Stores the cursor with the findings that are not queued yet. A former leader may move the cursor back, but never
     /// beyond a finding that is not stored.
-    async fn store(&mut self, entries: &Entries) -> Result<(), ApiError> {
+    async fn store(&mut self, entries: &Entries, now: UnixMillis) -> Result<(), ApiError> {
         if !self.has_moved {
             return Ok(());
         }
@@ -219,7 +219,7 @@ impl Scan {
             if entries.get(open(), key).await?.is_none() && entries.get(reviewed(), key).await?.is_none() {
                 let queued =
                     message::QueuedFinding { id: key.clone(), finding: Some(finding.clone()), ..Default::default() };
-                batch.put(open(), key, Expect::Absent, queued.encode_to_vec(), None);
+                batch.put(open(), key, Expect::Absent, queued.encode_to_vec(), expiry(finding, now));
                 batch.check(reviewed(), key, Expect::Absent);
             }
         }

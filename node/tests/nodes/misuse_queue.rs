@@ -119,3 +119,18 @@ fn a_scan_that_cannot_go_on_shows_in_the_status_until_it_does() {
     write(&hub, repair);
     eventually(|| (!(1..=3).any(warns)).then_some(()));
 }
+
+#[test]
+fn a_systems_queries_do_not_count_against_the_account_of_the_same_name() {
+    let mut hub = Hub::start(&[
+        ("ann", General, &[SubjectQuery], Dataset::ALL),
+        ("link", General, &[SubjectQuery], Dataset::ALL),
+        ("ida", SecurityAdministrator, &[AuditRead, FindingsRead], Dataset::ALL),
+    ]);
+    // The query has an event whether it is answered or refused.
+    let _ = hub.agree("ACME", "isa", json!({})).try_call("Screening/Screen", json!({"name": "Holder of link"}));
+    hub.user("ann").call("Screening/Screen", json!({"name": "Holder of ann"}));
+    restart(&mut hub, OFTEN);
+    assert_eq!(queue(&hub, "ida", 1).0, ["ann self"]);
+    assert_eq!(hub.user("ida").call("Audit/Findings", json!({"user": "link"}))["findings"], json!([]));
+}

@@ -40,6 +40,11 @@ impl Evidence {
         Event { receipt: *receipt, leaf, payload, of_others, about: about.as_ref() }
     }
 
+    /// Whether a system caused it. A system may have the name of an account, but has no profile.
+    pub fn is_of_system(&self) -> bool {
+        self.leaf.header.circumstances.as_ref().is_some_and(|it| it.category.is_some() && it.profile_version == 0)
+    }
+
     /// Whether there is a name or number to compare with the people near its user.
     pub fn names_somebody(&self) -> bool {
         let header = &self.leaf.header;

@@ -306,6 +306,9 @@ impl MisuseScan<'_> {
         is_due: bool,
     ) -> Result<(), ApiError> {
         let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
+        if evidence.is_of_system() {
+            return Ok(());
+        }
         let mut is_reason_hidden = false;
         if !wanted.is_built_in {
             let (header, payload) = (&evidence.leaf.header, &mut evidence.payload);

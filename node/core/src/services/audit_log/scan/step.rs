@@ -98,7 +98,7 @@ impl Scan {
         let Ok(user) = UserId::new(&evidence.leaf.header.user) else { return Ok(true) };
         let profile = service.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?;
         // Nodes and partners' systems have no account.
-        let Some(profile) = profile else { return Ok(true) };
+        let Some(profile) = profile.filter(|_| !evidence.is_of_system()) else { return Ok(true) };
         let (recorded, mut context) = (UnixMillis(evidence.leaf.recorded_ms), Vec::new());
         if !self.users.all.contains_key(&user) {
             let periods = step.logs.within(Some(rules.looks_back_to(recorded)), None).await?;
@@ -140,10 +140,12 @@ impl Step<'_> {
                 return Ok(false);
             }
             let mut evidence = self.gatherer.open(index, &stored)?;
-            self.gatherer.add_others(&mut evidence, rules).await?;
-            let mut watch = Watch::resume(rules, &[], take(&mut watched.memory));
-            watch.pass(&evidence.event());
-            watched.memory = watch.into_memory();
+            if !evidence.is_of_system() {
+                self.gatherer.add_others(&mut evidence, rules).await?;
+                let mut watch = Watch::resume(rules, &[], take(&mut watched.memory));
+                watch.pass(&evidence.event());
+                watched.memory = watch.into_memory();
+            }
             watched.context[log].start = index + 1;
             self.events += 1;
         }

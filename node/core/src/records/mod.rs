@@ -290,7 +290,7 @@ impl Records {
     pub fn open_holder(&self, user: &UserId, personal: &Sealed) -> Result<Personal, ApiError> {
         let failed = |error: String| ApiError::Internal(format!("account {user}: {error}"));
         let scope = Scope::Account(Party::User(user.clone()).object());
-        let plain = self.keys.open(scope, personal).map_err(|error| failed(error.to_string()))?;
+        let plain = self.keys.open(scope, personal).map_err(|error| unopened(&format!("account {user}"), &error))?;
         codec::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 

@@ -25,6 +25,17 @@ use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::visibility::is_automatic;
 
+/// None if a read met damaged data, so that no retry helps. A missing key or an unreachable group stays an error.
+pub(super) fn unless_damaged<T>(read: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+    match read {
+        Err(ApiError::Internal(error)) => {
+            tracing::warn!(%error, "data behind an audit event is unreadable");
+            Ok(None)
+        }
+        other => other.map(Some),
+    }
+}
+
 /// An event, and what records add to it.
 pub(super) struct Evidence {
     receipt: Hash,
@@ -35,6 +46,12 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
+    /// What is left of a damaged event, if its leaf can be decoded.
+    pub fn without_payload(stored: &StoredLeaf) -> Option<Self> {
+        let (leaf, payload) = (Leaf::read(&stored.bytes).ok()?, EventPayload::default());
+        Some(Self { receipt: stored.hash(), leaf, payload, of_others: Vec::new(), about: None })
+    }
+
     pub fn event(&self) -> Event<'_> {
         let Self { receipt, leaf, payload, of_others, about } = self;
         Event { receipt: *receipt, leaf, payload, of_others, about: about.as_ref() }
@@ -164,5 +181,21 @@ impl<'a> Gatherer<'a> {
         } else {
             Described::new(&likeness, addresses)
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::keys::seal::SealError;
+
+    use super::*;
+    use crate::records::unopened;
+
+    #[test]
+    fn damage_is_passed_over_but_a_missing_key_is_tried_again() {
+        let read = |error: SealError| unless_damaged::<()>(Err(unopened("a record", &error)));
+        assert!(matches!(read(SealError::Broken), Ok(None)));
+        assert!(read(SealError::UnknownKey(7)).is_err());
+        assert!(unless_damaged::<()>(Err(ApiError::Deadline)).is_err());
     }
 }

@@ -20,6 +20,7 @@ use crate::records::entries::{Batch, Collection, Entry, Expect, Span};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
+use crate::services::audit_log::evidence::unless_damaged;
 use crate::services::audit_log::findings::is_shown;
 use crate::services::audit_log::reads::LogLeaf;
 use crate::services::audit_log::scan::stored_cursor;
@@ -159,7 +160,8 @@ impl AuditService {
         let stored = if logs.lost.contains(&log.id()) { None } else { log.query(&query).await? };
         // After a restore, another event may have that index.
         let stored = stored.filter(|it| Receipt(it.hash()).to_string() == finding.receipt);
-        let opened = stored.map(|it| self.reader.decrypt_event(query.index, &it)).transpose()?;
+        let opened =
+            stored.map(|it| unless_damaged(self.reader.decrypt_event(query.index, &it))).transpose()?.flatten();
         let event = opened.as_ref().and_then(|(leaf, payload)| Some((&leaf.header, payload.as_ref()?)));
         // The reviewer may have seen more, and quoted it.
         if redaction.cut_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {

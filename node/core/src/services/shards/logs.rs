@@ -177,7 +177,7 @@ impl Reading<'_> {
         }
         try_join_all(reads).await?;
         for part in self.parts.iter_mut().filter(|part| part.head.is_none()) {
-            part.advance(several)?;
+            part.advance(several, order);
         }
         let heads = self.parts.iter().enumerate().filter_map(|(log, part)| Some((part.head.as_ref()?.0, log)));
         let Some((_, log)) = (if order == Order::OldestFirst { heads.min() } else { heads.max() }) else {
@@ -199,12 +199,11 @@ impl Part<'_> {
         Ok(())
     }
 
-    fn advance(&mut self, timed: bool) -> Result<(), ApiError> {
-        let Some((index, stored)) = self.page.pop_front() else { return Ok(()) };
-        let opened = timed.then(|| stored.open(index)).transpose();
-        let opened =
-            opened.map_err(|error| ApiError::Internal(format!("leaf {index} of {}: {error}", self.group.id())))?;
-        self.head = Some((opened.map_or(0, |leaf| leaf.recorded_ms), index, stored));
-        Ok(())
+    fn advance(&mut self, timed: bool, order: Order) {
+        let Some((index, stored)) = self.page.pop_front() else { return };
+        // A damaged leaf comes next. Its reader finds the damage, as with a single log.
+        let first = if order == Order::OldestFirst { 0 } else { u64::MAX };
+        let time = if timed { stored.open(index).map_or(first, |leaf| leaf.recorded_ms) } else { 0 };
+        self.head = Some((time, index, stored));
     }
 }

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use model::access::people::Profile;
 use model::audit::found_by::FoundBy;
+use model::audit::groups::told;
+use model::audit::leaf::Leaf;
 use model::audit::misuse::{Rules, Watch};
 use model::base::ids::{GroupId, UserId, to_hex};
 use model::base::time::UnixMillis;
@@ -17,10 +19,11 @@ use tokio::time::Instant;
 
 use super::users::{DAILY_MAX, Watched};
 use super::{Position, Scan};
+use crate::audit::Receipt;
 use crate::records::near::{Circle, Circles};
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::evidence::{Evidence, Gatherer};
+use crate::services::audit_log::evidence::{Evidence, Gatherer, unless_damaged};
 use crate::services::audit_log::findings::finding_message;
 use crate::services::audit_log::reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
@@ -31,6 +34,24 @@ const TIME_MAX: Duration = Duration::from_millis(250);
 const FOUND_MAX: usize = 128;
 /// The rule of the one finding that stands for those beyond a user's daily limit of one rule.
 const FURTHER: &str = "further";
+/// The rule of the finding for an event that the rules could not see in full.
+const UNREADABLE: &str = "unreadable";
+
+/// `leaf` is None if not even that can be decoded.
+fn unreadable(met: &MergedLeaf, leaf: Option<&Leaf>, recorded: UnixMillis) -> message::Finding {
+    let header = leaf.map(|leaf| &leaf.header);
+    message::Finding {
+        rule: UNREADABLE.into(),
+        user: header.map(|it| it.user.clone()).unwrap_or_default(),
+        group: told(met.group),
+        index: met.index,
+        receipt: Receipt(met.stored.hash()).to_string(),
+        recorded_at: recorded.rfc3339(),
+        kind: header.and_then(|it| it.kind()).map(|kind| kind.to_string()).unwrap_or_default(),
+        port: header.map(|it| it.port.clone()).unwrap_or_default(),
+        why: "was not fully checked: the event, its record or an account's personal data is damaged".into(),
+    }
+}
 
 struct Step<'a> {
     service: &'a AuditService,
@@ -94,7 +115,13 @@ impl Scan {
     /// Returns false if the step ended before the user's earlier events were read. `places` are those before the event.
     async fn examine(&mut self, step: &mut Step<'_>, met: &MergedLeaf, places: &[u64]) -> Result<bool, ApiError> {
         let (service, rules) = (step.service, step.rules);
-        let mut evidence = step.gatherer.open(met.index, &met.stored)?;
+        let opened = unless_damaged(step.gatherer.open(met.index, &met.stored))?;
+        let mut is_whole = opened.is_some();
+        let Some(mut evidence) = opened.or_else(|| Evidence::without_payload(&met.stored)) else {
+            let now = service.gate.now();
+            self.found.extend(step.to_queue(now, vec![unreadable(met, None, now)], &mut Watched::default()));
+            return Ok(true);
+        };
         let Ok(user) = UserId::new(&evidence.leaf.header.user) else { return Ok(true) };
         let profile = service.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?;
         // Nodes and partners' systems have no account.
@@ -111,12 +138,17 @@ impl Scan {
             return Ok(false);
         }
         step.gatherer.add_others(&mut evidence, rules).await?;
-        step.gatherer.add_subject(&mut evidence).await?;
-        step.prepare_circle(&profile, &evidence)?;
+        is_whole &= unless_damaged(step.gatherer.add_subject(&mut evidence).await)?.is_some();
+        if unless_damaged(step.prepare_circle(&profile, &evidence))?.is_none() {
+            // A colleague's damaged account must not switch off the rules about the user's own people.
+            let own = unless_damaged(step.circles.without_colleagues(&profile))?;
+            (step.circle, step.last, is_whole) = (own.unwrap_or_default(), None, false);
+        }
         let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
         let findings = evidence.findings(&mut watch, (&step.circle, rules), &service.tables);
         watched.memory = watch.into_memory();
-        let findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
+        let mut findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
+        findings.extend((!is_whole).then(|| unreadable(met, Some(&evidence.leaf), recorded)));
         self.found.extend(step.to_queue(recorded, findings, watched));
         Ok(true)
     }
@@ -139,8 +171,8 @@ impl Step<'_> {
             if self.is_over() {
                 return Ok(false);
             }
-            let mut evidence = self.gatherer.open(index, &stored)?;
-            if !evidence.is_of_system() {
+            let opened = unless_damaged(self.gatherer.open(index, &stored))?;
+            if let Some(mut evidence) = opened.filter(|it| !it.is_of_system()) {
                 self.gatherer.add_others(&mut evidence, rules).await?;
                 let mut watch = Watch::resume(rules, &[], take(&mut watched.memory));
                 watch.pass(&evidence.event());

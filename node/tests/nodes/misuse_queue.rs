@@ -134,3 +134,16 @@ fn a_systems_queries_do_not_count_against_the_account_of_the_same_name() {
     assert_eq!(queue(&hub, "ida", 1).0, ["ann self"]);
     assert_eq!(hub.user("ida").call("Audit/Findings", json!({"user": "link"}))["findings"], json!([]));
 }
+
+#[test]
+fn a_protected_persons_record_counts_even_if_the_reason_to_show_it_is_hidden() {
+    let (hub, name) = (office(), "Ottavio Brancaleone");
+    let names = json!([{"kind": "primary", "full": name}]);
+    let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "Warrant 17"});
+    hub.user("ann").call("Lookouts/Create", json!({"lookout": lookout, "level": "1"}));
+    let shown = hub.user("ann").call("LookoutChecks/Duplicates", json!({"lookout": lookout, "level": "4"}));
+    let rules = json!({"protected": {"people": [{"names": [name]}]}}).to_string();
+    let found = hub.user("ida").call("Audit/Findings", json!({"user": "ann", "rules": rules}));
+    let is_its = |it: &Value| it["rule"] == "protected" && it["receipt"] == shown["audit"]["receipt"];
+    assert!(found["findings"].as_array().unwrap().iter().any(is_its), "{found} for {shown}");
+}

@@ -87,6 +87,13 @@ impl Described {
         Self { as_asked: people.iter().map(asked).collect(), addresses: Vec::new() }
     }
 
+    /// Adds the subject of another record.
+    #[doc(hidden)]
+    pub fn add(&mut self, other: Self) {
+        self.as_asked.extend(other.as_asked);
+        self.addresses.extend(other.addresses);
+    }
+
     /// Whether he lives at an address that is written as one text: it has the number and name of his street, and his postal code or town.
     pub(super) fn lives_at(&self, written: &str) -> bool {
         let written = words(written);

@@ -10,7 +10,6 @@ use model::audit::misuse::asked::{Asked, at_the_lane, deed};
 use model::audit::misuse::described::record_of;
 use model::audit::misuse::{Described, Event, Finding, Rules, Watch, may_return};
 use model::base::ids::{RecordId, UserId};
-use model::base::limits::PAGE_DEFAULT;
 use model::base::time::UnixMillis;
 use model::records::case::{Case, Person};
 use model::records::crossing::Crossing;
@@ -19,7 +18,6 @@ use model::records::subject::SubjectRecord;
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
 
-use crate::records::CROSSINGS;
 use crate::records::near::Circle;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
@@ -145,16 +143,15 @@ impl<'a> Gatherer<'a> {
         Ok(())
     }
 
-    /// Adds, as its subject, the travellers of the crossings that the event showed.
-    pub async fn add_travellers(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
-        let wanted = Vec::from_iter(evidence.payload.records().take(PAGE_DEFAULT).map(|(id, _)| (CROSSINGS, id, None)));
-        let mut people = Vec::new();
-        for record in self.service.store.get_many(&wanted).await?.into_iter().flatten() {
-            if record.header.kind == RecordKind::Crossing {
-                people.push(self.traveller(&record)?);
+    /// Adds, as its subject, the subjects of all records that the event showed.
+    pub async fn add_shown(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
+        let ids = BTreeSet::from_iter(evidence.payload.records().map(|(id, _)| id));
+        for id in ids {
+            let Some(record) = self.service.store.any(id, 0).await? else { continue };
+            if let Some(described) = self.described(&record, &evidence.leaf.header)? {
+                evidence.about.get_or_insert_with(Described::default).add(described);
             }
         }
-        evidence.about = (!people.is_empty()).then(|| Described::of_people(&people));
         Ok(())
     }
 

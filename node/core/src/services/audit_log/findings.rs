@@ -323,7 +323,7 @@ impl MisuseScan<'_> {
         }
         self.looked_at += 1;
         if is_reason_hidden {
-            self.gatherer.add_travellers(&mut evidence).await?;
+            self.gatherer.add_shown(&mut evidence).await?;
         } else {
             self.gatherer.add_subject(&mut evidence).await?;
         }

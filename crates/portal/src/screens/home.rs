@@ -67,7 +67,9 @@ async fn section(cx: &Cx, read: impl Future<Output = Result<Value, Error>>) -> R
     let late = || Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster is not answering.".into());
     match tokio::time::timeout(SECTION_WAIT, read).await.unwrap_or_else(|_| Err(late())) {
         Err(Error::Api(error)) if error.is_unknown_call() && !cx.is_background() => Ok(json!({})),
-        Err(Error::Api(_) | Error::Http(..) | Error::StepUp) if !cx.is_background() => Ok(json!({ "failed": true })),
+        Err(Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey) if !cx.is_background() => {
+            Ok(json!({ "failed": true }))
+        }
         answer => answer,
     }
 }

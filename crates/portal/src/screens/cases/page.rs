@@ -20,7 +20,9 @@ pub async fn show(cx: Cx) -> Reply {
 /// A part that the page can do without: its failure is shown in its place.
 pub fn optional(answer: Result<Value, Error>) -> Result<Value, Error> {
     match answer {
-        Err(error @ (Error::Api(_) | Error::Http(..) | Error::StepUp)) => Ok(json!({ "error": error.view() })),
+        Err(error @ (Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey)) => {
+            Ok(json!({ "error": error.view() }))
+        }
         other => other,
     }
 }
@@ -70,4 +72,15 @@ async fn lookouts(cx: &Cx, matches: &[Value]) -> Result<Value, Error> {
         }
     }
     Ok(all)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_part_that_needs_a_passkey_does_not_stop_the_page() {
+        assert!(optional(Err(Error::Passkey)).is_ok_and(|part| part["error"].is_object()));
+        assert!(optional(Err(Error::Locked)).is_err());
+    }
 }

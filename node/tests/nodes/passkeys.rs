@@ -226,6 +226,7 @@ fn a_required_passkey_stops_an_approvers_password_but_no_lane_no_certificate_and
 
     let off = approval(false);
     phished.fails("Proposals/Approve", off.clone(), "passkey-needed");
+    phished.fails("Proposals/Reject", json!({"id": off["id"]}), "passkey-needed");
     phished.fails("Passkeys/Prepare", json!({"origin": ORIGIN}), "passkey-needed");
     second.call("Proposals/Approve", off);
     own(&phished).unwrap();

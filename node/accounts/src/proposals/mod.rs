@@ -222,6 +222,10 @@ impl ProposalService {
         let (withdraws, reason) = (reason.is_none(), reason.filter(|it| !it.is_empty()).map(str::to_string));
         reason.iter().try_for_each(|it| model::base::text::text("reason", it, AUTHORITY_CHARS_MAX, true))?;
         let admitted = with_terms(call, admitted, None);
+        // The log lets only the proposer withdraw.
+        if !withdraws {
+            self.gate.check_passkey(&admitted).await?;
+        }
         self.writer
             .change_powers(call, &admitted, request, |event| {
                 Later::CloseProposal(Box::new(CloseProposal { id, withdraws, reason, functions, event })).into()

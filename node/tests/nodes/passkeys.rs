@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use ed25519_dalek::{Signer, SigningKey};
-use model::access::function::Function::{PrimaryQuery, RecordView, ReferenceTables, UserView};
+use model::access::function::Function::{
+    CaseApprove, CrossingRecord, PrimaryQuery, QueryHistory, RecordView, ReferenceTables, UserView,
+};
 use model::access::people::Ceremony;
 use model::access::session::{LogOnPath, banner_digest};
 use model::base::ids::to_hex;
@@ -13,7 +15,7 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use crate::cluster::people::Person;
-use crate::cluster::{CLUSTER, Cluster, DEADLINE};
+use crate::cluster::{CLUSTER, Cluster, DEADLINE, new_id};
 
 const ORIGIN: &str = "https://portal.example.gov";
 const HOST: &str = "portal.example.gov";
@@ -230,4 +232,26 @@ fn a_required_passkey_stops_an_approvers_password_but_no_lane_no_certificate_and
     phished.fails("Passkeys/Prepare", json!({"origin": ORIGIN}), "passkey-needed");
     second.call("Proposals/Approve", off);
     own(&phished).unwrap();
+}
+
+#[test]
+fn a_supervisor_needs_a_required_passkey_only_for_the_crossings_of_others() {
+    let functions = [PrimaryQuery, CrossingRecord, QueryHistory, RecordView, CaseApprove];
+    let cluster = Cluster::gated_with_supervisors_at_work(&["chief", "deputy"], &functions);
+    let [root, second] = ["root", "second"].map(|name| User::by_certificate(&cluster, name));
+    for name in ["root", "second"] {
+        User::by_password(&cluster, name).add_passkey();
+    }
+    let id = root.call("PasskeyRequirement/Propose", json!({"required": true}))["id"].take();
+    let text = second.call("Proposals/Get", json!({"id": id}))["proposal"]["text"].take();
+    second.call("Proposals/Approve", json!({"id": id, "text": text}));
+
+    let [chief, deputy] = ["chief", "deputy"].map(|name| User::by_password(&cluster, name));
+    assert_eq!(chief.call("Passkeys/List", json!({}))["required"], true);
+    let travellers = json!([{"traveller": {"name": "Ida Berg", "nationality": "USA"}, "disposition": "admitted"}]);
+    let decision = json!({"encounter": new_id().to_string(), "lane": "1", "travellers": travellers});
+    let id = chief.call("Primary/Dispose", decision)["crossings"][0].take();
+    let correction = json!({"id": id, "expected_version": 1, "mode": "air", "reason": "Wrong key"});
+    deputy.fails("Primary/CorrectCrossing", correction.clone(), "passkey-needed");
+    chief.call("Primary/CorrectCrossing", correction);
 }

@@ -343,6 +343,10 @@ impl Gate {
     /// Refuses an approver who must use a passkey first. [`Self::authorise`] does that for a call that needs a function,
     /// unless it is a port's work. Call this where any other call uses an approver's powers.
     pub async fn check_passkey(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        // No passkey can be used on an island.
+        if admitted.on_island {
+            return Ok(());
+        }
         let Some((authority, on)) = self.authority.as_ref().zip(admitted.authorised.as_ref()) else { return Ok(()) };
         authority.check_passkey(on, &admitted.caller, admitted.handle.as_ref(), admitted.left()?).await
     }

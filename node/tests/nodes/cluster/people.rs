@@ -227,6 +227,19 @@ impl Cluster {
         cluster
     }
 
+    /// The same with supervisors who have all datasets.
+    pub fn gated_with_supervisors_at_work(names: &[&str], functions: &[Function]) -> Self {
+        let (cluster, now) = (Self::gated(), SystemClock.now());
+        let others = names.iter().map(|id| Profile {
+            datasets: Dataset::ALL.iter().copied().collect(),
+            ..founder(id, Category::Supervisor, functions, now)
+        });
+        let at_work =
+            |account: Profile| Profile { stations: BTreeSet::from([PortId::new("2404").unwrap()]), ..account };
+        cluster.found(founders(now).into_iter().chain(others).map(at_work).collect());
+        cluster
+    }
+
     /// Begins a session of somebody; returns its handle as requests show it.
     pub fn signed_on(&self, who: &str) -> String {
         self.signed_on_by(who, LogOnPath::Certificate)

@@ -138,12 +138,9 @@ impl Dispositions {
         if base.header.state != RecordState::Active {
             return Err(invalid("id", "this crossing is void"));
         }
-        if self.supervises(admitted) {
-            self.gate.check_passkey(admitted).await?;
-        }
         let before: Crossing = self.records.open_as(&base)?;
         match Right::of(&admitted.caller.user, self.supervises(admitted), (&base.header, &before), admitted.at) {
-            Right::Void => {}
+            Right::Void => self.gate.check_passkey(admitted).await?,
             Right::Correct if !void => {}
             _ if void => return Err(invalid("void", "needs a supervisor who did not record the crossing")),
             _ => return Err(invalid("id", "only a supervisor who did not record this crossing can correct it now")),

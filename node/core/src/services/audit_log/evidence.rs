@@ -10,7 +10,6 @@ use model::audit::misuse::asked::{Asked, at_the_lane, deed};
 use model::audit::misuse::described::record_of;
 use model::audit::misuse::{Described, Event, Finding, Rules, Watch, may_return};
 use model::base::ids::{RecordId, UserId};
-use model::base::limits::PAGE_DEFAULT;
 use model::base::time::UnixMillis;
 use model::records::case::{Case, Person};
 use model::records::crossing::Crossing;
@@ -19,10 +18,21 @@ use model::records::subject::SubjectRecord;
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
 
-use crate::records::CROSSINGS;
 use crate::records::near::Circle;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
+use crate::services::audit_log::visibility::is_automatic;
+
+/// None if a read met damaged data, so that no retry helps. A missing key or an unreachable group stays an error.
+pub(super) fn unless_damaged<T>(read: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+    match read {
+        Err(ApiError::Internal(error)) => {
+            tracing::warn!(%error, "data behind an audit event is unreadable");
+            Ok(None)
+        }
+        other => other.map(Some),
+    }
+}
 
 /// An event, and what records add to it.
 pub(super) struct Evidence {
@@ -34,9 +44,20 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
+    /// What is left of a damaged event, if its leaf can be decoded.
+    pub fn without_payload(stored: &StoredLeaf) -> Option<Self> {
+        let (leaf, payload) = (Leaf::read(&stored.bytes).ok()?, EventPayload::default());
+        Some(Self { receipt: stored.hash(), leaf, payload, of_others: Vec::new(), about: None })
+    }
+
     pub fn event(&self) -> Event<'_> {
         let Self { receipt, leaf, payload, of_others, about } = self;
         Event { receipt: *receipt, leaf, payload, of_others, about: about.as_ref() }
+    }
+
+    /// Whether a system caused it. A system may have the name of an account, but has no profile.
+    pub fn is_of_system(&self) -> bool {
+        self.leaf.header.circumstances.as_ref().is_some_and(|it| it.category.is_some() && it.profile_version == 0)
     }
 
     /// Whether there is a name or number to compare with the people near its user.
@@ -85,7 +106,7 @@ impl<'a> Gatherer<'a> {
     /// Adds the event's records that its user did not create.
     pub async fn add_others(&mut self, evidence: &mut Evidence, rules: &Rules) -> Result<(), ApiError> {
         let Evidence { leaf: Leaf { header, .. }, payload, of_others, .. } = evidence;
-        if rules.returning.is_none() || !may_return(header, payload) {
+        if rules.returning.is_none() || !may_return(header, payload) || is_automatic(header, payload) {
             return Ok(());
         }
         let mut ids = BTreeSet::from_iter(Asked::of(payload, UnixMillis(header.at_ms)).record);
@@ -122,16 +143,15 @@ impl<'a> Gatherer<'a> {
         Ok(())
     }
 
-    /// Adds, as its subject, the travellers of the crossings that the event showed.
-    pub async fn add_travellers(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
-        let wanted = Vec::from_iter(evidence.payload.records().take(PAGE_DEFAULT).map(|(id, _)| (CROSSINGS, id, None)));
-        let mut people = Vec::new();
-        for record in self.service.store.get_many(&wanted).await?.into_iter().flatten() {
-            if record.header.kind == RecordKind::Crossing {
-                people.push(self.traveller(&record)?);
+    /// Adds, as its subject, the subjects of all records that the event showed.
+    pub async fn add_shown(&self, evidence: &mut Evidence) -> Result<(), ApiError> {
+        let ids = BTreeSet::from_iter(evidence.payload.records().map(|(id, _)| id));
+        for id in ids {
+            let Some(record) = self.service.store.any(id, 0).await? else { continue };
+            if let Some(described) = self.described(&record, &evidence.leaf.header)? {
+                evidence.about.get_or_insert_with(Described::default).add(described);
             }
         }
-        evidence.about = (!people.is_empty()).then(|| Described::of_people(&people));
         Ok(())
     }
 
@@ -158,5 +178,21 @@ impl<'a> Gatherer<'a> {
         } else {
             Described::new(&likeness, addresses)
         }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::keys::seal::SealError;
+
+    use super::*;
+    use crate::records::unopened;
+
+    #[test]
+    fn damage_is_passed_over_but_a_missing_key_is_tried_again() {
+        let read = |error: SealError| unless_damaged::<()>(Err(unopened("a record", &error)));
+        assert!(matches!(read(SealError::Broken), Ok(None)));
+        assert!(read(SealError::UnknownKey(7)).is_err());
+        assert!(unless_damaged::<()>(Err(ApiError::Deadline)).is_err());
     }
 }

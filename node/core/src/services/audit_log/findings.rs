@@ -306,6 +306,9 @@ impl MisuseScan<'_> {
         is_due: bool,
     ) -> Result<(), ApiError> {
         let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
+        if evidence.is_of_system() {
+            return Ok(());
+        }
         let mut is_reason_hidden = false;
         if !wanted.is_built_in {
             let (header, payload) = (&evidence.leaf.header, &mut evidence.payload);
@@ -320,7 +323,7 @@ impl MisuseScan<'_> {
         }
         self.looked_at += 1;
         if is_reason_hidden {
-            self.gatherer.add_travellers(&mut evidence).await?;
+            self.gatherer.add_shown(&mut evidence).await?;
         } else {
             self.gatherer.add_subject(&mut evidence).await?;
         }

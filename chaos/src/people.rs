@@ -7,6 +7,7 @@ use model::access::people::signing::key_name;
 use model::access::session::banner_digest;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
 use model::audit::note::{SignatureKind, SignerKey};
+use model::base::limits::FOUNDERS_MAX;
 use model::base::ids::{AgencyId, ClusterId, NodeId, PortId, Purpose, RequestId, UserId};
 use model::base::time::UnixMillis;
 use model::command::Command;
@@ -123,14 +124,24 @@ pub fn accounts(world: &World) -> Vec<(String, &'static str)> {
     all.extend(many("auditor", clients.auditors));
     all.extend([(IMPORTER.to_string(), IMPORTER), (MAINTENANCE.to_string(), MAINTENANCE)]);
     all.push((CHIEF.to_string(), "supervisor"));
-    all.extend((clients.analysts > 0).then(|| (SECOND_OPERATOR.to_string(), MAINTENANCE)));
-    all.extend((world.edits && clients.supervisors > 0).then(|| (SECOND_CHIEF.to_string(), "supervisor")));
     all.extend(CONTROL.map(|user| (user.to_string(), "control")));
     all.extend(POLICY.map(|user| (user.to_string(), "policy")));
     all.extend(world.outside.then(|| (LIAISON.to_string(), "liaison")));
     all.extend(world.passwords.then(|| (CLERK.to_string(), "clerk")));
     all.extend(many("port", world.islands().len() as u64));
+    // Where a ceremony has no room for a second person, changes that need one keep waiting.
+    let second_people = [
+        (clients.analysts > 0).then(|| (SECOND_OPERATOR.to_string(), MAINTENANCE)),
+        (world.edits && clients.supervisors > 0).then(|| (SECOND_CHIEF.to_string(), "supervisor")),
+    ];
+    let room = FOUNDERS_MAX.saturating_sub(all.len());
+    all.extend(second_people.into_iter().flatten().take(room));
     all
+}
+
+/// Whether a user can act in this world.
+pub fn exists(world: &World, user: &str) -> bool {
+    !world.gated || accounts(world).iter().any(|(name, _)| name == user)
 }
 
 /// Where somebody works.

@@ -231,6 +231,13 @@ impl Playground {
         self.cli_with(&self.path(&format!("data/context-{user}.json")))
     }
 
+    /// Runs a command that takes two people: it waits after the first, and the second completes it.
+    #[track_caller]
+    pub fn run_by_both(&self, [first, second]: [&str; 2], arguments: &[&str]) {
+        self.cli_as(first).run(arguments).fails(7, &["second-person"]);
+        self.cli_as(second).run(arguments).ok();
+    }
+
     /// The command line with a context, on the playground's clock.
     pub fn cli_with(&self, context: &Path) -> Cli {
         Cli::with_context(context).by(self.options.clock.clone())

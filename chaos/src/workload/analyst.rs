@@ -7,7 +7,8 @@ use crate::history::{Answer, Call};
 use crate::people;
 
 pub(super) async fn work(mut desk: Desk, means: Means) {
-    let second = client_of(&desk.office.world, people::SECOND_OPERATOR, &means, CALL_DEADLINE);
+    let second = client_of(&desk.office.world, people::SECOND_OPERATOR, &means, CALL_DEADLINE)
+        .filter(|_| people::exists(&desk.office.world, people::SECOND_OPERATOR));
     let deadline = CALL_DEADLINE.as_millis() as u64;
     while desk.next().await {
         if desk.rng.percent(70) {

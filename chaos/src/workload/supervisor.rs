@@ -18,7 +18,7 @@ const BORN: &str = "1899-12-13";
 
 pub(super) async fn work(mut desk: Desk, means: Means) {
     let world = desk.office.world.clone();
-    let may_approve = world.edits || !(world.gated || world.upgraded);
+    let may_approve = !world.upgraded && people::exists(&world, people::SECOND_CHIEF);
     let second = may_approve.then(|| client_of(&world, people::SECOND_CHIEF, &means, CALL_DEADLINE)).flatten();
     let mut recorded: Vec<(RecordId, String)> = Vec::new();
     while desk.next().await {

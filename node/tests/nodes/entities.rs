@@ -93,7 +93,8 @@ fn an_override_applies_only_if_it_fits_every_date_of_an_entity() {
     let mut in_thai_years = innocent.clone();
     in_thai_years["birth_date"] = "2514-03-09".into();
     assert!(ann.try_call("Overrides/Record", in_thai_years).unwrap_err().contains("another calendar"));
-    ann.call("Overrides/Record", innocent);
+    let waiting = json!({"lookout": innocent["lookout"], "id": ann.call("Overrides/Record", innocent.clone())["id"]});
+    User::of(&cluster, "bob", "CBP").call("OverrideApprovals/Approve", waiting);
     let advice = |dates: &[&str]| ann.screen(json!({"names": [NAME], "birth_dates": dates}))["advice"].take();
     assert_eq!([advice(&["1971-03-08"]), advice(&["1971-03-08", "1971-03-09"])], ["go", "refer"]);
 }

@@ -123,7 +123,7 @@ fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
     let expires = Day(Day::of(new_id().time()).0 + 30).to_string();
     let cleared =
         json!({"lookout": id, "name": NAME, "documents": ["ZZ9000001"], "reason": "Photo", "expires": expires});
-    ann.call("Overrides/Record", cleared);
+    chief.call("OverrideApprovals/Approve", json!({"lookout": id, "id": ann.call("Overrides/Record", cleared)["id"]}));
     content["action"] = json!("refer");
     let unsaved = ann.call("LookoutChecks/Trial", json!({"id": id, "lookout": content}));
     assert_eq!((counts(&unsaved), &unsaved["baseline"]), (json!([0, 0, 2, 1]), &json!("in-force")));

@@ -287,7 +287,7 @@ fn the_highest_threshold_clears_no_exact_match_at_any_time() {
     let find = || call(&cluster, 1, "Inquiries/Find", json!({"question": query, "kinds": ["subject"]}))["found"].take();
     eventually(find, |found| found.as_array().unwrap().len() == 1);
     let explained = call(&cluster, 1, "Screening/Explain", json!({"question": query, "record": id.to_string()}));
-    assert_eq!((&explained["outcome"], &explained["threshold"]), (&json!("found"), &json!(0.98)));
+    assert_eq!((&explained["outcome"], &explained["threshold"]), (&json!("found"), &json!(0.7)));
     eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(|it| it["state"] == "verified"));
 }
 
@@ -303,12 +303,12 @@ fn a_policy_without_birth_dates_clears_no_short_name() {
 }
 
 #[test]
-fn a_policy_that_rejects_a_short_plate_is_a_warning_that_only_its_readers_can_look_into() {
+fn a_policy_that_rejects_a_short_name_is_a_warning_that_only_its_readers_can_look_into() {
     let cluster = Cluster::cut_by_agency();
-    let mut short = lookout(LISTED);
-    short["plates"] = json!([{"number": "ABC"}]);
+    let mut short = lookout("Kim Su");
+    short["birth_dates"] = json!([]);
     let lookout = create(&cluster, "Lookouts", json!({"lookout": short, "level": "3"})).0.to_string();
-    set_threshold(&cluster, 1, 0.9);
+    set_threshold(&cluster, 1, 1.0);
 
     let is_counted = |node: &Value| node["state"] == "partly-verified" && node["last_pass"]["lookouts_verified"] == 0;
     eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));

@@ -6,6 +6,7 @@ use proto::v1;
 use proto::v1::audit_client::AuditClient;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::matching_client::MatchingClient;
+use proto::v1::override_approvals_client::OverrideApprovalsClient;
 use proto::v1::overrides_client::OverridesClient;
 use proto::v1::screening_client::ScreeningClient;
 use tonic::transport::Channel;
@@ -81,7 +82,10 @@ fn what_was_shown_is_built_to_the_very_digest_after_its_records_were_changed() {
             expires: crate::cluster::a_year_from_now(),
             ..Default::default()
         };
-        OverridesClient::new(channel.clone()).record(asked_by(SMITH, innocent)).await.unwrap();
+        let id = OverridesClient::new(channel.clone()).record(asked_by(SMITH, innocent)).await.unwrap().into_inner().id;
+        let (request_id, lookout) = (new_id().to_string(), open.clone());
+        let approval = v1::ApproveOverrideRequest { request_id, lookout, id, expected_version: 0 };
+        OverrideApprovalsClient::new(channel.clone()).approve(asked_by(JONES, approval)).await.unwrap();
         let question = v1::ScreenRequest {
             name: "  Kasimir DOLGORUKOW ".into(),
             document: "x 1234567".into(),

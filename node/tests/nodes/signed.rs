@@ -52,7 +52,11 @@ fn t16_every_replica_refuses_what_a_member_injects_without_its_givers_signature(
     let version = cluster.run(1, async |channel| {
         // `second` and then `root` get keys, and so everybody must sign from then on.
         let root = Person::new(&channel, "root");
-        root.changes("second", Change::SigningKey(public("second").to_vec())).await.unwrap();
+        let key_of = |whom| Change::SigningKey(public(whom).to_vec());
+        for holder in ["second", "root"] {
+            assert_eq!(refused(Person::new(&channel, holder).changes(holder, key_of(holder)).await), "second-person");
+        }
+        root.changes("second", key_of("second")).await.unwrap();
         let enrols = UserChange::SigningKey(public("root"));
         let enrols = entry("second", ("root", 1), enrols, Some(&key("second")));
         assert!(matches!(cluster.inject(&enrols).await, Outcome::Changed(_)), "what is signed is applied");

@@ -118,7 +118,12 @@ impl Site {
             purpose: "vetting".into(),
             expires: a_year_from_now(),
         };
-        self.runtime.block_on(self.client("custodian").issue_api_key(request)).expect("a key");
+        let issue = |user| self.runtime.block_on(self.client(user).issue_api_key(request.clone()));
+        match issue("custodian") {
+            Err(error) if error.code == "second-person" => issue("founder"),
+            issued => issued,
+        }
+        .expect("a key");
         self.secret(&format!("{interface}.inbound-token"), &inbound_token(interface));
         self.secret(&format!("{interface}.key"), &key);
         key

@@ -229,7 +229,7 @@ fn r12_t18_a_transaction_opens_a_function_until_it_is_closed() {
         "--to",
         &window[1],
     ];
-    playground.cli_as("control-officer").run(&grant).ok();
+    playground.run_by_both(["control-officer-2", "control-officer"], &grant);
     wait_for("the assignment opens it", SOON, || (supervisor.run(&import).code == Some(0)).then_some(()));
     let imports = ["audit", "search", "--user", "supervisor", "--kind", "import", "--verdict", "changed"];
     let imports = playground.cli_as("auditor").run(&imports).ok().lines();

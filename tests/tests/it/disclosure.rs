@@ -82,9 +82,8 @@ pub(crate) fn partner_who(playground: &Playground, also: &str) -> Cli {
     let role = ["role", "put", "keeping", "--function", "record-view", "--function", also];
     person("policy-officer").run(&role).ok();
     person("control-officer-2").run(&["user", "grant", "keeper", "--role", "keeping"]).ok();
-    person("policy-officer")
-        .run(&[&role[..], &["--function", "function-grant", "--function", "user-view"]].concat())
-        .ok();
+    let wider = [&role[..], &["--function", "function-grant", "--function", "user-view"]].concat();
+    playground.run_by_both(["custodian", "policy-officer"], &wider);
     for officer in ["control-officer", "control-officer-2"] {
         let rights = ["--right", "record-view:PARTNER:tecs", "--right", &format!("{also}:PARTNER:tecs")];
         person(officer).run(&[&["user", "assign", "keeper"], &rights[..]].concat()).ok();
@@ -93,7 +92,7 @@ pub(crate) fn partner_who(playground: &Playground, also: &str) -> Cli {
     let keeper = context(playground, "keeper", "CBP");
     let shown = keeper.json(&["signing-key", &signing_key(playground, "keeper")]);
     let key = shown["key"].as_str().unwrap();
-    person("control-officer-2").run(&["user", "signing-key", "keeper", "--key", key]).ok();
+    playground.run_by_both(["control-officer", "control-officer-2"], &["user", "signing-key", "keeper", "--key", key]);
     for function in ["record-view", also] {
         keeper.run(&["user", "grant", "agent", "--function", function]).ok();
     }

@@ -38,6 +38,8 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     assert_eq!(summary, &json!({"rows":3,"differing":1,"added":0,"lost":1,"rescored":0,"errors":1}));
     assert_eq!(cli.json(&["matcher", "policies"]), json!({"version":0,"policies":[]}), "nothing is in force by that");
 
+    let second = playground.cli_as("administrator-2");
+    second.run(&["matcher", "set", &strict]).fails(7, &["second-person"]);
     let set = cli.json(&["matcher", "set", &strict]);
     assert_eq!((&set["version"], &set["policies"][0]["name"]), (&json!(1), &json!("strict")));
     let after = cli.json(&asks);
@@ -51,7 +53,7 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     // Dates that are not weighed speak neither for nor against.
     let undated =
         write("undated.json", r#"{"version":1,"policies":[{"name":"undated","threshold":0.6,"birth_date":false}]}"#);
-    cli.json(&["matcher", "set", &undated]);
+    playground.run_by_both(["administrator-2", "administrator"], &["matcher", "set", &undated]);
     let answer = cli.json(&asks);
     assert_eq!((&answer["policy_version"], ids(&answer["hits"]).len()), (&json!(2), 2));
     let fields = answer["hits"][0]["explanation"].as_array().unwrap().iter().map(|evidence| &evidence["field"]);

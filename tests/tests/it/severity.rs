@@ -77,7 +77,9 @@ fn overridden_matches_take_no_place_from_one_that_counts() {
         let id = create(&cli, "Tobias Wrenfield", ARMED);
         let terms =
             ["--name", "Tobias Wrenfield", "--document", "X1234567", "--reason", "photo", "--expires", &expires];
-        cli.json(&[&["override", "record", id.as_str().unwrap()], &terms[..]].concat());
+        let id = id.as_str().unwrap();
+        let waiting = playground.cli_as("redress").json(&[&["override", "record", id], &terms[..]].concat());
+        playground.cli_as("supervisor").json(&["override", "approve", id, waiting["id"].as_str().unwrap()]);
     }
     playground.indexed();
     assert_shortened(&ask(&cli, &["screen", "--limit", "1", "--document", "X1234567"]), &wanted, 1);

@@ -123,11 +123,11 @@ fn t16_a_bought_member_gives_nobody_anything_and_every_replica_raises_the_alarm(
 #[test]
 fn t16_people_sign_by_themselves_and_a_key_counts_once_it_is_on_record() {
     let playground = Playground::start();
-    let grant = ["user", "grant", "officer", "--function", "lookout-update"];
+    let grant = ["user", "grant", "officer", "--function", "batch-vetting"];
     playground.cli().run(&grant).ok();
     let own = Context::read(&playground.path("data/context-control-officer.json"));
     let with = |name: &str, key: Value| Cli::with_context(&own.with(name, "signing_key", key).path);
-    let revoke = ["user", "revoke", "officer", "--function", "lookout-update"];
+    let revoke = ["user", "revoke", "officer", "--function", "batch-vetting"];
     with("unsigned", json!(null)).run(&revoke).ok();
     with("unsigned", json!(null)).run(&grant).fails(7, &["unsigned", "signing_key"]);
     let another = playground.text_path("data/signing/auditor.key");
@@ -139,7 +139,7 @@ fn t16_people_sign_by_themselves_and_a_key_counts_once_it_is_on_record() {
     let key = made["key"].as_str().unwrap();
     with("new", json!(file)).run(&grant).fails(7, &["forged-signature"]);
     let enrol = ["user", "signing-key", "control-officer", "--key", key];
-    playground.cli_as("control-officer-2").run(&enrol).ok();
+    playground.run_by_both(["control-officer", "control-officer-2"], &enrol);
     let shown = playground.cli_as("supervisor").json(&["user", "show", "control-officer"]);
     assert_eq!(shown["signing_key"], key);
     with("new", json!(file)).run(&grant).ok();

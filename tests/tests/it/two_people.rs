@@ -95,7 +95,7 @@ fn a_looser_policy_waits_shows_its_effect_and_hides_no_exact_match() {
         let shown = json(&second, "approve --all --show").to_string();
         assert!(shown.contains("gives way to the policy tuning (all lookouts, all purposes, threshold 1"), "{shown}");
         assert_eq!(json(&second, "approve --all --yes")["proposals"][0]["state"], "approved");
-        wait_for("the new policy", Duration::from_secs(10), || (hits() == 0).then_some(()));
+        assert_eq!(hits(), version - 1, "only a differing date of birth lets a policy reject another spelling");
         for traveller in [
             "--name NAME --dob 1970-03-14 --nationality FRA --document passport:Z999111:FRA",
             "--name Erika --dob 1964-08-12 --document passport:C01X00T47:DEU",

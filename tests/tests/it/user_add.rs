@@ -99,7 +99,7 @@ fn an_administrator_hands_over_to_a_successor_with_folder_and_accounts() {
 
     run("team replace lee --with cy").fails(2, &["lee is not an administrator"]);
     run("team replace ann --with ../cy").fails(2, &["--with", "name of a folder"]);
-    run("team replace ann --with lee").fails(7, &["never given again"]);
+    run("team replace ann --with lee").fails(7, &["cannot be reused"]);
     assert!(!installation.dir().join("admins/lee").exists());
     let proposed = run("team replace ann --with cy").ok().json();
     let id = proposed["proposal"].as_str().unwrap();

@@ -72,6 +72,7 @@ fn an_api_key_needs_an_agreement_and_stays_revoked() {
         world.edit_row(AGREEMENTS, key, |it| (it.terms.kind, it.terms.systems) = (AgreementKind::Isa, [link].into()));
     }
     assert_eq!(run(world, "officer", issue()), Some(RefusalCode::NotEntitled));
+    assert_eq!(run(world, "privacy", issue()), Some(RefusalCode::SecondPerson), "this system can reinstate users");
     assert_eq!(run(world, "head", issue()), None);
     assert_eq!([world.time, expires].map(|at| world.all(API_KEYS)[&[1; 32]].is_active(at)), [true, false]);
     assert_eq!(run(world, "head", Command::RevokeApiKey(RevokeApiKey { digest: [1; 32], event: event() })), None);

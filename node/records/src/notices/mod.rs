@@ -121,7 +121,10 @@ impl NoticeService {
                 more = true;
                 break;
             }
-            let read = self.store.watched(one.notice.record, None)?;
+            let read = match self.store.watched(one.notice.record, None)? {
+                None if Review::of(&one.notice).is_some() => self.store.get(one.notice.dataset, one.notice.record).await?,
+                lookout => lookout,
+            };
             // A hidden record's notice is skipped, whoever created the record, and does not count as a further result.
             let Ok(record) = require_visible(&admitted.visibility, read) else { continue };
             if notices.len() >= size {

@@ -46,7 +46,7 @@ fn port() -> Cluster {
     Cluster::staffed_by(&[
         ("ann", General, &officer, Dataset::ALL),
         ("bob", General, &officer, Dataset::ALL),
-        ("chief", Supervisor, &with(&[CaseWrite, CaseApprove]), Dataset::ALL),
+        ("chief", Supervisor, &with(&[CaseWrite, CaseApprove, LookoutApprove]), Dataset::ALL),
         ("analyst", General, &with(&[LookoutCreate, LookoutUpdate]), &[Dataset::Tecs]),
         ("rita", General, &with(&[RedressCase, OverrideRecord]), Dataset::ALL),
     ])

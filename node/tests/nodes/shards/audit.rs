@@ -68,6 +68,10 @@ fn call(cluster: &Cluster, (node, user): (usize, &str), method: &str, request: V
 fn inspect(cluster: &Cluster, user: &str) -> Value {
     let request = json!({"lane": "1", "travellers": [{"name": "Mia Solano"}]});
     let mut answer = eventually(|| call(cluster, (1, user), "Primary/Inspect", request.clone()).ok());
+    // A crossing keeps the check in the query history.
+    let admitted = json!([{"traveller": {"name": "Mia Solano", "nationality": "MEX"}, "disposition": "admitted"}]);
+    let decision = json!({"encounter": answer["encounter"], "lane": "1", "travellers": admitted});
+    eventually(|| call(cluster, (1, user), "Primary/Dispose", decision.clone()).ok());
     let receipt = answer["audit"]["receipt"].take();
     eventually(|| call(cluster, (1, "auditor"), "Audit/Prove", json!({"receipt": receipt})).ok());
     receipt

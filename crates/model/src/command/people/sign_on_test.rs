@@ -100,7 +100,7 @@ fn a_secret_of_enrolment_sets_factors_once_and_is_issued_by_who_keeps_the_accoun
     let mut world = World::with_people();
     let digest = Ceremony::of(b"secret").digest;
     assert_eq!(rule(&world.change("boss", "officer", UserChange::Enrol(digest))), "not-entitled R11 FUNC");
-    assert_eq!(rule(&world.change("sco", "sco", UserChange::Enrol(digest))), "separation-of-duties R09 DUTY");
+    assert_eq!(code(world.change("sco", "sco", UserChange::Enrol(digest))), "second-person");
     let by = || SetBy::Enrolment(proof(b"secret"));
     assert_eq!(code(world.ask("officer", set(by(), true))), "log-on-refused", "none was issued");
     done(world.change("sco", "officer", UserChange::Enrol(digest)));

@@ -265,12 +265,17 @@ fn t16_keys_come_one_by_one_into_a_cluster_of_before() {
     let mut world = World::with_people();
     let enrol = |of: &str| UserChange::SigningKey(public(of));
     done(world.change("sco", "officer", UserChange::Certify(())));
-    assert_eq!(rule(&world.change("sco", "sco", enrol("sco"))), "separation-of-duties R09 DUTY", "nobody his own");
+    let consent = |world: &mut World, who: &str| {
+        assert_eq!(code(&world.change(who, who, enrol(who))), Some(RefusalCode::SecondPerson), "nobody alone");
+    };
+    consent(&mut world, "sco");
     assert_eq!(code(&world.change("root", "sco", UserChange::SigningKey([0; 32]))), Some(RefusalCode::Invalid), "weak");
     done(world.change("root", "sco", enrol("sco")));
     assert_eq!(code(&world.change("sco", "officer", UserChange::Certify(()))), Some(RefusalCode::SignatureRefused));
+    consent(&mut world, "second");
     done(world.change("root", "second", enrol("second")));
     assert_eq!(world.only(SIGNATURES), None, "root could never act again");
+    consent(&mut world, "root");
     let command = Command::ChangeUser(ChangeUser {
         user: user("root"),
         change: enrol("root"),

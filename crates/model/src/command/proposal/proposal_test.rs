@@ -338,7 +338,7 @@ fn a_signature_lapses_with_a_suspension_or_a_new_key_and_can_be_given_again() {
         let id = proposed(&mut office, "boss", officers(&["kim"]));
         assert_eq!(change(approve(&mut office, "desk", id)), Updated);
         let key_of = if matches!(loss, UserChange::Suspend(_)) { "desk" } else { "new" };
-        assert_eq!(office.change("ann", "desk", loss), None);
+        assert_eq!(office.change_by_both("desk", loss), None);
         let reinstated = by("ann", office.world.time);
         office.world.edit("desk", |it| it.state = AccountState::Active(reinstated));
 

@@ -191,19 +191,20 @@ fn nobody_alone_makes_an_account_a_second_person() {
         for change in [UserChange::Grant(Grant::Function(function)), for_a_while] {
             assert_eq!(office.change("ann", "lee", change), Some(SecondPerson));
         }
-        // Such an account only asks, which helps nobody but an administrator who can approve.
-        assert_eq!(office.change("ann", "lee", grant("secondary-officer")), small_team.then_some(SecondPerson));
     }
 }
 
 #[test]
-fn a_control_officer_who_approves_lookouts_does_not_alone_create_somebody_who_asks() {
+fn an_account_that_only_asks_takes_two_from_whoever_could_approve_its_requests() {
     let mut office = office(false);
-    let now = office.world.time;
-    office.world.edit("ann", |ann| {
-        ann.functions.insert(Function::LookoutApprove, by("bob", now));
+    let asking = || UserChange::Grant(Grant::Function(Function::ListImport));
+    assert_eq!(office.change("ann", "lee", asking()), Some(SecondPerson));
+    let granted = by("ann", office.world.time);
+    office.world.edit("bob", |bob| {
+        bob.roles.clear();
+        bob.functions = [Function::FunctionGrant, Function::ListImport].map(|it| (it, granted.clone())).into();
     });
-    assert_eq!(office.change("ann", "lee", grant("secondary-officer")), Some(SecondPerson));
+    assert_eq!(office.change("bob", "lee", asking()), None);
 }
 
 #[test]

@@ -90,7 +90,7 @@ fn every_built_in_role_works_with_every_control_on_in_an_agency_that_was_added_l
         let need = Fact::Justification("It is their job.".into());
         assert_eq!(office.govern("ann", Change::Record((user(name), need, office.version(name)))), None);
         assert_eq!(office.change("bob", name, UserChange::Approve(())), None, "{job}");
-        assert_eq!(office.change("ann", name, grant(name)), None, "{job}");
+        assert_eq!(office.change_by_both(name, grant(name)), None, "{job}");
         let principal = office.principal(name);
         assert_eq!(standing::standing(&principal, office.world.time), Ok(()));
         assert_eq!((principal.functions, principal.datasets), (job.functions(), job.datasets()));
@@ -129,7 +129,7 @@ fn two_national_control_officers_of_an_existing_cluster_become_administrators() 
     assert_eq!(office.world.all(ROLES).remove(&role_id("administrator")), own);
     assert_eq!(office.administrators(), ["ann", "bob"].map(user));
     assert_eq!(office.principal("bob").functions, BuiltInRole::Administrator.functions());
-    assert_eq!(office.change("ann", "lee", grant("data-manager")), None);
+    assert_eq!(office.change_by_both("lee", grant("data-manager")), None);
     assert_eq!(preview(&office, ["bob", "ann"]), Ok(Vec::new()));
     assert_eq!(delegate_to_both(&mut office), Some(RefusalCode::WrongState));
     assert_eq!(office.switch(["ann", "bob"], true), None);

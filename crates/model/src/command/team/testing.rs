@@ -150,6 +150,14 @@ impl Office {
         self.send(who, self.change_of(whom, change))
     }
 
+    /// `bob` repeats it if `ann` is not enough.
+    pub fn change_by_both(&mut self, whom: &str, change: UserChange) -> Option<RefusalCode> {
+        match self.change("ann", whom, change.clone()) {
+            Some(RefusalCode::SecondPerson) => self.change("bob", whom, change),
+            outcome => outcome,
+        }
+    }
+
     pub fn govern(&mut self, who: &str, change: Change) -> Option<RefusalCode> {
         self.send(who, Command::Govern(Govern { change, event: event() }))
     }

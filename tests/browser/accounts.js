@@ -1,6 +1,7 @@
 // Accounts of a test's own, and how they sign in.
 
 import { createHmac } from "node:crypto";
+import { expect } from "@playwright/test";
 
 /** Creates an active account with the officer's station and one function. */
 export async function createUser(cluster, user, granted) {
@@ -14,6 +15,13 @@ export async function createUser(cluster, user, granted) {
     `grant ${user} --function ${granted}`,
   ];
   for (const command of commands) await cluster.cli("user", ...command.split(" "));
+}
+
+/** Writes an enrolment secret to a file. For an approver's account, a founder agrees first. */
+export async function issueEnrolment(cluster, user, by, file) {
+  const enrol = (as) => cluster.cli("--as", as, "user", "enrol", user, "--secret", file);
+  if (user.startsWith("control-officer")) await expect(enrol("founder")).rejects.toThrow(/second-person/);
+  await enrol(by);
 }
 
 /** An authenticator (RFC 6238) for a base 32 secret. A code works once, so each call uses a later time step. */

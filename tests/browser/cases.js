@@ -27,10 +27,10 @@ export function desk(page) {
     }
   };
   /** Fills in a form and expects it to be saved. An array selects an option, and `true` ticks a box. */
-  const save = async (button, values = {}) => {
+  const save = async (button, values = {}, outcome = /success/) => {
     await fill(values);
     await press(button);
-    await expect(main.locator(".usa-alert").first()).toHaveClass(/success/);
+    await expect(main.locator(".usa-alert").first()).toHaveClass(outcome);
   };
   return {
     main, link, follow, press, field, fill, save,
@@ -38,9 +38,9 @@ export function desk(page) {
     group: (name) => main.getByRole("group", { name, exact: true }),
     region: (name) => main.getByRole("region", { name, exact: true }),
     row: (hasText) => main.getByRole("row").filter({ hasText }),
-    async step(name, values) {
+    async step(name, values, outcome) {
       await follow(name);
-      await save(name, values);
+      await save(name, values, outcome);
     },
     /** Checks a traveller at the lane, expects a verdict, and follows it. */
     async arrive(line, advice) {

@@ -70,8 +70,15 @@ test("a traveller goes from a false match through redress to passing freely", as
   const redress = page.url();
   await expect(main).toContainText("Wanted for fraud");
   await expect(main.locator("mark")).toHaveText(["1990-06-12", "1990-06-21"]);
-  await step("Reject and override", { Reason: "Her birth certificate shows another person" });
+  await step("Reject and override", { Reason: "Her birth certificate shows another person" }, /warning/);
   await step("Decide", { Outcome: ["granted"], Explanation: "She is a namesake." });
+
+  // Her date of birth could be a mistyped form of the listed one, so the override waits.
+  await signIn("supervisor");
+  await page.goto(`/records/lookout/${id}/overrides`);
+  await check("records-override-waiting");
+  await press("Approve override");
+  await expect(main.getByRole("heading", { name: "Merete Hallonqvist" }).last()).toContainText("In force");
 
   await signIn("officer");
   await arrive(innocent, "GO");

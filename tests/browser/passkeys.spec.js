@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { authenticator, createUser } from "./accounts.js";
+import { authenticator, createUser, issueEnrolment } from "./accounts.js";
 import { expect, startPlayground, test } from "./harness.js";
 
 const PASSWORD = "granite meadow violin harbour";
@@ -34,7 +34,7 @@ async function setPassword(page, url, user, enrolment) {
 
 async function enrol(page, cluster, user, by) {
   const file = join(cluster.dir, `enrolment-${user}`);
-  await cluster.cli("--as", by, "user", "enrol", user, "--secret", file);
+  await issueEnrolment(cluster, user, by, file);
   return setPassword(page, byName(cluster), user, readFileSync(file, "utf8").trim());
 }
 
@@ -134,6 +134,8 @@ test("a forgotten password is reset from the account's page, which removes its p
 
   await withPasskey(page, url, user);
   await expect(page.getByRole("alert")).toContainText("not accepted");
+  // The account has used this time step, although with its old secret.
+  nextCode();
   await withPassword(page, url, user, nextCode());
 });
 

@@ -75,7 +75,9 @@ test("a supervisor works through the queues", async ({ page, cluster, signIn, ch
   await test.step("end an override that was used at a lane", async () => {
     const namesake = ["--name", name, "--dob", "1985-06-07"];
     const expires = `${new Date().getFullYear() + 1}-06-30`;
-    await cluster.cli("override", "record", id, ...namesake, "--reason", "Another woman, compared by photograph", "--expires", expires);
+    const terms = [...namesake, "--reason", "Another woman, compared by photograph", "--expires", expires];
+    const waiting = await cluster.cli("--as", "officer", "override", "record", id, ...terms);
+    await cluster.cli("--as", "supervisor", "override", "approve", id, waiting.id);
     await cluster.cli("primary", "inspect", "--lane", 4, ...namesake);
     await open("Overrides");
     await check("queues-overrides");

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { atProvider, authenticator, createUser, singleSignOn } from "./accounts.js";
+import { atProvider, authenticator, createUser, issueEnrolment, singleSignOn } from "./accounts.js";
 import { expect, test } from "./harness.js";
 
 const HOLDER = "sign-in-holder";
@@ -24,7 +24,7 @@ test.beforeAll(({ cluster }) => createUser(cluster, HOLDER, "record-view"));
 test("a user sets a password, signs in, signs a change with a key file, unlocks and signs out", async ({ page, context, cluster, check }) => {
   const who = { port: "2404", agency: "CBP", user: "control-officer" };
   const [password, file] = ["granite meadow violin harbour", join(cluster.dir, "enrolment")];
-  await cluster.cli("--as", "control-officer-2", "user", "enrol", who.user, "--secret", file);
+  await issueEnrolment(cluster, who.user, "control-officer-2", file);
   await page.goto("/enrol");
   await fill(page, { ...who, enrolment: readFileSync(file, "utf8").trim(), new_password: password, repeated: password });
   await check("sign-in-enrol");

@@ -62,7 +62,9 @@ fn status_counts_failures_down_and_commands_outlive_the_endpoints_of_their_conte
         cli.run(&["suspend", user, "--cause", "sco"]).ok();
     }
     status_when(&cli, 0, &["no-signers"]);
-    wait_for("doctor names the signer", SOON, || cli.run(&["doctor"]).stdout.contains("lapsed: administrator-2, auditor").then_some(()));
+    wait_for("doctor names the signer", SOON, || {
+        cli.run(&["doctor"]).stdout.contains("lapsed: administrator-2, auditor").then_some(())
+    });
 
     playground.kill(2);
     let status = status_when(&cli, 1, &["under-replicated", "node-down", "no-signers"]);

@@ -122,7 +122,9 @@ impl NoticeService {
                 break;
             }
             let read = match self.store.watched(one.notice.record, None)? {
-                None if Review::of(&one.notice).is_some() => self.store.get(one.notice.dataset, one.notice.record).await?,
+                None if Review::of(&one.notice).is_some() => {
+                    self.store.get(one.notice.dataset, one.notice.record).await?
+                }
                 lookout => lookout,
             };
             // A hidden record's notice is skipped, whoever created the record, and does not count as a further result.

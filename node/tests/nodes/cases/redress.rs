@@ -39,7 +39,10 @@ fn redress_ends_false_stops_by_an_override_and_never_by_its_number() {
     let asked = json!({"request_id": new_id().to_string(), "id": id, "expected_version": version, "lookout": lookout, "reason": "Fingerprints"});
     assert_eq!(rita.call("Cases/OverrideMatch", asked.clone()), rita.call("Cases/OverrideMatch", asked));
     assert_eq!(ann.advice(&innocent), "refer", "the lookout has no date of birth that rules this traveller out");
-    chief.call("OverrideApprovals/Approve", json!({"lookout": lookout, "id": rita.get(id)["matches"][0]["override_id"]}));
+    chief.call(
+        "OverrideApprovals/Approve",
+        json!({"lookout": lookout, "id": rita.get(id)["matches"][0]["override_id"]}),
+    );
     assert_eq!([ann.advice(&innocent), ann.advice(&namesake)], ["go", "refer"]);
     ann.dispose(json!({"traveller": innocent, "disposition": "admitted"}));
     let stops = rita.call("Redress/Stops", json!({"id": id}));

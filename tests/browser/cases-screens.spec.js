@@ -58,7 +58,9 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
   await check("cases-conclude");
   await follow("Reject and override");
   await check("cases-override");
-  await save("Reject and override", { Reason: "Fingerprints differ" });
+  await save("Reject and override", { Reason: "Fingerprints differ" }, /warning/);
+  const { overrides } = await cluster.cli("override", "list", wanted);
+  await cluster.cli("--as", "supervisor", "override", "approve", wanted, overrides[0].id);
   await expect.poll(async () => (await cluster.cli("primary", "inspect", "--lane", 7, ...traveller)).advice).toBe("go");
   await follow("Conclude");
   await expect(field("Short comment")).toHaveValue("Visiting family");

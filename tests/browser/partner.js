@@ -11,6 +11,10 @@ const [AGENCY, AGENT, LIAISON] = ["MARSHALS", "marshal", "liaison"];
 /** Returns the secret with which the user sets a password. */
 async function createPartner(cluster, functions) {
   const run = (command, ...more) => cluster.cli(...command.split(" "), ...more);
+  const runByBoth = async ([first, second], command, ...more) => {
+    await expect(run(`--as ${first} ${command}`, ...more)).rejects.toThrow(/second-person/);
+    await run(`--as ${second} ${command}`, ...more);
+  };
   const file = (name) => join(cluster.dir, name);
   const account = async (user, flags) => {
     await run(`user request ${user} --station 2404 --name ${user} ${flags}`);
@@ -26,14 +30,14 @@ async function createPartner(cluster, functions) {
   await account(LIAISON, `--agency CBP --category control-officer --control-officer control-officer --certificate ${LIAISON}`);
   await run(`--as policy-officer role put liaison ${covered}`);
   await run(`user grant ${LIAISON} --role liaison`);
-  await run(`--as policy-officer role put liaison ${covered} --function function-grant --function user-view`);
+  await runByBoth(["custodian", "policy-officer"], `role put liaison ${covered} --function function-grant --function user-view`);
   for (const officer of ["control-officer", "control-officer-2"]) {
     await run(`--as ${officer} user assign ${LIAISON}`, ...functions.map((it) => `--right=${it}:${AGENCY}:tecs`));
   }
   const context = file(`context-${LIAISON}.json`);
   writeFileSync(context, readFileSync(file("context-control-officer.json"), "utf8").replaceAll("control-officer", LIAISON));
   const { key } = await run("signing-key", file(`signing/${LIAISON}.key`), "--context", context);
-  await run(`user signing-key ${LIAISON} --key`, key);
+  await runByBoth(["control-officer-2", "control-officer"], `user signing-key ${LIAISON} --key`, key);
 
   await account(AGENT, `--agency ${AGENCY} --category general --control-officer ${LIAISON}`);
   for (const it of functions) await run(`user grant ${AGENT} --function ${it} --context`, context);

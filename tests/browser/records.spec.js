@@ -137,8 +137,12 @@ test("a lookout gets an image, an override and a note, and is removed by two peo
     await send(page, fields, label);
     await shows(page, outcome);
   };
-  await signIn("officer");
-  await page.goto(`/records/lookout/${id}`);
+  const switchTo = async (user) => {
+    await page.context().clearCookies();
+    await signIn(user);
+    await page.goto(`/records/lookout/${id}`);
+  };
+  await switchTo("officer");
   await step("Submit", {}, "awaiting approval");
 
   await follow(page, "Images");
@@ -173,11 +177,12 @@ test("a lookout gets an image, an override and a note, and is removed by two peo
 
   await follow(page, "Overview");
   await step("Place legal hold", { matter: "case-2041" }, "hold was placed");
+  await step("Release legal hold", {}, "release was requested");
+  await switchTo("supervisor");
   await step("Release legal hold", {}, "hold was released");
+  await switchTo("officer");
   await step("Remove", { reason: "Case closed" }, "Removal requested");
-  await page.context().clearCookies();
-  await signIn("supervisor");
-  await page.goto(`/records/lookout/${id}`);
+  await switchTo("supervisor");
   await step("Approve", {}, "Approved by supervisor");
   await step("Remove", { reason: "Agreed" }, "Removed by supervisor");
 });

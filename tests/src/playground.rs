@@ -275,7 +275,7 @@ impl Playground {
         self.client_as("administrator", "administration")
     }
 
-    pub(crate) fn client_as(&self, user: &str, purpose: &str) -> Client {
+    pub fn client_as(&self, user: &str, purpose: &str) -> Client {
         let files = Context::read(&self.path(&format!("data/context-{user}.json"))).files();
         client_as((user, purpose), self.context().endpoints(), files, DEADLINE)
     }

@@ -154,6 +154,8 @@ fn a_false_match_goes_through_redress_and_then_passes() {
     ];
     let closed = desk.steps("redress", &case, &steps);
     assert_eq!(closed["state"], "closed");
+    let waiting = text(&desk.json(&format!("override list {lookout}"))["overrides"][0]["id"]);
+    desk.json(&format!("--as supervisor override approve {lookout} {waiting}"));
     assert_eq!([text(&closed["log"][0]["record"]), text(&closed["log"][1]["record"])], [lookout, subject]);
     desk.playground.indexed();
     assert!(!desk.cross("admitted --class F1"));

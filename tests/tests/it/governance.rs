@@ -262,7 +262,8 @@ fn f65_without_authority_a_case_is_refused_and_a_past_disclosure_is_flagged() {
         own
     });
     let functions = ["record-view", "lookout-create", "disclosure-case", "disclosure-approve", "export"];
-    ok(cli, &format!("role put liaison --function {}", functions.join(" --function ")));
+    let wider = format!("role put liaison --function {}", functions.join(" --function "));
+    playground.run_by_both(["policy-officer", "custodian"], &Vec::from_iter(wider.split(' ')));
     let record = id(owner, LOOKOUT);
     let to = "--to Reed --agency Troopers --address Anchorage --inquiry written";
     let case = id(sender, &format!("disclosure request {record} {to} --need name --use warrant --authority 12.25"));

@@ -207,6 +207,7 @@ fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_aud
     let expires = a_year_from_now();
     let why = ["--reason", "another man", "--expires", &expires];
     let spared = inland.json(&[&["override", "record", &lookout], &innocent[..], &why].concat());
+    playground.cli_as("supervisor").json(&["override", "approve", &lookout, spared["id"].as_str().unwrap()]);
     let passport = inland.json(&["document", "add", "--number", "P1234567", "--country", "SWE", "--name", GONE]);
     authorise(&port);
     playground.caught_up();

@@ -58,7 +58,8 @@ fn what_stands_under_a_replaced_key_is_sealed_anew_and_reads_as_before() {
     }
     let expires = portcullis_tests::a_year_from_now();
     let differs = ["--name", "Quill Bartholomew", "--document", "X9", "--reason", "r", "--expires", &expires];
-    cli.run(&[&["override", "record", &records[0]], &differs[..]].concat()).ok();
+    let waiting = cli.json(&[&["override", "record", &records[0]], &differs[..]].concat());
+    playground.cli_as("supervisor").json(&["override", "approve", &records[0], waiting["id"].as_str().unwrap()]);
     let read_before = reads(&cli, &records);
     let leaves = |cli: &Cli| cli.json(&["audit", "verify"])["size"].as_u64().unwrap();
     let leaves_before = leaves(&cli);

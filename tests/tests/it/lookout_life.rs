@@ -101,7 +101,9 @@ fn a_removal_takes_two_persons_and_none_while_a_matter_needs_the_record() {
     assert_eq!(life(&cli, &id)["removal_requested_by"], Value::Null);
     cli.json(&["lookout", "hold", &id, "--matter", "case-17"]);
     cli.run(&["lookout", "remove", &id]).fails(7, &["error[held]", "case-17"]);
-    cli.json(&["lookout", "hold", &id, "--matter", "case-17", "--release"]);
+    for person in [&officer, &supervisor] {
+        person.json(&["lookout", "hold", &id, "--matter", "case-17", "--release"]);
+    }
     assert_eq!(cli.json(&["lookout", "remove", &id])["state"], "removed");
 }
 

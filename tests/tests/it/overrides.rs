@@ -223,7 +223,7 @@ fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_m
 async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {
     let playground = Playground::start();
     let lookout = create(&playground.cli());
-    let client = playground.client();
+    let (client, supervisor) = (playground.client(), playground.client_as("supervisor", "primary"));
     let question = v1::ScreenRequest {
         name: NAME.into(),
         document: "Q7".into(),
@@ -241,6 +241,8 @@ async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {
             ..Default::default()
         };
         let id = client.record_override(message).await.unwrap().id;
+        let approval = v1::ApproveOverrideRequest { lookout: lookout.clone(), id: id.clone(), ..Default::default() };
+        supervisor.approve_override(approval).await.unwrap();
         for node in 1..=3 {
             let answer = playground.client_of(node).screen(question.clone()).await.unwrap();
             assert_eq!(answer.hits[0].overridden.as_ref().map(|mark| mark.id.clone()), Some(id.clone()), "node {node}");

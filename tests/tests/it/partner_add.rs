@@ -94,7 +94,8 @@ fn three_people_connect_partners_over_https_and_the_test_names_the_step_that_fai
     assert_eq!([steps(&test("registrar", "AIR").ok()), steps(&test("registrar", "POLICE").ok())], [DELIVERED; 2]);
 
     // The officer has ncic-query, and the registrar has not.
-    run_as("custodian", "role put ncic --function ncic-query --function interface-manage").ok();
+    let wider = words("role put ncic --function ncic-query --function interface-manage");
+    site.playground.run_by_both(["policy-officer", "custodian"], &wider);
     for (user, way) in [("registrar", "from this machine"), ("officer", "through the cluster")] {
         status.store(200, Ordering::SeqCst);
         let passed = test(user, "NORTH").ok();

@@ -48,7 +48,7 @@ fn installed_sample_users_have_the_same_powers_as_founded_ones() {
         };
         Vec::from_iter(users.as_array().unwrap().iter().map(|user| powers(user.as_str().unwrap())))
     });
-    assert_eq!(installed.len(), 14);
+    assert_eq!(installed.len(), 15);
     installed.iter().zip(&founded).for_each(|(installed, founded)| assert_eq!(installed, founded));
 }
 

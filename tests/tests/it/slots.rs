@@ -57,7 +57,8 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
     let (innocent, expires) = (["--name", SOUGHT, "--document", "L9988777"], a_year_from_now());
     let why = ["--reason", "another woman", "--expires", &expires];
-    cli.json(&[&["override", "record", &sought], &innocent[..], &why].concat());
+    let waiting = cli.json(&[&["override", "record", &sought], &innocent[..], &why].concat());
+    playground.cli_as("supervisor").json(&["override", "approve", &sought, waiting["id"].as_str().unwrap()]);
     let ask = |question: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], question].concat());
     let known = || {
         let links = cli.json(&["link", "show", &sought]);

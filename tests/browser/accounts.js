@@ -17,11 +17,12 @@ export async function createUser(cluster, user, granted) {
   for (const command of commands) await cluster.cli("user", ...command.split(" "));
 }
 
-/** Writes an enrolment secret to a file. For an approver's account, a founder agrees first. */
+/** Writes an enrolment secret to a file. A control officer's own takes two, and they get it themselves. */
 export async function issueEnrolment(cluster, user, by, file) {
   const enrol = (as) => cluster.cli("--as", as, "user", "enrol", user, "--secret", file);
-  if (user.startsWith("control-officer")) await expect(enrol("founder")).rejects.toThrow(/second-person/);
-  await enrol(by);
+  if (!user.startsWith("control-officer")) return enrol(by);
+  await expect(enrol(by)).rejects.toThrow(/second-person/);
+  return enrol(user);
 }
 
 /** An authenticator (RFC 6238) for a base 32 secret. A code works once, so each call uses a later time step. */

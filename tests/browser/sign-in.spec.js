@@ -43,7 +43,7 @@ test("a user sets a password, signs in, signs a change with a key file, unlocks 
   await expect(page.locator("#password")).toHaveValue("");
   await fill(page, { password, code });
   await page.keyboard.press("Enter");
-  await expect(page.locator("#new-resets")).toContainText("Your password was set with the invitation that control-officer-2 issued.");
+  await expect(page.locator("#new-resets")).toContainText("Your password was set with the invitation that control-officer issued.");
 
   await test.step("the node refuses the change unsigned, and the key never leaves the browser", async () => {
     await grant(page, "record-list");

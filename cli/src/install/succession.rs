@@ -60,7 +60,7 @@ impl<'a> NewFolder<'a> {
         let dir = order.out.map(Path::to_path_buf).or(usual);
         let dir = dir.ok_or_else(|| CliError::flag("--out", "is missing, and this is not an installation's folder"))?;
         if dir.symlink_metadata().is_ok() {
-            let text = "exists, and is never overwritten; remove it if it is left from a proposal that was closed";
+            let text = "exists and may hold somebody's only keys; name a new person, or another folder with --out";
             return Err(CliError::Failed(format!("{} {text}", dir.display())));
         }
         let issuer = Issuer::open(order.cluster, order.certificates, site::authority_dir(file), entropy)?;

@@ -209,10 +209,10 @@ pub const PEOPLE: [Person; 10] = [
     },
     Person {
         user: "policy-officer",
-        description: "Confirms access policies",
+        description: "Confirms access policies and API keys",
         category: "general",
         purpose: "administration",
-        duties: &[&[AccessPolicies, UserView]],
+        duties: &[&[AccessPolicies, AgreementApprove, UserView]],
     },
 ];
 

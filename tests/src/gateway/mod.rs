@@ -120,7 +120,7 @@ impl Site {
         };
         let issue = |user| self.runtime.block_on(self.client(user).issue_api_key(request.clone()));
         match issue("custodian") {
-            Err(error) if error.code == "second-person" => issue("founder"),
+            Err(error) if error.code == "second-person" => issue("policy-officer"),
             issued => issued,
         }
         .expect("a key");

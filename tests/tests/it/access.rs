@@ -229,7 +229,8 @@ fn r12_t18_a_transaction_opens_a_function_until_it_is_closed() {
         "--to",
         &window[1],
     ];
-    playground.run_by_both(["control-officer-2", "control-officer"], &grant);
+    playground.cli_as("control-officer").run(&grant).fails(7, &["second-person"]);
+    playground.cli_as("control-officer-2").run(&["approve", "--all", "--yes"]).ok();
     wait_for("the assignment opens it", SOON, || (supervisor.run(&import).code == Some(0)).then_some(()));
     let imports = ["audit", "search", "--user", "supervisor", "--kind", "import", "--verdict", "changed"];
     let imports = playground.cli_as("auditor").run(&imports).ok().lines();

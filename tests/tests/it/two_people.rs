@@ -52,6 +52,8 @@ fn an_override_a_release_and_a_lifted_report_each_wait_for_a_supervisor() {
     advice_becomes(&officer, "--name NAME --document passport:X7654321:DEU", "refer");
     assert_eq!(notices(&officer)[..2], ["override-recorded", "override-submitted"]);
 
+    assert_eq!(notices(&supervisor).iter().filter(|it| *it == "override-submitted").count(), 1);
+
     let own = id(&json(&supervisor, &record));
     supervisor.run(&["override", "approve", &lookout, &own]).fails(7, &["R22"]);
     assert_eq!(json(&supervisor, &format!("override approve {lookout} {}", id(&waiting)))["change"], "approved");
@@ -70,7 +72,7 @@ fn an_override_a_release_and_a_lifted_report_each_wait_for_a_supervisor() {
     }
     advice_becomes(&officer, holder, "refer");
     assert!(notices(&supervisor).contains(&"lift-requested".to_string()));
-    assert_eq!(json(&supervisor, &format!("document status {document} valid"))["change"], "updated");
+    assert_eq!(json(&supervisor, &format!("document status {document} valid --by holder"))["change"], "updated");
     advice_becomes(&officer, holder, "go");
 }
 

@@ -31,7 +31,8 @@ crate::numbered! {
         /// Releases a hold on a lookout.
         1 => Release(ChangeHold),
         /// Lifts the report that a document is lost, stolen or revoked. Only a node can read that it does.
-        2 => Lift(UpdateRecord),
+        /// Both people must ask for the same digest, which leaves out who reported the new status, and when.
+        2 => Lift((UpdateRecord, Token)),
     }
 }
 
@@ -48,12 +49,12 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
     let Loosen { change, may_approve } = command;
     let (dataset, id, request, event) = match change {
         Loosening::Release(it) => (it.dataset, it.id, it.request(), &it.event),
-        Loosening::Lift(it) => (it.draft.dataset, it.draft.id, it.draft.content, &it.event),
+        Loosening::Lift((it, _)) => (it.draft.dataset, it.draft.id, it.draft.content, &it.event),
     };
     once(view, context, envelope, (id, Some(request)), event, || {
         let alone = match change {
             Loosening::Release(it) => hold::change(view, context, envelope, it)?,
-            Loosening::Lift(it) => update::change(view, context, envelope, it)?,
+            Loosening::Lift((it, _)) => update::change(view, context, envelope, it)?,
         };
         let takes_two = |header: &RecordHeader| !header.is_private();
         match (alone, view.record(dataset, id)?) {
@@ -81,7 +82,7 @@ impl Asked<'_> {
                 let placed = self.before.life.holds.iter().find(|hold| hold.matter == it.matter).map(|it| &it.placed);
                 (Token(RecordId::of_object("hold", it.matter.as_str()).0), content(&placed)?)
             }
-            Loosening::Lift(it) => (REPORT, content(&(it.draft.content, it.expected_version))?),
+            Loosening::Lift((it, asked)) => (REPORT, content(&(asked, it.expected_version))?),
         })
     }
 

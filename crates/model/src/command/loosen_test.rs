@@ -49,7 +49,7 @@ fn a_hold_is_released_by_one_person_and_another_who_is_a_supervisor() {
     ] {
         assert_eq!(send(&mut world, who, command), Ok(Some(Submitted)), "{who}");
     }
-    assert_eq!((told(&world, "officer").len(), told(&world, "analyst")), (3, vec![Review::ReleaseRequested]));
+    assert_eq!(["officer", "approvers@CBP"].map(|who| told(&world, who)), [[Review::ReleaseRequested; 3]; 2]);
     world.time = world.time.after(VALID_MS);
     assert_eq!(send(&mut world, "chief", release(id, true)), Ok(Some(Submitted)), "the first request has expired");
     assert_eq!(send(&mut world, "other-chief", release(id, true)), Ok(Some(Released)));
@@ -66,10 +66,11 @@ fn a_report_is_lifted_only_by_two_who_ask_for_the_same_content() {
     let id = world.created("stolen");
     let mut lift = |who, content| {
         let Command::UpdateRecord(update) = world.update(id, 1, content).command else { unreachable!() };
+        let asked = update.draft.content;
         send(
             &mut world,
             who,
-            Later::Loosen(Box::new(Loosen { change: Loosening::Lift(update), may_approve: true })).into(),
+            Later::Loosen(Box::new(Loosen { change: Loosening::Lift((update, asked)), may_approve: true })).into(),
         )
     };
     assert_eq!([lift("ann", "valid"), lift("ann", "valid"), lift("bob", "other")], [Ok(Some(Submitted)); 3]);

@@ -111,8 +111,8 @@ pub fn of_change(
     of_change_to(view, (context, envelope), before, changed, owner(&before.header).filter(is_another))
 }
 
-/// Tells a record's creator, and so the creator's supervisors. A request that waits also goes to the caller's own
-/// mailbox, where their supervisors find it.
+/// Tells a record's creator, and so the creator's supervisors. A request that waits also goes to all who approve
+/// for the record's agency.
 pub(super) fn of_review(
     view: &dyn View,
     (context, envelope): (Context, &Envelope),
@@ -137,8 +137,8 @@ pub(super) fn of_review(
         cause: envelope.request,
         read: false,
     };
-    let told = [Some(&header.created.by), review.waits().then_some(&caller.user)];
-    post(view, told.into_iter().flatten().map(|user| (user.clone(), notice.clone())).collect())
+    let told = [Some(header.created.by.clone()), Review::approvers(&header.owner).filter(|_| review.waits())];
+    post(view, told.into_iter().flatten().map(|user| (user, notice.clone())).collect())
 }
 
 /// The same notice to each of these users.

@@ -30,7 +30,7 @@ rpcs! { resets_server::Resets for UserService, |service, admitted, call, it| {
 fn notice_to(Reset { kind, by, at }: &Reset) -> message::ResetNotice {
     let who = by.as_ref().map_or("a control officer", |user| user.as_str());
     let text = match kind {
-        ResetKind::Invited => format!("Your account was opened with an invitation that {who} issued."),
+        ResetKind::Invited => format!("{who} issued the invitation for your new account."),
         ResetKind::PasswordReset => format!("An invitation to set your password was issued by {who}."),
         ResetKind::PasswordSet => format!("Your password was set with the invitation that {who} issued."),
         ResetKind::KeyReplaced => format!("Your signing key was replaced by {who}."),

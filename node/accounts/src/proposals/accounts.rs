@@ -57,11 +57,15 @@ impl<'a> NewAccounts<'a> {
         Ok(Self { accounts, proposer: &proposal.proposed.by, built_in, own })
     }
 
-    /// The functions by which an account could complete somebody else's change.
-    fn as_second_person(&self, account: &Account) -> BTreeSet<Function> {
+    fn functions(&self, account: &Account) -> BTreeSet<Function> {
         let built_in = account.built_in_role.and_then(|job| self.built_in.get(&job));
         let own = account.roles.iter().filter_map(|id| self.own.get(id));
-        built_in.into_iter().chain(own).flatten().copied().filter(|it| approves(*it)).collect()
+        built_in.into_iter().chain(own).flatten().copied().collect()
+    }
+
+    /// The functions by which an account could complete somebody else's change.
+    fn as_second_person(&self, account: &Account) -> BTreeSet<Function> {
+        self.functions(account).into_iter().filter(|it| approves(*it)).collect()
     }
 
     /// One line. It names whatever the roles' names do not imply.
@@ -142,7 +146,11 @@ impl<'a> NewAccounts<'a> {
         if account.built_in_role == Some(BuiltInRole::Administrator) {
             sentences.push("It may assign every function, and can act as a second person in every rule.".into());
         } else if !as_second.is_empty() {
-            sentences.push(format!("It can act as a second person, with {}.", joined(as_second, ", ")));
+            sentences.push(format!("It can act as a second person, with {}.", joined(&as_second, ", ")));
+        }
+        let others = &self.functions(account) - &as_second;
+        if account.built_in_role != Some(BuiltInRole::Administrator) && !others.is_empty() {
+            sentences.push(format!("It can use {}.", joined(others, ", ")));
         }
         if !certificates.is_empty() {
             let names = joined(certificates.iter().map(|name| format!("`{name}`")), " or ");
@@ -199,7 +207,7 @@ mod tests {
         let expected = "Create the account lee as officer and clerk (with the category supervisor; can act as a second \
                         person; with the datasets seacats; with a certificate; invitation known to ann)";
         assert_eq!(summary, expected);
-        for part in ["WARNING: lee gets the category supervisor", "second person, with lookout-remove", "`CN=ann`"] {
+        for part in ["WARNING: lee gets the category supervisor", "second person, with lookout-remove", "primary-query", "`CN=ann`"] {
             assert!(changes.contains(part), "{changes}");
         }
 

@@ -9,6 +9,7 @@ use model::access::waiting::{Change, Power};
 use model::records::record::Stamp;
 use model::screening::loosening::Replacement;
 use model::screening::policy::{Policy, Weighing};
+use model::screening::screen::THRESHOLD_DEFAULT;
 use raft::machine::State;
 use raft::storage::Result;
 
@@ -35,7 +36,9 @@ pub(super) fn summary(change: &Change) -> String {
 pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> {
     let mut sentences = match change {
         Change::Policies(next) => {
-            state.0.policies()?.unwrap_or_default().loosenings(next).iter().map(replaced).collect()
+            let before = state.0.policies()?.unwrap_or_default();
+            let advice = "`portcullis matcher compare` shows which matches of your own queries are lost.";
+            before.loosenings(next).iter().map(replaced).chain([advice.into()]).collect()
         }
         Change::Classes((entries, _)) => of_classes(state, entries)?,
         Change::SourceLimit((_, _, percent)) => {
@@ -80,7 +83,7 @@ fn replaced(Replacement { before, after }: &Replacement<'_>) -> String {
 
 fn described(policy: Option<&Policy>) -> String {
     let Some(Policy { name, lists, purposes, threshold, weighing }) = policy else {
-        return "the default policy".into();
+        return format!("the default policy (threshold {})", THRESHOLD_DEFAULT.fraction());
     };
     let Weighing { birth_date, nationality, weak_aliases } = *weighing;
     let lists = if lists.is_empty() { "all lookouts".into() } else { joined(lists, " and ") };

@@ -1,9 +1,11 @@
 //! Lists notices for their owners and the owners' supervisors.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::access::function::Function;
+use model::access::proposal::VALID_MS;
+use model::records::record::RecordKind;
 use model::access::team::REFRESH_USER;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::base::error::Invalid;
@@ -22,7 +24,7 @@ use node_core::records::notices::Mailboxes;
 use node_core::records::store::RecordStore;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::reading::require_visible;
+use node_core::services::writing::require_visible_as;
 use node_core::services::requests::{Call, Requests, page_size};
 use node_core::services::shards::Shards;
 use node_core::services::writing::RecordWriter;
@@ -121,14 +123,13 @@ impl NoticeService {
                 more = true;
                 break;
             }
-            let read = match self.store.watched(one.notice.record, None)? {
-                None if Review::of(&one.notice).is_some() => {
-                    self.store.get(one.notice.dataset, one.notice.record).await?
-                }
-                lookout => lookout,
+            let Notice { dataset, record, .. } = one.notice;
+            let (kind, read) = match Review::of(&one.notice) {
+                Some(Review::LiftRequested) => (RecordKind::TravelDocument, self.store.get(dataset, record).await?),
+                _ => (RecordKind::Lookout, self.store.watched(record, None)?),
             };
             // A hidden record's notice is skipped, whoever created the record, and does not count as a further result.
-            let Ok(record) = require_visible(&admitted.visibility, read) else { continue };
+            let Ok(record) = require_visible_as(&admitted.visibility, kind, read) else { continue };
             if notices.len() >= size {
                 more = true;
                 break;
@@ -147,14 +148,15 @@ impl NoticeService {
         let me = &admitted.caller.user;
         let directory = self.groups.get(GroupId::Directory)?;
         let mut supervised = self.colleagues.supervised_by(me, directory, admitted.at)?;
-        // Nobody signs in as the unattended refresh, so those who approve its agency's lookouts read its notices.
-        let refresh = UserId::new(REFRESH_USER)?;
-        if self.gate.also_as(admitted, Function::LookoutApprove).is_some()
-            && *me != refresh
-            && !supervised.contains(&refresh)
-            && directory.read(|state| state.profile(&refresh))?.is_some_and(|it| it.agency == admitted.caller.agency)
-        {
-            supervised.push(refresh);
+        let approvers = Review::approvers(&admitted.caller.agency);
+        if self.gate.also_as(admitted, Function::LookoutApprove).is_some() {
+            // Nobody signs in as the unattended refresh, so those who approve its agency's lookouts read its notices.
+            let refresh = UserId::new(REFRESH_USER)?;
+            let account = directory.read(|state| state.profile(&refresh))?;
+            let refresh = account.is_some_and(|it| it.agency == admitted.caller.agency).then_some(refresh);
+            let shared = refresh.into_iter().chain(approvers.clone());
+            let shared = Vec::from_iter(shared.filter(|it| it != me && !supervised.contains(it)));
+            supervised.extend(shared);
         }
         let (mut found, mut lost) = (Vec::new(), 0);
         // Mailboxes stay in their group when the records move.
@@ -170,6 +172,12 @@ impl NoticeService {
                 found.extend(shown.map(|notice| Found { group, owner: owner.clone(), notice }));
             }
         }
+        // The approvers' copy of a request is shown for as long as a request lasts, unless the caller has another.
+        let is_shared = |one: &Found| Some(&one.owner) == approvers.as_ref();
+        let others = BTreeSet::from_iter(found.iter().filter(|one| !is_shared(one)).map(|one| one.notice.cause));
+        found.retain(|one| {
+            !is_shared(one) || (admitted.at.since(one.notice.at) < VALID_MS && !others.contains(&one.notice.cause))
+        });
         found.sort_by(|one, other| other.age().cmp(&one.age()));
         Ok((found, lost))
     }

@@ -59,5 +59,6 @@ fn alerts_of(source: &LimitedSource, now: UnixMillis) -> Vec<message::SourceAler
         at: at.rfc3339(),
         ..alert("weakened")
     });
-    troubles.map(|trouble| alert(trouble.code())).chain(weakened).collect()
+    let approved = source.approved().map(|_| alert("approved"));
+    troubles.map(|trouble| alert(trouble.code())).chain(approved).chain(weakened).collect()
 }

@@ -200,11 +200,11 @@ fn an_account_that_only_asks_takes_two_from_whoever_could_approve_its_requests()
     let asking = || UserChange::Grant(Grant::Function(Function::ListImport));
     assert_eq!(office.change("ann", "lee", asking()), Some(SecondPerson));
     let granted = by("ann", office.world.time);
-    office.world.edit("bob", |bob| {
-        bob.roles.clear();
-        bob.functions = [Function::FunctionGrant, Function::ListImport].map(|it| (it, granted.clone())).into();
+    office.world.edit("ann", |ann| {
+        ann.roles.clear();
+        ann.functions = [Function::FunctionGrant, Function::ListImport].map(|it| (it, granted.clone())).into();
     });
-    assert_eq!(office.change("bob", "lee", asking()), None);
+    assert_eq!(office.change("ann", "lee", asking()), None);
 }
 
 #[test]

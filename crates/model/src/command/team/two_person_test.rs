@@ -285,11 +285,11 @@ fn both_administrators_approve_a_refresh_whose_url_was_set_by_someone_unknown() 
 }
 
 fn import_limit(office: &mut Office, first: &str, second: &str) -> bool {
-    assert!(!import_half(office, first));
+    assert!(!import_half(office, "lee"));
     for who in [first, second] {
         office.send(who, source(SourceChange::Limit(100)));
     }
-    import_half(office, first)
+    import_half(office, "lee")
 }
 
 fn restore(office: &mut Office, first: &str, second: &str) -> bool {

@@ -5,9 +5,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::codec::Stored;
-use crate::base::ids::{PortId, RecordId, RequestId, UserId};
+use crate::base::ids::{AgencyId, PortId, RecordId, RequestId, UserId};
 use crate::base::known_bugs::{KnownBug, planted};
-use crate::base::limits::NOTICES_MAX;
+use crate::base::limits::{CODE_CHARS_MAX, NOTICES_MAX};
 use crate::base::time::UnixMillis;
 use crate::records::change::ChangeKind;
 use crate::records::record::Dataset;
@@ -65,6 +65,11 @@ impl Review {
     /// What a notice tells, if it is one of these.
     pub fn of(notice: &Notice) -> Option<Self> {
         Self::ALL.iter().copied().find(|it| Some(it.stored()) == notice.change.map(|change| (notice.kind, change)))
+    }
+
+    /// The name of the mailbox that an agency's approvers share. Its notices are of requests that wait for them.
+    pub fn approvers(agency: &AgencyId) -> Option<UserId> {
+        UserId::new(&String::from_iter(format!("approvers@{agency}").chars().take(CODE_CHARS_MAX))).ok()
     }
 
     /// Whether a second person has to act.

@@ -31,6 +31,10 @@ pub fn default_allowance(size: u64) -> u64 {
     if size > SMALL_ENTRIES { (size * u64::from(LARGE_PERCENT) / 100).max(LEAST_ENTRIES) } else { u64::MAX }
 }
 
+fn loses_too_much(&ImportChange { before, removed, replaced, downgraded, lifted, .. }: &ImportChange) -> bool {
+    ImportChange { before, harmed: removed + replaced + downgraded + lifted, ..ImportChange::default() }.exceeds(LARGE_PERCENT)
+}
+
 /// What the limit of a source depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceGuard {
@@ -124,7 +128,8 @@ impl LimitedSource {
     /// The plan that waits for approval.
     pub fn held(&self) -> Option<&Plan> {
         let is_held = self.guard.hold.is_some() && self.percent() < NO_LIMIT;
-        self.state.plan.as_ref().filter(|_| is_held).or(self.state.held())
+        let by_counts = self.state.held().filter(|plan| !self.limits_only_losses() || loses_too_much(&plan.change));
+        self.state.plan.as_ref().filter(|_| is_held).or(by_counts)
     }
 
     /// The plan that is approved, and waits to be run again.
@@ -198,11 +203,10 @@ impl LimitedSource {
         self.measure(plan.change.before);
         let covered = review.covers(plan.import, &plan.requested, &weakenings);
         let unapproved = weakenings.count.saturating_sub(covered);
-        let ImportChange { before, removed, replaced, downgraded, lifted, .. } = plan.change;
         let is_held = if self.limits_only_losses() {
-            unapproved.min(removed + replaced + downgraded + lifted) * 100 > before * u64::from(LARGE_PERCENT)
+            unapproved > 0 && loses_too_much(&plan.change)
         } else {
-            unapproved > self.allowance(before, plan.requested.at)
+            unapproved > self.allowance(plan.change.before, plan.requested.at)
         };
         let approval = review.approval.as_ref().filter(|_| covered > 0 && !is_held);
         self.state.plan = Some(Plan { approved: approval.map(|it| it.given.clone()), ..plan });

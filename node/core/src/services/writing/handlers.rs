@@ -91,10 +91,13 @@ impl Handlers<'_> {
             return self.write(request, (heading, Some(expected_version)), after).await;
         }
         records.keys().ready_for(heading.dataset, admitted.left()?).await?;
+        let unattributed = TravelDocument { status_since: None, reported_by: None, ..after.clone() };
+        let asked = records.encrypt(heading.clone(), &unattributed)?.content;
         let (draft, event) = (records.encrypt(heading, after)?, writer.change_event(admitted, call.kind, request)?);
-        let command = writer.loosening(admitted, Loosening::Lift(UpdateRecord { draft, expected_version, event }))?;
+        let lift = Loosening::Lift((UpdateRecord { draft, expected_version, event }, asked));
+        let command = writer.loosening(admitted, lift)?;
         let outcome = writer.propose_about(id, admitted, request, command).await?;
-        let text = "the document stays reported until a supervisor makes the same update, within seven days";
+        let text = "the document stays reported until another person, a supervisor, makes the same update, within seven days";
         let warnings = [if_waiting(&outcome, "document.status", text), warnings_to(after.warnings())].concat();
         change_answer(outcome, warnings)
     }

@@ -118,7 +118,7 @@ impl RecordWriter {
         if self.level()? < Level::INTEGRITY {
             return Ok(match change {
                 Loosening::Release(hold) => Command::ChangeHold(hold),
-                Loosening::Lift(update) => Command::UpdateRecord(update),
+                Loosening::Lift((update, _)) => Command::UpdateRecord(update),
             });
         }
         let may_approve = admitted.authorised.as_ref().is_none_or(|on| {

@@ -58,7 +58,10 @@ impl Terminal {
     /// The officer's password and authenticator, by the way that a control officer opens for him.
     fn enrol(&self) {
         let secret = self.playground.text_path("officer.enrolment");
-        self.playground.cli().run(&["user", "enrol", "officer", "--secret", &secret]).ok();
+        let enrol = ["user", "enrol", "officer", "--secret", &secret];
+        let national = self.playground.cli_with(&self.playground.path("data/install-1/admins/founder/context.json"));
+        national.run(&enrol).fails(7, &["second-person"]);
+        self.playground.cli().run(&enrol).ok();
         let authenticator = self.playground.text_path("authenticator");
         let set = |password: &str| {
             let new = self.file("new-password", password);

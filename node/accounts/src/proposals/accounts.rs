@@ -207,7 +207,12 @@ mod tests {
         let expected = "Create the account lee as officer and clerk (with the category supervisor; can act as a second \
                         person; with the datasets seacats; with a certificate; invitation known to ann)";
         assert_eq!(summary, expected);
-        for part in ["WARNING: lee gets the category supervisor", "second person, with lookout-remove", "primary-query", "`CN=ann`"] {
+        for part in [
+            "WARNING: lee gets the category supervisor",
+            "second person, with lookout-remove",
+            "primary-query",
+            "`CN=ann`",
+        ] {
             assert!(changes.contains(part), "{changes}");
         }
 

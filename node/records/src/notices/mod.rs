@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use model::access::function::Function;
 use model::access::proposal::VALID_MS;
-use model::records::record::RecordKind;
 use model::access::team::REFRESH_USER;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::base::error::Invalid;
@@ -16,6 +15,7 @@ use model::command::notices::ReadNotices;
 use model::command::{Command, Outcome};
 use model::records::life::notice::Review;
 use model::records::life::{Mailbox, Notice, NoticeKind};
+use model::records::record::RecordKind;
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::{Admitted, Gate};
 use node_core::records::Records;
@@ -24,10 +24,10 @@ use node_core::records::notices::Mailboxes;
 use node_core::records::store::RecordStore;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::writing::require_visible_as;
 use node_core::services::requests::{Call, Requests, page_size};
 use node_core::services::shards::Shards;
 use node_core::services::writing::RecordWriter;
+use node_core::services::writing::require_visible_as;
 use proto::v1 as message;
 use raft::groups::Groups;
 

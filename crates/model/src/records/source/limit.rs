@@ -32,7 +32,8 @@ pub fn default_allowance(size: u64) -> u64 {
 }
 
 fn loses_too_much(&ImportChange { before, removed, replaced, downgraded, lifted, .. }: &ImportChange) -> bool {
-    ImportChange { before, harmed: removed + replaced + downgraded + lifted, ..ImportChange::default() }.exceeds(LARGE_PERCENT)
+    ImportChange { before, harmed: removed + replaced + downgraded + lifted, ..ImportChange::default() }
+        .exceeds(LARGE_PERCENT)
 }
 
 /// What the limit of a source depends on.

@@ -97,7 +97,8 @@ impl Handlers<'_> {
         let lift = Loosening::Lift((UpdateRecord { draft, expected_version, event }, asked));
         let command = writer.loosening(admitted, lift)?;
         let outcome = writer.propose_about(id, admitted, request, command).await?;
-        let text = "the document stays reported until another person, a supervisor, makes the same update, within seven days";
+        let text =
+            "the document stays reported until another person, a supervisor, makes the same update, within seven days";
         let warnings = [if_waiting(&outcome, "document.status", text), warnings_to(after.warnings())].concat();
         change_answer(outcome, warnings)
     }

@@ -83,8 +83,8 @@ fn f24_one_question_finds_all_kinds_in_the_order_of_evidence_and_nothing_that_is
     assert_eq!(kinds, ["crossing", "crossing", "lookout", "query", "subject", "travel-document"], "{page}");
     assert!(all.is_sorted_by(|one, next| one["score"].as_f64() >= next["score"].as_f64()));
     assert_eq!(page["unchecked"], json!([]));
-    let vague = find(&officer, &["--name", "Iwan Petroff", "--dob", "1970"]).1;
-    assert!(vague["unchecked"].to_string().contains("a full date of birth"), "{vague}");
+    let (found, vague) = find(&officer, &["--name", "Iwan Petroff", "--dob", "1970"]);
+    assert!(each(&found, "kind").contains(&"crossing") && vague["unchecked"] == json!([]), "{vague}");
     let rounded = find(&officer, &[&PETROV[..], &["--document", "1.23457E+11"]].concat()).1;
     assert!(rounded["unchecked"].to_string().contains("document: was rounded"), "{rounded}");
     let recent = find(&officer, &[&PETROV[..], &["--kind", "crossing", "--from", "2025-01-01"]].concat()).0;

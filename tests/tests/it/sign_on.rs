@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use model::access::session::banner_digest;
+use model::base::ids::to_hex;
 use model::base::time::Clock;
 use model::crypto::totp::{STEP_MS, step_of};
 use portcullis_tests::{
@@ -60,6 +62,7 @@ impl Terminal {
         let secret = self.playground.text_path("officer.enrolment");
         let enrol = ["user", "enrol", "officer", "--secret", &secret];
         let national = self.playground.cli_with(&self.playground.path("data/install-1/admins/founder/context.json"));
+        national.run(&["login", "--acknowledge", &to_hex(&banner_digest())]).ok();
         national.run(&enrol).fails(7, &["second-person"]);
         self.playground.cli().run(&enrol).ok();
         let authenticator = self.playground.text_path("authenticator");

@@ -104,7 +104,7 @@ fn an_override_is_approved_by_another_person_of_the_lookouts_agency_and_its_owne
     assert_eq!(send(&mut world, "chief", approve(1)), Ok(Some(Approved)));
     assert_eq!(stored(&world), draft.sealed);
     assert_eq!(told(&world, "officer"), [Review::OverrideSubmitted, Review::OverrideApproved]);
-    assert_eq!(told(&world, "kim"), [Review::OverrideSubmitted]);
+    assert_eq!(told(&world, "approvers@CBP"), [Review::OverrideSubmitted]);
 
     let end = world.end_override(id, draft.id);
     world.apply(&end);

@@ -111,7 +111,8 @@ impl IndexKeeper {
         let step =
             Step { indexes: self.indexes.clone(), group: group.clone(), slots, place: self.place_of(group.id()) };
         let open = watch.open.take();
-        let done = self.work.run(move || step.run(open)).await.unwrap_or_else(|| Err(internal("a step did not finish")));
+        let done =
+            self.work.run(move || step.run(open)).await.unwrap_or_else(|| Err(internal("a step did not finish")));
         let label = [group.id().to_string()];
         let has_more = match done {
             Ok((open, has_more)) => {

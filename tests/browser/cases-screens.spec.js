@@ -62,6 +62,7 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
   const { overrides } = await cluster.cli("override", "list", wanted);
   await cluster.cli("--as", "supervisor", "override", "approve", wanted, overrides[0].id);
   await expect.poll(async () => (await cluster.cli("primary", "inspect", "--lane", 7, ...traveller)).advice).toBe("go");
+  await page.goto(`/secondary/${id}`);
   await follow("Conclude");
   await expect(field("Short comment")).toHaveValue("Visiting family");
   await fill({ Disposition: ["admitted"], "Class of admission": [""] });

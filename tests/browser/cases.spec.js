@@ -71,6 +71,7 @@ test("a traveller goes from a false match through redress to passing freely", as
   await expect(main).toContainText("Wanted for fraud");
   await expect(main.locator("mark")).toHaveText(["1990-06-12", "1990-06-21"]);
   await step("Reject and override", { Reason: "Her birth certificate shows another person" }, /warning/);
+  await page.goto(redress);
   await step("Decide", { Outcome: ["granted"], Explanation: "She is a namesake." });
 
   // Her date of birth could be a mistyped form of the listed one, so the override waits.

@@ -101,7 +101,8 @@ fn stored<'a>(case: &Case<'a>) -> Passports<'a> {
 fn acknowledge(case: &Case<'_>, passports: &mut Passports<'_>) -> Findings {
     let mut found = Findings::new();
     for (number, operation) in case.operations.iter().enumerate() {
-        let Some((_, ended_ms, Ok(_))) = &operation.ended else { continue };
+        let Some((_, ended_ms, Ok(answer))) = &operation.ended else { continue };
+        let waits = matches!(answer, Answer::Changed(it) if it.change == "submitted");
         let documents: &[v1::TravelDocument] = match &operation.call {
             Call::DocumentChange { document } => std::slice::from_ref(&**document),
             Call::DocumentFeed { documents } => documents,
@@ -112,6 +113,8 @@ fn acknowledge(case: &Case<'_>, passports: &mut Passports<'_>) -> Findings {
                 it.status.code() == sent.status && it.reported_by.as_ref() == Some(&sent.reported_by)
             };
             match passports.get_mut(&sent.number).into_iter().flatten().find(|it| is_sent(&it.document)) {
+                Some(_) if waits => found.push((*ended_ms, format!("change {number} was stored although it waits"))),
+                None if waits => case.run.trace.mark("a lifted report waits"),
                 Some(version) => version.acknowledged_ms = version.acknowledged_ms.min(*ended_ms),
                 None => {
                     found.push((*ended_ms, format!("change {number} did not store {} as {}", sent.number, sent.status)))

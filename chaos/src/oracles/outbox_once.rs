@@ -3,7 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use model::audit::event::EventKind;
 use model::base::ids::RecordId;
+use model::records::change::ChangeKind;
 
 use super::{Case, Findings};
 
@@ -17,7 +19,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         for changed in &event.leaf.header.changes {
             let at = (RecordId(changed.id), changed.version);
             let again = by_request.insert((event.leaf.header.id, at.0, at.1), event.leaf.index);
-            let before = told.insert(at, event.leaf.index).filter(|_| case.seen.version_of(at.0, at.1).is_some());
+            // A request that waits for a second person names the version that it leaves unchanged.
+            let waits = changed.change == ChangeKind::Submitted.number()
+                && matches!(event.leaf.header.kind(), Some(EventKind::DocumentWrite | EventKind::Hold));
+            let before = if waits { None } else { told.insert(at, event.leaf.index) };
+            let before = before.filter(|_| case.seen.version_of(at.0, at.1).is_some());
             if let Some(before) = before.or(again) {
                 let what =
                     format!("version {} of {} is told of by leaves {before} and {}", at.1, at.0, event.leaf.index);

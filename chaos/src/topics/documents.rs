@@ -12,6 +12,7 @@ pub const TOPIC: Topic = Topic {
     marks: &[
         "a changed document moved",
         "a document was removed by a feed",
+        "a lifted report waits",
         "a feed's report was referred",
         "a lane read an outdated status",
         "a lifted report referred nobody",

@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{ClientError, v1};
+use client::{Client, ClientError, v1};
 use model::base::ids::to_hex;
 
-use super::{Desk, Means, QUESTION_DEADLINE, Role, client_of, regulars};
+use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, Role, client_of, regulars};
 use crate::fault::Kind;
 use crate::history::{Answer, Call};
+use crate::people;
 use crate::world::World;
 
 const PREFIX: &str = "DCQ";
@@ -67,7 +68,9 @@ fn passport(holder: u64, status: &str, edition: u64) -> v1::TravelDocument {
 pub(super) fn start(role: Role, desk: &Desk, means: &Means) {
     let world = &desk.office.world;
     if role == Role::Agency {
-        drop(tokio::spawn(change_by_hand(desk.beside(200))));
+        // Where there are accounts, no supervisor has the function, and a report stays.
+        let second = client_of(world, people::SECOND_CHIEF, means, CALL_DEADLINE).filter(|_| !world.gated);
+        drop(tokio::spawn(change_by_hand(desk.beside(200), second)));
         drop(tokio::spawn(change_by_feed(desk.beside(201))));
     } else if role == Role::Officer {
         let mut officer = desk.beside(202);
@@ -121,7 +124,7 @@ async fn pause(desk: &mut Desk) {
     tokio::time::sleep(Duration::from_millis(desk.rng.between(300, 1_200))).await;
 }
 
-async fn change_by_hand(mut desk: Desk) {
+async fn change_by_hand(mut desk: Desk, second: Option<Client>) {
     let (mut stated, mut entries, mut edition) = (Stated::new(), BTreeMap::new(), 0);
     while desk.next().await {
         for (holder, status) in changes(&mut desk, 1, &stated) {
@@ -131,7 +134,7 @@ async fn change_by_hand(mut desk: Desk) {
                 request_id: desk.client.new_request_id().to_string(),
                 document: Some(passport(holder, VALID, 0)),
             });
-            match set_status(&desk, passport(holder, status, edition), entry).await {
+            match set_status(&desk, second.as_ref(), passport(holder, status, edition), entry).await {
                 Some(status) => drop(stated.insert(holder, status)),
                 None => break,
             }
@@ -140,8 +143,14 @@ async fn change_by_hand(mut desk: Desk) {
     }
 }
 
-/// Finds a passport and changes it, as the command line does, or else enters it. Returns the acknowledged status.
-async fn set_status(desk: &Desk, document: v1::TravelDocument, entry: &v1::CreateDocumentRequest) -> Option<String> {
+/// Finds a passport and changes it, as the command line does, or else enters it. The second person repeats a
+/// change that waits. Returns the acknowledged status.
+async fn set_status(
+    desk: &Desk,
+    second: Option<&Client>,
+    document: v1::TravelDocument,
+    entry: &v1::CreateDocumentRequest,
+) -> Option<String> {
     if desk.office.over() {
         return None;
     }
@@ -153,15 +162,21 @@ async fn set_status(desk: &Desk, document: v1::TravelDocument, entry: &v1::Creat
         desk.call(&desk.client, call, desk.client.create_document(entry.clone()), Answer::Changed).await?;
         return Some(VALID.into());
     };
-    let (call, status) = (Call::DocumentChange { document: Box::new(document.clone()) }, document.status.clone());
-    let message = v1::UpdateDocumentRequest {
-        id: record.id,
-        expected_version: record.version,
-        document: Some(document),
-        ..Default::default()
-    };
-    desk.call(&desk.client, call, desk.client.update_document(message), Answer::Changed).await?;
-    Some(status)
+    let repeated =
+        v1::TravelDocument { reported_by: format!("{}, confirmed", document.reported_by), ..document.clone() };
+    for (client, document) in [(&desk.client, document)].into_iter().chain(second.map(|it| (it, repeated))) {
+        let (call, status) = (Call::DocumentChange { document: Box::new(document.clone()) }, document.status.clone());
+        let message = v1::UpdateDocumentRequest {
+            id: record.id.clone(),
+            expected_version: record.version,
+            document: Some(document),
+            ..Default::default()
+        };
+        if desk.call(client, call, client.update_document(message), Answer::Changed).await?.change != "submitted" {
+            return Some(status);
+        }
+    }
+    record.document.map(|unchanged| unchanged.status)
 }
 
 /// Most feeds have only the changes. A whole one may leave out a passport, which removes it.

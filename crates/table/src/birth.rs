@@ -49,7 +49,7 @@ pub(crate) fn join(parts: [&str; 3]) -> String {
     match parts.map(known) {
         [_, None, Some(year)] => year.to_string(),
         [day, month, year] => {
-            let month = month.map(|month| date::month_name(month).unwrap_or(month));
+            let month = month.map(|month| crate::month::name(month).unwrap_or(month));
             [day, month, year].into_iter().flatten().collect::<Vec<_>>().join(" ")
         }
     }

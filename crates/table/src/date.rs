@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::header::{among, words};
 use crate::number::{is_digits, without_decimals};
-use crate::{Kind, Options};
+use crate::{Kind, Options, month};
 
 /// The order of the parts of a date written in digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -41,22 +41,8 @@ impl fmt::Display for DateOrder {
     }
 }
 
-const MONTHS: [&str; 12] = [
-    "jan|january|januar|janv|janvier|ene|enero",
-    "feb|february|februar|fev|fevr|fevrier|febrero",
-    "mar|march|marz|mrz|mars|marzo",
-    "apr|april|avr|avril|abr|abril",
-    "may|mai|mayo",
-    "jun|june|juni|juin|junio",
-    "jul|july|juli|juil|juillet|julio",
-    "aug|august|aout|ago|agosto",
-    "sep|sept|september|septembre|septiembre",
-    "oct|october|okt|oktober|octobre|octubre",
-    "nov|november|novembre|noviembre",
-    "dec|december|dez|dezember|decembre|dic|diciembre",
-];
 const FILLERS: &str = "st|nd|rd|th|er|of|de|年|月|日|mon|tue|wed|thu|fri|sat|sun|monday|tuesday|wednesday|thursday|friday|\
-                       saturday|sunday";
+                       saturday|sunday|년|월|일|г|года|року";
 /// A year of two digits that is not a birth year lies at most this far ahead.
 const YEARS_AHEAD_MAX: i16 = 20;
 const YEARS: Range<i16> = 1850..2200;
@@ -98,6 +84,8 @@ enum Parsed {
     Serial(Date),
     /// The reading in each of [`ORDERS`], of which at least one exists.
     ByOrder([Option<Date>; 3]),
+    /// The readings of a month's name that means different months in two languages.
+    ByLanguage([Date; 2]),
 }
 
 /// Splits `1970-01-02 00:00:00` into date and time.
@@ -147,15 +135,21 @@ fn parse(text: &str, latest: Option<i16>, epoch: Epoch, years: Range<i16>) -> Op
     let tokens = tokens(text);
     let (numbers, names): (Vec<&str>, Vec<&str>) = tokens.iter().map(|token| &**token).partition(|it| is_digits(it));
     if !names.is_empty() {
-        // Passports give the month in two languages.
-        let month = (1 + MONTHS.iter().position(|month| names.iter().all(|name| among(month, name)))?).to_string();
-        return match numbers[..] {
-            [year] if year.len() == 4 => date(year, &month, "0"),
-            [year, day] if year.len() == 4 => date(year, &month, day),
-            [day, year] => date(year, &month, day),
+        let (year, day) = match numbers[..] {
+            [year] if year.len() == 4 => (year, "0"),
+            [year, day] if year.len() == 4 => (year, day),
+            [day, year] => (year, day),
+            _ => return None,
+        };
+        let in_month = |number: usize| date(year, &number.to_string(), day);
+        return match month::meanings(&names)[..] {
+            [only] => in_month(only).map(Parsed::Certain),
+            [one, other] => match (in_month(one), in_month(other)) {
+                (Some(one), Some(other)) => Some(Parsed::ByLanguage([one, other])),
+                (one, other) => one.or(other).map(Parsed::Certain),
+            },
             _ => None,
-        }
-        .map(Parsed::Certain);
+        };
     }
     match numbers[..] {
         [year] if year.len() == 4 => date(year, "0", "0").map(Parsed::Certain),
@@ -184,7 +178,7 @@ fn parse(text: &str, latest: Option<i16>, epoch: Epoch, years: Range<i16>) -> Op
 fn plain(text: &str) -> Option<Date> {
     let is_candidate = !is_digits(text) && text.contains(|c: char| c.is_ascii_digit());
     match is_candidate.then(|| parse(text, Some(2050), Epoch::default(), YEARS))?? {
-        Parsed::Certain(date) => Some(date),
+        Parsed::Certain(date) | Parsed::ByLanguage([date, _]) => Some(date),
         Parsed::ByOrder(readings) => readings.into_iter().flatten().next(),
         Parsed::Serial(_) => None,
     }
@@ -196,11 +190,6 @@ pub(crate) fn is_date(text: &str) -> bool {
 
 pub(crate) fn is_before(text: &str, year: i16) -> bool {
     plain(text).is_some_and(|date| date.year < year && date.day > 0)
-}
-
-/// The name of a month that is written in digits.
-pub(crate) fn month_name(digits: &str) -> Option<&'static str> {
-    MONTHS.get(words(digits).concat().parse::<usize>().ok()?.checked_sub(1)?)?.split('|').next()
 }
 
 /// What the values of a column show about how it writes dates.
@@ -238,7 +227,7 @@ impl Evidence {
                 self.has_swappable = self.has_swappable || (1..=12).contains(&date.day) && date.to_string() == text;
                 self.has_unswappable |= date.day > 12;
             }
-            None => {}
+            Some(Parsed::ByLanguage(_)) | None => {}
         }
     }
 
@@ -274,6 +263,8 @@ impl Evidence {
                 vec![date, Date { month: date.day, day: date.month, ..date }]
             }
             Some(Parsed::Certain(date) | Parsed::Serial(date)) => vec![date],
+            Some(Parsed::ByLanguage(readings)) if with_swapped => readings.to_vec(),
+            Some(Parsed::ByLanguage(_)) => return Some(vec![text.to_string()]),
             Some(Parsed::ByOrder([None, None, Some(date)])) if is_digits(text) && text.len() == 8 => vec![date],
             Some(Parsed::ByOrder(readings)) => match options.date_order {
                 Some(order) => vec![readings[order as usize]?],

@@ -26,16 +26,41 @@ pub(crate) fn words(header: &str) -> Vec<String> {
         match c.to_lowercase().next().unwrap_or(c) {
             '#' | '№' => text.push_str(" no "),
             '\u{300}'..='\u{36f}' => {}
-            'à'..='å' => text.push('a'),
-            'è'..='ë' | 'ę' => text.push('e'),
-            'ì'..='ï' => text.push('i'),
+            'à'..='å' | 'ă' | 'ą' => text.push('a'),
+            'è'..='ë' | 'ę' | 'ě' => text.push('e'),
+            'ì'..='ï' | 'ı' => text.push('i'),
             'ò'..='ö' | '°' | 'º' => text.push('o'),
             'ù'..='ü' => text.push('u'),
-            c => text.push(if c.is_alphanumeric() { c } else { ' ' }),
+            c => text.push(if c.is_alphanumeric() { unaccented(c) } else { ' ' }),
         }
     }
     let unified = |word| if among("number|numbers|num|nr|nbr|nos|numero", word) { "no" } else { word };
     text.split_whitespace().map(unified).map(str::to_string).collect()
+}
+
+/// A lower-case consonant, or a Greek or Cyrillic letter, without its accent.
+fn unaccented(c: char) -> char {
+    match c {
+        'ç' | 'ć' | 'č' => 'c',
+        'ğ' => 'g',
+        'ł' => 'l',
+        'ñ' | 'ń' | 'ň' => 'n',
+        'ř' => 'r',
+        'ś' | 'ş' | 'š' | 'ș' => 's',
+        'ţ' | 'ț' => 't',
+        'ý' => 'y',
+        'ź' | 'ż' | 'ž' => 'z',
+        'ё' => 'е',
+        'ά' => 'α',
+        'έ' => 'ε',
+        'ή' => 'η',
+        'ί' | 'ϊ' | 'ΐ' => 'ι',
+        'ό' => 'ο',
+        'ύ' => 'υ',
+        'ώ' => 'ω',
+        'ς' => 'σ',
+        _ => c,
+    }
 }
 
 /// The form in which headers are compared.

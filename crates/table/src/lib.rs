@@ -18,6 +18,7 @@ mod input;
 mod layout;
 pub mod limits;
 mod master;
+mod month;
 mod name;
 mod number;
 mod phrase;

@@ -80,3 +80,21 @@ fn placeholders_depend_on_the_field() {
     assert_eq!(read("aliases", &["Nan", "none"]), ["Nan", ""]);
     assert_eq!(read("status", &["Unknown", " Ｓtolen. ", "-"]), ["unknown", "stolen", ""]);
 }
+
+#[test]
+fn months_are_read_in_the_major_languages() {
+    let spellings = "9 ottobre 1968|9-OTT-68|9 de outubro de 1968|9 октября 1968 г.|9 жовтня 1968 р.|9 EKİM 1968|\
+                     9 października 1968 r.|9. října 1968|1968. október 9.|9 ΟΚΤΩΒΡΙΟΥ 1968|9 تشرين الأول 1968|\
+                     1968년 10월 9일|09 OTT/OCT 1968|9 LIS/OCT 1968";
+    for spelling in spellings.split('|') {
+        assert_eq!(read("dob", &[spelling]), ["1968-10-09"], "{spelling}");
+    }
+    assert_eq!(read("dob", &["červen 1968", "červenec 1968"]), ["1968-06", "1968-07"]);
+}
+
+#[test]
+fn a_name_of_two_months_is_not_guessed() {
+    let cells = ["9 lip 1968", "9 listopada 1968"];
+    assert_eq!(read("dob", &cells), ["1968-06-09+1968-07-09", "1968-10-09+1968-11-09"]);
+    assert_eq!(column(open(text("dob", &cells), Purpose::Storing, &options()).unwrap(), "dob"), cells);
+}

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use crate::error::{listed, shown};
 use crate::grid::Grid;
 use crate::header::{self, Certainty, Vocabulary, among, filled, selects};
-use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, sheets, unused};
+use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, sheets, unused, wording};
 
 /// Values of a column that says which kind of document the next column numbers.
 const DOCUMENT_KINDS: &str = "passport|p|pp|visa|v|id|i|id-card|identity-card|national-id|residence-permit|other|\
@@ -93,6 +93,7 @@ pub(crate) fn map(
     let is_free = |at: &usize| !columns[*at].ignored && parts.is_none_or(|(parts, _)| !parts.contains(at));
     let mut claims: Vec<_> = (0..headers.len()).filter(is_free).filter_map(claim).collect();
     claims.extend(parts.map(|([day, ..], field)| (Certainty::Synonym, day, field)));
+    keep_one_party(&mut claims, &headers, schema);
     claims.sort_unstable();
     let mut taken: Vec<Option<(Certainty, usize)>> = vec![None; schema.fields.len()];
     for (certainty, at, field) in claims {
@@ -103,6 +104,7 @@ pub(crate) fn map(
             _ if certainty == Certainty::Vague && kind == Kind::Name && has_name_parts => continue,
             None => taken[field] = Some((certainty, at)),
             Some(_) if certainty == Certainty::Vague => continue,
+            Some(_) if certainty == Certainty::Worded && (!many || kind.is_name_part()) => continue,
             Some((_, first)) if many && (certainty == Certainty::Mapped || !is_repeat(first)) => {}
             Some((surer, _)) if surer < certainty => continue,
             Some((_, first)) => return Err(Error::Twice { field: name, first: first + 1, second: at + 1 }),
@@ -122,6 +124,21 @@ pub(crate) fn map(
     }
     check_above(grid, &columns, schema)?;
     Ok(columns)
+}
+
+/// Drops the claims of a second party, such as the beneficiary beside the customer. Joining their names, or giving one the
+/// birth date of the other, could clear either. The columns stay unused and are reported.
+fn keep_one_party(claims: &mut Vec<(Certainty, usize, usize)>, headers: &[String], schema: &Schema) {
+    let party = |certainty: Certainty, at: usize| {
+        wording::read(&headers[at]).filter(|_| certainty == Certainty::Worded).and_then(|it| it.party)
+    };
+    let is_name = |field: usize| schema.fields[field].kind.is_name();
+    // Names without a qualifier come first, then the leftmost.
+    let names = claims.iter().filter(|it| is_name(it.2)).map(|it| party(it.0, it.1));
+    let main = names.min_by_key(Option::is_some).flatten();
+    claims.retain(|&(certainty, at, field)| {
+        party(certainty, at).is_none_or(|it| main.map_or(it.is_subject && !is_name(field), |main| main == it))
+    });
 }
 
 /// The field that a column asks for. In `Document,Number` the values show that the first is the kind of the second.

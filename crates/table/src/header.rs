@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::error::shown;
-use crate::{Error, Kind, Options, Record, Schema, cell, date, number, phrase, unused};
+use crate::{Error, Kind, Options, Record, Schema, cell, date, number, phrase, unused, wording};
 
 /// A longer cell is not compared with headers.
 const HEADER_CHARS_MAX: usize = 200;
@@ -83,6 +83,8 @@ pub(crate) enum Certainty {
     Exact,
     Synonym,
     Vague,
+    /// By its head word and qualifier.
+    Worded,
 }
 
 /// The headers of a schema, with the user's mappings.
@@ -131,8 +133,9 @@ impl Vocabulary {
         if let Some(found) = self.known.get(&key(header)) {
             return Some(*found);
         }
+        let worded = || Some((Certainty::Worded, self.known.get(&key(wording::read(header)?.usual))?.1));
         let header = phrase::unnumbered(header);
-        self.in_one_language(header).or_else(|| self.in_two_languages(header))
+        self.in_one_language(header).or_else(|| self.in_two_languages(header)).or_else(worded)
     }
 
     /// `Surname / Nom`. A half that is not understood makes the header vague, unless it speaks of something else.
@@ -215,7 +218,7 @@ impl Vocabulary {
 }
 
 /// Whether a remark in a header says only how to write the value.
-fn is_plain_remark(remark: &str) -> bool {
+pub(crate) fn is_plain_remark(remark: &str) -> bool {
     let plain = "s|es|dd|mm|mmm|yy|yyyy|yyyymmdd|ddmmyyyy|iso|2|3|code|as|in|on|per|passport|optional|required|if|any|\
                  known|m|f|x|last|first|full|latin|utc|mandatory|or|other|male|female|block|capital|capitals|letters|\
                  shown|written|the|format|seaman|seamans|book|english";

@@ -14,6 +14,7 @@ pub mod fields;
 mod form;
 mod grid;
 mod header;
+mod header_words;
 mod input;
 mod layout;
 pub mod limits;
@@ -31,6 +32,7 @@ mod sheets;
 mod survey;
 mod table;
 mod unused;
+mod wording;
 mod workbook;
 mod writer;
 

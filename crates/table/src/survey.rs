@@ -207,6 +207,6 @@ fn is_header(record: &Record, vocabulary: &Vocabulary) -> bool {
     }
     let found = record.cells.iter().filter_map(|cell| vocabulary.recognise(cell));
     let kinds: Vec<Kind> =
-        found.filter(|it| it.0 < Certainty::Vague).map(|it| vocabulary.schema.fields[it.1].kind).collect();
+        found.filter(|it| it.0 != Certainty::Vague).map(|it| vocabulary.schema.fields[it.1].kind).collect();
     kinds.len() > 1 && (kinds.len() > 3 || 2 * kinds.len() > filled(record)) && kinds.iter().any(|kind| kind.is_name())
 }

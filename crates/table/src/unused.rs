@@ -1,7 +1,7 @@
 //! Judges whether a column that is not used may hold a name, number or birth date.
 
 use crate::header::{among, words};
-use crate::{Kind, Suspicion, cell, date, number};
+use crate::{Kind, Suspicion, cell, date, number, wording};
 
 /// A header with one of these words is about something other than the traveller's identity.
 const OTHER_THINGS: &str = "flight|airline|carrier|airport|port|hotel|city|town|street|address|country|place|pob|\
@@ -50,12 +50,14 @@ impl Looks {
     pub(crate) fn new(header: &str) -> Self {
         let words = words(header);
         let has = |list| words.iter().any(|word| among(list, word));
-        let by_header = if words.iter().any(|word| NAMES.iter().any(|name| word.contains(name))) {
+        let kind = wording::read(header).map(|it| it.kind);
+        let is_named = words.iter().any(|word| NAMES.iter().any(|name| word.contains(name)));
+        let by_header = if is_named || kind.is_some_and(Kind::is_name) {
             Some(Suspicion::Name)
-        } else if has("birth|dob|born|birthday") {
+        } else if has("birth|dob|born|birthday") || kind == Some(Kind::BirthDate) {
             Some(Suspicion::BirthDate)
         } else {
-            has(DOCUMENTS).then_some(Suspicion::Number)
+            (has(DOCUMENTS) || kind == Some(Kind::Document)).then_some(Suspicion::Number)
         };
         // `Passport no and expiry` holds a number, but `Passport expiry` holds none.
         let harmless = match by_header {
@@ -65,7 +67,7 @@ impl Looks {
             Some(Suspicion::BirthDate) => false,
             Some(Suspicion::Name) => has(OTHER_THINGS) && !has("and|passenger|traveller|traveler|guest|surname"),
             None if has("and") || has(COMPANIONS) || (has("id") && has("state|residence|country")) => false,
-            None => has(OTHER_THINGS) || has(BOOKKEEPING),
+            None => has(OTHER_THINGS) || has(BOOKKEEPING) || kind == Some(Kind::Country),
         };
         let may_count = words.last().is_some_and(|word| among("id|key|index", word));
         let is_for_kinds = by_header == Some(Suspicion::Number) && has("type|kind|nature") && !has("no|and");

@@ -36,10 +36,10 @@ fn an_unused_column_that_may_identify_somebody_is_a_problem_of_its_rows() {
     for (header, values, suspicion) in [
         ("Maiden name", ["roe", "N/A", ""], Some(Suspicion::Name)),
         ("Name on ticket", ["Al Roe", "", ""], Some(Suspicion::Name)),
-        ("Soyadı", ["Yılmaz", "Kaya", ""], Some(Suspicion::Name)),
+        ("Ukoo", ["Yılmaz", "Kaya", ""], Some(Suspicion::Name)),
         ("", ["王伟", "李娜", ""], Some(Suspicion::Name)),
         ("Accompanied by", ["Al Roe", "", ""], Some(Suspicion::Name)),
-        ("Paszport", ["XDA554433", "N7700011", ""], Some(Suspicion::Number)),
+        ("Pasipoti", ["XDA554433", "N7700011", ""], Some(Suspicion::Number)),
         ("Passport and country", ["XDA554433 Spain", "", ""], Some(Suspicion::Number)),
         ("Doğum", ["02.01.1970", "", ""], Some(Suspicion::BirthDate)),
         ("Badge no", ["T000101", "T000102", ""], Some(Suspicion::Number)),

@@ -9,6 +9,7 @@ mod layout;
 mod old_workbooks;
 mod records;
 mod values;
+mod wording;
 mod workbooks;
 
 use portcullis_table::fields::*;

@@ -1,0 +1,42 @@
+//! Headers that are known by their words, and the columns beside them.
+
+use super::*;
+
+/// For each row, whether it has a problem.
+fn doubted(text: &str) -> Vec<bool> {
+    screening(text).map(|row| !row.unwrap().problems.is_empty()).collect()
+}
+
+#[test]
+fn a_head_word_is_found_beside_its_qualifier() {
+    for text in [
+        "Payee Name;Payee DOB;Payee passport no.\nAnn Lee;1970-01-22;X1234567",
+        "CLIENT_SURNAME;CLIENT_NAME;CLIENT_BIRTH_DATE;Passport\nLee;Ann;1970-01-22;X1234567",
+        "Nom du client;Date de naissance du client;N° du passeport\nAnn Lee;1970-01-22;X1234567",
+        "Kundenname;Geburtstag;Paszport\nAnn Lee;1970-01-22;X1234567",
+        "ФИО клиента;Дата народження;Серия и номер загранпаспорта\nAnn Lee;1970-01-22;X1234567",
+        "ADI;SOYADI;Doğum Tarihi;Pasaport No\nAnn;Lee;1970-01-22;X1234567",
+        "客户姓名;生年月日;護照號碼\nAnn Lee;1970-01-22;X1234567",
+    ] {
+        for purpose in [Purpose::Screening, Purpose::Storing] {
+            let row = open(text, purpose, &options()).unwrap().read().unwrap().unwrap();
+            let values = ["name", "dob", "document"].map(|field| row.values(field).join("+"));
+            assert_eq!(values, ["Ann Lee", "1970-01-22", "X1234567"], "{text}");
+            assert!(row.problems.is_empty(), "{text}");
+        }
+    }
+}
+
+#[test]
+fn two_parties_are_never_mixed() {
+    for text in [
+        "Payer first name,Payer surname,Payee first name,Payee surname\nAnn,Lee,Bo,Roe",
+        "Payee name,First name,Surname\nBo Roe,Ann,Lee",
+        "Customer name,Beneficiary surname\nAnn Lee,Roe",
+        "Name,Beneficiary DOB\nAnn Lee,1970-01-22",
+    ] {
+        assert_eq!(column(screening(text), "name"), ["Ann Lee"], "{text}");
+        assert_eq!(column(screening(text), "dob"), [""], "{text}");
+        assert_eq!(doubted(text), [true], "{text}");
+    }
+}

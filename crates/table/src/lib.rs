@@ -13,6 +13,7 @@ mod error;
 pub mod fields;
 mod form;
 mod grid;
+mod harmless;
 mod header;
 mod header_words;
 mod input;

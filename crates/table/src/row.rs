@@ -5,7 +5,7 @@ use std::fmt;
 use crate::columns::Column;
 use crate::limits::ROW_BYTES_MAX;
 use crate::survey::Survey;
-use crate::{Error, Field, Flaw, Kind, Purpose, Record, cell, date, name, number};
+use crate::{Error, Field, Flaw, Kind, Purpose, Record, Suspicion, cell, date, harmless, name, number};
 
 const UNDECODABLE: &str = "is not UTF-8; save the file as UTF-8 or give its encoding with --encoding";
 const SCIENTIFIC: &str = "a spreadsheet has destroyed the number by rounding it to scientific notation; format the \
@@ -102,16 +102,25 @@ impl Row {
                     row.values[field].extend((!fields[field].kind.identifies()).then(|| text.clone()));
                 }
                 Some(field) => row.read_cell(&column.text(text, &cells), field, column, survey),
-                None => {
-                    if let Some(found) = column.looks.suspicion().filter(|it| column.looks.fits(*it, cell::trim(text)))
-                    {
-                        row.report(ProblemKind::Doubtful, &format!("column `{}`", column.label), &found.reason());
-                    }
-                }
+                None => {}
             }
         }
         row.join_name(survey);
+        for (column, text) in survey.columns.iter().zip(&cells).filter(|(column, _)| column.field.is_none()) {
+            let Some(found) = column.looks.suspicion().filter(|it| column.looks.fits(*it, cell::trim(text))) else {
+                continue;
+            };
+            if found != Suspicion::Name || column.looks.is_for_others || !row.has_name(text) {
+                row.report(ProblemKind::Doubtful, &format!("column `{}`", column.label), &found.reason());
+            }
+        }
         Self { cells, ..row }
+    }
+
+    /// Whether a text repeats one of the row's names, or a part that has its own column.
+    fn has_name(&self, text: &str) -> bool {
+        let names = self.fields.iter().zip(&self.values).filter(|(field, _)| field.kind.is_name());
+        names.flat_map(|(_, values)| values).any(|name| harmless::is_same_name(text, name))
     }
 
     pub(crate) fn report(&mut self, kind: ProblemKind, column: &str, reason: &str) {

@@ -1,7 +1,7 @@
 //! Judges whether a column that is not used may hold a name, number or birth date.
 
 use crate::header::{among, words};
-use crate::{Kind, Suspicion, cell, date, number, wording};
+use crate::{Kind, Suspicion, cell, date, harmless, number, wording};
 
 /// A header with one of these words is about something other than the traveller's identity.
 const OTHER_THINGS: &str = "flight|airline|carrier|airport|port|hotel|city|town|street|address|country|place|pob|\
@@ -36,6 +36,12 @@ pub(crate) struct Looks {
     by_header: Option<Suspicion>,
     /// Whether it is for the kind of a document, where people write the number too.
     is_for_kinds: bool,
+    /// Whether it is for phone or customer numbers.
+    is_for_own_numbers: bool,
+    /// Whether it is for a relative or companion, who may have the traveller's name.
+    pub(crate) is_for_others: bool,
+    flags: u64,
+    /// Cells that are not empty, flags or the numbers that the header announces.
     values: u64,
     names: u64,
     numbers: u64,
@@ -71,22 +77,33 @@ impl Looks {
         };
         let may_count = words.last().is_some_and(|word| among("id|key|index", word));
         let is_for_kinds = by_header == Some(Suspicion::Number) && has("type|kind|nature") && !has("no|and");
-        Self { harmless: harmless && !is_for_kinds, is_for_kinds, may_count, by_header, ..Self::default() }
+        let is_for_own_numbers = by_header.is_none() && harmless::announces_own_numbers(&words);
+        let is_for_others = has(COMPANIONS) || has("father|mother|son|daughter|child|kin");
+        let harmless = harmless && !is_for_kinds && !is_for_own_numbers;
+        Self { harmless, is_for_kinds, is_for_own_numbers, is_for_others, may_count, by_header, ..Self::default() }
     }
 
     /// Takes the next cell of the column.
     pub(crate) fn add(&mut self, text: &str) {
-        if self.harmless || cell::is_placeholder(text, Kind::Name) {
+        if self.harmless || cell::is_placeholder(text, Kind::Name) || self.is_own_number(text) {
+            return;
+        }
+        if harmless::is_flag(text) {
+            self.flags += 1;
             return;
         }
         let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").parse::<u64>().ok();
         self.values += 1;
-        self.names += u64::from(is_name(text));
+        self.names += u64::from(if self.is_for_own_numbers { harmless::has_name(text) } else { is_name(text) });
         self.numbers += u64::from(self.fits(Suspicion::Number, text));
         self.old_dates += u64::from(date::is_before(text, 2000));
         self.successors += u64::from(digits(text).zip(digits(&self.previous)).is_some_and(|(a, b)| a.abs_diff(b) == 1));
         self.repeats += u64::from(text == self.previous);
         self.previous = text.chars().take(64).collect();
+    }
+
+    fn is_own_number(&self, text: &str) -> bool {
+        self.is_for_own_numbers && harmless::is_own_number(text)
     }
 
     /// What the whole column looks like.
@@ -97,6 +114,7 @@ impl Looks {
             Some(Suspicion::Number) if self.numbers == 0 => None,
             Some(Suspicion::BirthDate) if self.names == self.values => None,
             Some(suspicion) => Some(suspicion),
+            None if self.is_for_own_numbers && self.names > 0 => Some(Suspicion::Name),
             None if self.old_dates > 0 => Some(Suspicion::BirthDate),
             None if 2 * self.names >= self.values => Some(Suspicion::Name),
             None if (self.may_count && throughout(self.successors)) || throughout(self.repeats) => None,
@@ -107,6 +125,9 @@ impl Looks {
     /// Whether a cell of a suspicious column holds such a value.
     pub(crate) fn fits(&self, suspicion: Suspicion, text: &str) -> bool {
         match suspicion {
+            _ if self.is_own_number(text) => false,
+            // Among names, `No` and `Si` are names too.
+            _ if self.flags >= self.values && harmless::is_flag(text) => false,
             Suspicion::Name => !cell::is_placeholder(text, Kind::Name),
             Suspicion::BirthDate => text.contains(char::is_numeric),
             Suspicion::Number if self.is_for_kinds => number::has_many_digits(text),

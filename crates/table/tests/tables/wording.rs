@@ -40,3 +40,19 @@ fn two_parties_are_never_mixed() {
         assert_eq!(doubted(text), [true], "{text}");
     }
 }
+
+#[test]
+fn only_another_name_in_a_side_column_is_a_problem() {
+    for (header, values) in [
+        ("Emergency contact no", ["0171 5550123", "4915550199", "Bo Roe 5550123"]),
+        ("Telefonnummer", ["030-555012", "030555013 ext 4", "Bo Roe"]),
+        ("Phone", ["5550123", "", "Bo Roe"]),
+        ("Customer ID", ["C100234", "C877120", "Bo Roe"]),
+        ("Name verified", ["TRUE", "no", "Bo Roe"]),
+        ("Display name", ["LEE, Ann", "Mrs Ann Lee", "Ann Lee Roe"]),
+    ] {
+        let rows = values.map(|value| format!("Ann;Lee;{value}\n")).concat();
+        assert_eq!(doubted(&format!("First name;Surname;{header}\n{rows}")), [false, false, true], "{header}");
+    }
+    assert_eq!(doubted("Name,Father name\nBo Roe,Bo Roe\n"), [true]);
+}

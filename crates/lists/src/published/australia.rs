@@ -1,4 +1,4 @@
-//! Australia's Consolidated List, a workbook with one row for each name. Rows 2, 2a and 2b are one party.
+//! Australia's Consolidated List, a workbook with one row for each name. Rows 2, 2a and 2b1 are one party.
 
 use std::path::Path;
 
@@ -64,7 +64,7 @@ pub fn open(source: Source) -> Result<Parties, ImportError> {
     let rows = Input::from_file(handle, source.length).and_then(|input| table(&input));
     for row in rows.map_err(|error| refusal(&file, error))? {
         let row = row.map_err(|error| refusal(&file, error))?;
-        let reference = first(&row, "Reference").trim_end_matches(char::is_alphabetic);
+        let reference = party_of(first(&row, "Reference"));
         match row.fault {
             Some(fault) if !row.ended => {
                 return Err(ImportError::Truncated { file, row: row.number, reason: fault.to_string() });
@@ -82,6 +82,14 @@ pub fn open(source: Source) -> Result<Parties, ImportError> {
     }
     progress.set(source.length);
     Ok(joined.parties())
+}
+
+/// The reference of the party to which a row belongs: 34 for `34c` and `34c1`.
+fn party_of(reference: &str) -> &str {
+    match reference.split_once(char::is_alphabetic) {
+        Some((number, _)) if !number.is_empty() => number,
+        _ => reference.trim_end_matches(char::is_alphabetic),
+    }
 }
 
 /// The list writes `NA` for no value.

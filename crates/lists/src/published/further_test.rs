@@ -49,6 +49,12 @@ fn australia_is_read_from_a_workbook() {
 }
 
 #[test]
+fn australia_joins_an_alias_whose_reference_ends_in_a_digit() {
+    let text = fixture("australia.csv");
+    assert_eq!(read_text(Format::Auto, &text.replace("7b,", "7b12,")).entries, read_text(Format::Auto, &text).entries);
+}
+
+#[test]
 fn canada_keeps_its_references_when_items_are_renumbered() {
     let references =
         |text: &str| Vec::from_iter(read_text(Format::Auto, text).entries.into_iter().map(|it| it.reference));

@@ -12,6 +12,7 @@ pub(crate) mod skeleton;
 pub(crate) mod sound;
 pub(crate) mod spellings;
 pub(crate) mod text;
+pub(crate) mod titles;
 pub(crate) mod tokens;
 
 pub use tokens::{READINGS_MAX, TOKEN_CHARS_MAX, TOKENS_MAX, Token, normalise, readings};

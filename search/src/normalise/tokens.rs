@@ -410,7 +410,7 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
 
 /// The text in lower case, without diacritics, placeholders and invisible characters. Separators become spaces, except
 /// `.`, `/` and `,`, which later steps need.
-fn plain(name: &str) -> String {
+pub(super) fn plain(name: &str) -> String {
     let name = letters_by_case(name);
     if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
         return placeholders::without(name.to_ascii_lowercase());

@@ -21,6 +21,7 @@ use model::screening::primary::{Checklist, LANE_HITS};
 use model::screening::screen::Query;
 
 use crate::normalise::repair;
+use crate::normalise::titles::is_only_titles;
 use crate::normalise::tokens::is_blank;
 use crate::query::prepared::repeated_word;
 use crate::query::travel_document::fill;
@@ -143,7 +144,7 @@ impl Presented {
                 Err(error) => this.leave_out(field, error.reason),
             }
         }
-        this.check_name();
+        this.check_name(tables);
         this.add_number_readings();
         let mut licence = licence::read(mrz, at);
         let scan = match &mut licence {
@@ -185,7 +186,7 @@ impl Presented {
     }
 
     /// Notes a name that was repaired, or of which nothing reliable is left.
-    fn check_name(&mut self) {
+    fn check_name(&mut self, tables: &Tables) {
         let Some(name) = &self.main.query.name else { return };
         let repaired = repair::repaired(name);
         if repair::is_garbled(repaired.as_ref().unwrap_or(name)) {
@@ -195,6 +196,10 @@ impl Presented {
                 .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
         } else if is_blank(name) {
             self.checklist.fail("name", "is only a placeholder");
+        }
+        // It is still searched for, because a lookout may have no other name.
+        if is_only_titles(repaired.as_ref().unwrap_or(name), tables) {
+            self.checklist.fail("name", "is only a title");
         }
     }
 

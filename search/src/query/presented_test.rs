@@ -438,3 +438,17 @@ fn a_longer_list_needs_more_of_a_name() {
     assert_eq!(grade_at(10_000, &lookout, married), Grade::Hit);
     assert_eq!(grade_at(1_000_000, &lookout, married), Grade::Possible(Doubt::OtherFamilyName));
 }
+
+#[test]
+fn a_title_alone_is_no_name_but_a_name_may_equal_a_title() {
+    for name in ["MISS", "MS MS", "Herr Dr.", "Srta.", "Mr and Mrs", "MME/MME", "Sig.ra", "FNU MRS", "Госпожа", "女士"]
+    {
+        assert_eq!(otherwise(typed(name, "1981-06-17", "X1234567")), Advice::AskAgain, "{name}");
+    }
+    for name in ["Sheikh", "Khan", "Don King", "Mrs Lord", "Giulia Frau", "Harjit Sra"] {
+        assert_eq!(otherwise(typed(name, "1981-06-17", "X1234567")), Advice::Go, "{name}");
+    }
+    for name in ["Don King", "Giulia Frau", "Herr"] {
+        assert_eq!(grade(&person(name, "1981-06-17", ""), typed(name, "1981-06-17", "")), Grade::Hit, "{name}");
+    }
+}

@@ -8,12 +8,12 @@ use crate::tables::frozen::Tables;
 
 /// Forms of address beside those that matching drops. Titles that may be all of a person's name (Sheikh, Khan, King, Don,
 /// Lord, Pan, Sri) are left out.
-const FORMS: &str = "mstr master mx messrs mmes mses missus misses mrmrs mrmr mrsmrs chd chld inf infant child adt doctor \
+const FORMS: &str = "mstr master mx messrs mmes mses missus misses mrmrs mrmr mrsmrs chd chld inf infant adt doctor \
     herr herrn frau fräulein fraeulein frl hr fr doktor dhr mevr mevrouw mw meneer mijnheer mejuffrouw \
     madame mademoiselle melle mesdames messieurs docteur professeur \
     sr sra srta sres sras señorita senhor senhora senhorita dra doctora doutor doutora profesor profesora \
     sig sigra signor signore signora signorina dott dottssa dottore dottoressa \
-    fru frk fröken frøken herra rouva neiti pani paní slečna domnul doamna domnișoara dl dna gospođa gđa \
+    fru frk fröken frøken herra rouva neiti pani paní slečna domnul doamna domnișoara gospođa gđa \
     bapak ibu nyonya encik puan shrimati smt \
     господин госпожа жа пані доктор κύριος κυρία السيد السيدة الآنسة الدكتور آقای خانم מר גברת \
     श्रीमती श्रीमान นาย นาง นางสาว 先生 女士 小姐 太太 夫人 様 さん 씨";

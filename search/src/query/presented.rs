@@ -6,6 +6,7 @@ use model::base::date::BirthDate;
 use model::base::error::{Invalid, Warning};
 use model::base::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
 use model::base::time::UnixMillis;
+use model::identity::alien_number;
 use model::identity::check_digit;
 use model::identity::country;
 use model::identity::fields::is_initials;
@@ -157,7 +158,9 @@ impl Presented {
         };
         this.check_birth_date(at);
         this.add_single_name();
-        this.list_documents(scan, licence.as_ref(), TravelDocumentKind::from_code(document_kind.trim()));
+        let typed_kind = TravelDocumentKind::from_code(document_kind.trim());
+        this.list_documents(scan.as_ref(), licence.as_ref(), typed_kind);
+        this.add_alien_numbers(scan.as_ref(), typed_kind);
         if this.is_empty() && this.errors.is_empty() || !this.main.is_empty() {
             this.check_breadth();
         }
@@ -239,6 +242,40 @@ impl Presented {
         for query in documents.chain([marks]).filter(|query| !query.numbers().is_empty()) {
             if self.others.iter().all(|other| other.query != query) {
                 self.others.push(Probe { issued: issued.clone(), ..query.into() });
+            }
+        }
+    }
+
+    /// Probes the other spellings of each number that may be an A-number, and lists them to be looked up for reports.
+    fn add_alien_numbers(&mut self, scan: Option<&Scan>, typed_kind: Option<TravelDocumentKind>) {
+        use DocumentKind as Kind;
+        let may_be_card =
+            matches!(typed_kind, None | Some(TravelDocumentKind::ResidencePermit | TravelDocumentKind::Other));
+        let mut spellings = Vec::new();
+        for Probe { query, issued, .. } in self.probes() {
+            let Some(number) = &query.document else { continue };
+            let is_scanned = scan.is_some_and(|scan| scan.zone.number.as_ref() == Some(number));
+            // A piece of the typed number is of the same document.
+            let issued = if *issued == Issued::default() { &self.main.issued } else { issued };
+            let is_personal = !is_scanned && scan.is_some_and(|scan| scan.national_numbers.contains(number));
+            let is_card = match issued.kind {
+                _ if is_personal || issued.country().is_some_and(|it| it != alien_number::ISSUER) => continue,
+                Some(Kind::ResidencePermit | Kind::AlienNumber) => true,
+                Some(Kind::NationalId | Kind::Other) if may_be_card || is_scanned => issued.country().is_some(),
+                None if may_be_card => false,
+                _ => continue,
+            };
+            let is_doubtful = !is_scanned && scan.is_some_and(|scan| scan.unlikely_numbers.contains(number));
+            let others = alien_number::other_spellings(number, is_card);
+            spellings.extend(others.into_iter().map(|other| (other, is_card, is_doubtful)));
+        }
+        for (number, is_card, is_doubtful) in spellings {
+            let query = Query { document: Some(number.clone()), ..Query::default() };
+            let probe = Probe { issued: Issued::of_respelt(is_card), ..query.into() };
+            if !self.others.contains(&probe) {
+                self.others.push(probe);
+                let list = if is_doubtful { &mut self.doubtful_documents } else { &mut self.documents };
+                list.push(ShownDocument::respelt(number));
             }
         }
     }
@@ -469,7 +506,7 @@ impl Presented {
     /// Lists the documents to look up in the issuers' feeds, and probes the zone's further numbers.
     fn list_documents(
         &mut self,
-        scan: Option<Scan>,
+        scan: Option<&Scan>,
         barcode: Option<&Licence>,
         typed_kind: Option<TravelDocumentKind>,
     ) {
@@ -478,7 +515,7 @@ impl Presented {
             |kind: DocumentKind| TravelDocumentKind::from_code(kind.code()).unwrap_or(TravelDocumentKind::Other);
         let shown = |Probe { query, issued, .. }: &Probe| {
             let kind = || typed_kind.or(issued.kind.map(kind_of)).map(|kind| kind.to_string());
-            let zone = scan.as_ref().map(|scan| &scan.zone).or(issued.licence().and(barcode).map(|it| &it.zone));
+            let zone = scan.map(|scan| &scan.zone).or(issued.licence().and(barcode).map(|it| &it.zone));
             Some(ShownDocument {
                 number: query.document.clone()?,
                 country: issued.country().map(str::to_string),
@@ -493,7 +530,7 @@ impl Presented {
             let of = |country: &String| ShownDocument { country: Some(country.clone()), ..first.clone() };
             self.doubtful_documents.extend(self.main.issued.countries.iter().skip(1).map(of));
         }
-        let Some(Scan { zone, likely_numbers, unlikely_numbers, national_numbers }) = &scan else { return };
+        let Some(Scan { zone, likely_numbers, unlikely_numbers, national_numbers }) = scan else { return };
         let countries = issuers(zone);
         let probes = |numbers: &[String], kind, countries: &[String]| -> Vec<Probe> {
             let issued = Issued { kind: Some(kind), countries: countries.to_vec() };

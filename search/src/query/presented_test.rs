@@ -452,3 +452,32 @@ fn a_title_alone_is_no_name_but_a_name_may_equal_a_title() {
         assert_eq!(grade(&person(name, "1981-06-17", ""), typed(name, "1981-06-17", "")), Grade::Hit, "{name}");
     }
 }
+
+#[test]
+fn an_alien_number_is_found_in_each_spelling_but_a_passport_keeps_its_letter() {
+    let shown = |document: &'static str, document_kind: &'static str| Input {
+        document,
+        document_kind,
+        document_country: "USA",
+        ..Input::default()
+    };
+    let spellings = ["058214697", "A058214697", "A58214697"];
+    for held in spellings {
+        let card = person("Odile Varnhagen", "", &format!("residence-permit:{held}:USA"));
+        for asked in spellings {
+            for input in [shown(asked, "residence-permit"), shown(asked, "other"), typed("", "", asked)] {
+                assert_eq!(grade(&card, input), Grade::Hit, "{asked} for {held}");
+                assert!(read(input).documents.iter().any(|it| it.number == held), "{asked} for {held}");
+            }
+        }
+    }
+    let card = shown("058214697", "residence-permit");
+    for (held, expected) in [
+        ("A58214697", Grade::Hit),
+        ("passport:A58214697:USA", Grade::Possible(Doubt::OtherKind)),
+        ("residence-permit:A58214697:DEU", Grade::Possible(Doubt::OtherIssuer)),
+    ] {
+        assert_eq!(grade(&person("Odile Varnhagen", "", held), card), expected, "{held}");
+    }
+    assert_eq!(read(shown("A58214697", "passport")).documents.len(), 1);
+}

@@ -8,6 +8,7 @@ use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use model::base::date::BirthDate;
+use model::identity::alien_number;
 use model::identity::country::may_be_one_issuer;
 use model::identity::licence::LicenceKind;
 use model::identity::number::NumberKind;
@@ -63,6 +64,18 @@ impl Issued {
         Self { kind: Some(DocumentKind::DriverLicence), countries: vec![licence.to_string()] }
     }
 
+    /// For another spelling of an A-number. The mark follows the country; the kind is set if a card was presented.
+    pub(crate) fn of_respelt(is_card: bool) -> Self {
+        let countries = vec![alien_number::ISSUER.to_string(), alien_number::RESPELT.to_string()];
+        Self { kind: is_card.then_some(DocumentKind::ResidencePermit), countries }
+    }
+
+    /// Whether the number is not the one presented, but another spelling of it as an A-number.
+    #[doc(hidden)]
+    pub fn is_respelt(&self) -> bool {
+        self.countries.last().is_some_and(|last| last == alien_number::RESPELT)
+    }
+
     /// Set for a licence that was scanned, or typed with its state.
     pub fn licence(&self) -> Option<LicenceKind> {
         LicenceKind::from_code(self.countries.first()?)
@@ -82,6 +95,19 @@ impl Issued {
             let is_other_issuer = held.country.as_deref().is_some_and(|held| !licence.may_be_issued_by(held));
             let other_kind = (!LicenceKind::may_be_listed_as(held)).then_some(Doubt::OtherKind);
             return other_kind.or(is_other_issuer.then_some(Doubt::OtherIssuer));
+        }
+        if self.is_respelt() {
+            let is_card = match held.kind {
+                Kind::ResidencePermit | Kind::AlienNumber => true,
+                _ if alien_number::is_unmistakable(&held.number) => true,
+                Kind::NationalId | Kind::Other => self.kind.is_some(),
+                // It may have been listed without a kind.
+                Kind::Passport => self.kind.is_some() && held.country.is_none(),
+                _ => false,
+            };
+            let is_other_issuer =
+                held.country.as_deref().is_some_and(|held| !may_be_one_issuer(alien_number::ISSUER, held));
+            return (!is_card).then_some(Doubt::OtherKind).or(is_other_issuer.then_some(Doubt::OtherIssuer));
         }
         // A listed number without a kind is stored as a passport, so only the other kinds can contradict.
         let is_other_kind = match (self.kind, held.kind) {

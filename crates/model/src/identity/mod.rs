@@ -1,5 +1,7 @@
 //! What identifies a traveller, document or vehicle, and how it is read.
 
+#[doc(hidden)]
+pub mod alien_number;
 pub mod birth_date;
 pub mod check_digit;
 pub mod country;

@@ -14,7 +14,7 @@ use model::base::limits::{NAME_CHARS_MAX, PAGE_BYTES_MAX, PAGE_MAX};
 use model::base::time::UnixMillis;
 use model::identity::mrz::Mrz;
 use model::identity::number::normalise_number;
-use model::identity::{licence, mrz, ssn, written};
+use model::identity::{alien_number, licence, mrz, ssn, written};
 use model::records::lookout::text;
 use model::records::record::{RecordKind, StoredRecord};
 use model::records::travel_document::{
@@ -208,22 +208,38 @@ impl DocumentService {
         admitted: &Admitted,
         request: message::FindDocumentsRequest,
     ) -> Result<Released<message::FindDocumentsResponse>, ApiError> {
-        let token = self.records.keys().ring().token(&key_of(written::number_in(&request.number))?);
+        let number = written::number_in(&request.number);
+        let token = self.records.keys().ring().token(&key_of(number)?);
         let of = match request.country.trim() {
             "" => None,
             text => Some(state_of("country", text)?),
         };
         let (mut found, mut bytes) = (Vec::new(), 0);
         self.store.catch_up(None, admitted.left()?).await?;
-        let Found { groups, missing } = self.store.find(DATASET, token).await?;
-        missing.map_or(Ok(()), Err)?;
-        for (_, ids) in groups {
-            for record in self.documents.documents_among(ids?).await? {
-                let Ok(record) = sighted(&admitted.visibility, Some(record)) else { continue };
-                let message = self.reader.message::<TravelDocument>(&record)?;
-                if of.is_none_or(|of| message.document.as_ref().is_some_and(|document| document.country == of)) {
-                    bytes += record.get().sealed.ciphertext.len();
-                    found.push((result_of(&record), message));
+        let asked = ShownDocument { number: number.to_string(), country: of.map(str::to_string), ..Default::default() };
+        let mut spellings = vec![(token, None)];
+        for other in asked.other_spellings() {
+            spellings.push((self.records.keys().ring().token(&key_of(&other.number)?), Some(other.number)));
+        }
+        for (token, respelt) in spellings {
+            let Found { groups, missing } = self.store.find(DATASET, token).await?;
+            missing.map_or(Ok(()), Err)?;
+            for (_, ids) in groups {
+                for record in self.documents.documents_among(ids?).await? {
+                    let Ok(record) = sighted(&admitted.visibility, Some(record)) else { continue };
+                    let message = self.reader.message::<TravelDocument>(&record)?;
+                    let document = message.document.as_ref();
+                    let is_card = |number: &str| {
+                        document.is_some_and(|it| {
+                            it.country == alien_number::ISSUER && alien_number::may_be_card(&it.kind, number)
+                        })
+                    };
+                    if of.is_none_or(|of| document.is_some_and(|it| it.country == of))
+                        && respelt.as_deref().is_none_or(is_card)
+                    {
+                        bytes += record.get().sealed.ciphertext.len();
+                        found.push((result_of(&record), message));
+                    }
                 }
             }
         }
@@ -249,6 +265,15 @@ impl DocumentService {
         for number in licence::read(&request.mrz, admitted.at).map(|it| it.other_numbers).unwrap_or_default() {
             let other = self.documents.document_standing(admitted, &ShownDocument { number, ..shown.clone() }).await?;
             if !is_reported(&document.state) && is_reported(&other.state) {
+                document = other;
+            }
+        }
+        for respelt in shown.other_spellings() {
+            if is_reported(&document.state) {
+                break;
+            }
+            let other = self.documents.document_standing(admitted, &respelt).await?;
+            if is_reported(&other.state) {
                 document = other;
             }
         }

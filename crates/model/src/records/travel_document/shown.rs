@@ -3,6 +3,7 @@
 use super::{DocumentStatus, TravelDocument, TravelDocumentKind, holder};
 use crate::base::date::PartialDate;
 use crate::base::time::UnixMillis;
+use crate::identity::alien_number;
 use crate::identity::country;
 use crate::identity::licence::LicenceKind;
 use crate::identity::mrz::Mrz;
@@ -61,6 +62,31 @@ impl ShownDocument {
             expires: zone.expiry,
         }
     }
+
+    /// The lookup of reports under another spelling of its A-number.
+    #[doc(hidden)]
+    pub fn respelt(number: String) -> Self {
+        let (country, kind) = (Some(alien_number::ISSUER.to_string()), Some(alien_number::RESPELT.to_string()));
+        Self { number, country, kind, ..Self::default() }
+    }
+
+    #[doc(hidden)]
+    pub fn is_respelt(&self) -> bool {
+        self.kind.as_deref() == Some(alien_number::RESPELT)
+    }
+
+    /// The lookups of the other spellings, if it may be a card whose number is the A-number.
+    #[doc(hidden)]
+    pub fn other_spellings(&self) -> Vec<Self> {
+        let is_issuer = |text: &str| country::code_of(text) == Some(alien_number::ISSUER);
+        let kind = self.kind.as_deref();
+        if !matches!(kind, None | Some("residence-permit" | "national-id" | "other"))
+            || !self.country.as_deref().is_none_or(is_issuer)
+        {
+            return Vec::new();
+        }
+        alien_number::other_spellings(&self.number, kind.is_some()).into_iter().map(Self::respelt).collect()
+    }
 }
 
 /// How a document stands. What was reported counts before its date; where the issuer told of none, the date that is
@@ -92,6 +118,7 @@ pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usi
     let own = documents.iter().enumerate().filter(|(_, document)| of.is_none_or(|of| document.country == of));
     let licence = shown.kind.as_deref().and_then(LicenceKind::from_code);
     let own = own.filter(|(_, document)| licence.is_none_or(|licence| may_be_licence(document, licence, shown)));
+    let own = own.filter(|(_, document)| !shown.is_respelt() || is_reported_card(document, &shown.number));
     let rank = |document: &TravelDocument| {
         let expires = document.expires.map(PartialDate::last_day);
         let is_reported = document.status != DocumentStatus::Valid;
@@ -100,6 +127,11 @@ pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usi
         (has_kind, is_reported, expires)
     };
     own.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
+}
+
+/// Only a report counts under another spelling of an A-number, and not that of a passport with the same characters.
+fn is_reported_card(document: &TravelDocument, number: &str) -> bool {
+    document.status != DocumentStatus::Valid && alien_number::may_be_card(document.kind.code(), number)
 }
 
 /// A record names no state, so a valid one of another holder is taken for another state's, unless the card itself is

@@ -144,13 +144,14 @@ impl Consultations {
             _ => error.within(&format!("travellers[{}]", traveller - 1)),
         })?;
         let mut gaps: Vec<String> = presented.checklist.unchecked().map(|it| it.to_string()).collect();
-        let mut subjects: Vec<_> = presented.probes().map(subject_of).collect();
+        let mut subjects: Vec<_> = presented.probes().filter(|it| !it.issued.is_respelt()).map(subject_of).collect();
         let numbers = numbers(&subjects);
         let is_ssn = |number: &str| ssn::guarded(number) != number;
         let has_ssn = is_ssn(input.document) || numbers.iter().any(|it| is_ssn(it));
         if has_ssn || self.has_enhanced_number(input, &numbers).await? {
             // A traveller with an enhanced document is checked by name. Any other number that is held back is a gap.
-            if has_ssn || presented.documents.len() > 1 && !input.document.is_empty() {
+            let shown = presented.documents.iter().filter(|it| !it.is_respelt()).count();
+            if has_ssn || shown > 1 && !input.document.is_empty() {
                 gaps.push("a number may not be sent to partners".into());
             }
             subjects = subjects.into_iter().map(without_numbers).collect();

@@ -93,7 +93,10 @@ fn add_chip(presented: &mut Presented, chip: Presented) {
     presented.others.extend(chip.probes().cloned());
     let printed = presented.documents.len();
     for shown in chip.documents {
-        if presented.documents.iter().all(|it| (&it.number, &it.country) != (&shown.number, &shown.country)) {
+        let is_same = |it: &ShownDocument| {
+            (&it.number, &it.country, it.is_respelt()) == (&shown.number, &shown.country, shown.is_respelt())
+        };
+        if !presented.documents.iter().any(is_same) {
             presented.documents.push(shown);
         }
     }

@@ -262,7 +262,8 @@ impl Presented {
                 _ if is_personal || issued.country().is_some_and(|it| it != alien_number::ISSUER) => continue,
                 Some(Kind::ResidencePermit | Kind::AlienNumber) => true,
                 Some(Kind::NationalId | Kind::Other) if may_be_card || is_scanned => issued.country().is_some(),
-                None if may_be_card => false,
+                // A manifest gives a card an issuer, but no kind.
+                None if may_be_card => issued.country().is_some(),
                 _ => continue,
             };
             let is_doubtful = !is_scanned && scan.is_some_and(|scan| scan.unlikely_numbers.contains(number));

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::error::shown;
-use crate::{Error, Kind, Options, Record, Schema, cell, date, number, phrase, unused};
+use crate::{Error, Kind, Options, Record, Schema, cell, date, number, phrase, unused, wording};
 
 /// A longer cell is not compared with headers.
 const HEADER_CHARS_MAX: usize = 200;
@@ -26,16 +26,41 @@ pub(crate) fn words(header: &str) -> Vec<String> {
         match c.to_lowercase().next().unwrap_or(c) {
             '#' | '№' => text.push_str(" no "),
             '\u{300}'..='\u{36f}' => {}
-            'à'..='å' => text.push('a'),
-            'è'..='ë' | 'ę' => text.push('e'),
-            'ì'..='ï' => text.push('i'),
+            'à'..='å' | 'ă' | 'ą' => text.push('a'),
+            'è'..='ë' | 'ę' | 'ě' => text.push('e'),
+            'ì'..='ï' | 'ı' => text.push('i'),
             'ò'..='ö' | '°' | 'º' => text.push('o'),
             'ù'..='ü' => text.push('u'),
-            c => text.push(if c.is_alphanumeric() { c } else { ' ' }),
+            c => text.push(if c.is_alphanumeric() { unaccented(c) } else { ' ' }),
         }
     }
     let unified = |word| if among("number|numbers|num|nr|nbr|nos|numero", word) { "no" } else { word };
     text.split_whitespace().map(unified).map(str::to_string).collect()
+}
+
+/// A lower-case consonant, or a Greek or Cyrillic letter, without its accent.
+fn unaccented(c: char) -> char {
+    match c {
+        'ç' | 'ć' | 'č' => 'c',
+        'ğ' => 'g',
+        'ł' => 'l',
+        'ñ' | 'ń' | 'ň' => 'n',
+        'ř' => 'r',
+        'ś' | 'ş' | 'š' | 'ș' => 's',
+        'ţ' | 'ț' => 't',
+        'ý' => 'y',
+        'ź' | 'ż' | 'ž' => 'z',
+        'ё' => 'е',
+        'ά' => 'α',
+        'έ' => 'ε',
+        'ή' => 'η',
+        'ί' | 'ϊ' | 'ΐ' => 'ι',
+        'ό' => 'ο',
+        'ύ' => 'υ',
+        'ώ' => 'ω',
+        'ς' => 'σ',
+        _ => c,
+    }
 }
 
 /// The form in which headers are compared.
@@ -58,6 +83,8 @@ pub(crate) enum Certainty {
     Exact,
     Synonym,
     Vague,
+    /// By its head word and qualifier.
+    Worded,
 }
 
 /// The headers of a schema, with the user's mappings.
@@ -106,8 +133,9 @@ impl Vocabulary {
         if let Some(found) = self.known.get(&key(header)) {
             return Some(*found);
         }
+        let worded = || Some((Certainty::Worded, self.known.get(&key(wording::read(header)?.usual))?.1));
         let header = phrase::unnumbered(header);
-        self.in_one_language(header).or_else(|| self.in_two_languages(header))
+        self.in_one_language(header).or_else(|| self.in_two_languages(header)).or_else(worded)
     }
 
     /// `Surname / Nom`. A half that is not understood makes the header vague, unless it speaks of something else.
@@ -190,7 +218,7 @@ impl Vocabulary {
 }
 
 /// Whether a remark in a header says only how to write the value.
-fn is_plain_remark(remark: &str) -> bool {
+pub(crate) fn is_plain_remark(remark: &str) -> bool {
     let plain = "s|es|dd|mm|mmm|yy|yyyy|yyyymmdd|ddmmyyyy|iso|2|3|code|as|in|on|per|passport|optional|required|if|any|\
                  known|m|f|x|last|first|full|latin|utc|mandatory|or|other|male|female|block|capital|capitals|letters|\
                  shown|written|the|format|seaman|seamans|book|english";

@@ -125,11 +125,12 @@ const BANNED_IN_MODEL: [(&str, &str); 14] = [
 const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node", "proto", "client", "channel", "rest"];
 
 /// What is declared `static` all the same, with the reason.
-const STATICS: [(&str, &str); 7] = [
+const STATICS: [(&str, &str); 8] = [
     // The same table for everybody, never changed.
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
     ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
+    ("search/src/normalise/titles.rs", "static PLAIN_FORMS: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
     ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),
     ("crates/model/src/base/known_bugs.rs", "static INJECTED: "),

@@ -90,7 +90,7 @@ impl Generator {
         Step { by, purpose, call: call.into(), request: self.request(call), corrector }
     }
 
-    /// Copies of a third of the scripts, each with one field of one step drawn anew.
+    /// Copies a third of the scripts, and gives one field of one step in each copy a new random value.
     pub fn mutations(&mut self, scripts: &[Vec<Step>]) -> Vec<Vec<Step>> {
         let mut mutations = Vec::new();
         for _ in 0..scripts.len() / 3 {

@@ -40,7 +40,7 @@ struct Arguments {
     /// Directory that prepare.py wrote
     #[arg(long)]
     data: PathBuf,
-    /// Which queries: real, made, script or original
+    /// Which queries: real, made, script, original or firms
     #[arg(long)]
     set: String,
     /// Which half of the people: tune or report

@@ -1,8 +1,8 @@
 """Writes the test data by which name matchers are measured side by side.
 
-Four sets: "real" (aliases of the OFAC list asked against its primary names), "made" (names with one known change each),
+Four sets of people: "real" (aliases of the OFAC list asked against its primary names), "made" (names with one known change each),
 "script" (people listed in Latin letters, asked for in their own script) and "original" (the same with names that people really wrote),
-each with innocents who stand on no list.
+each with innocents who stand on no list. A fifth, "firms", is described in firm_aliases.py; its lists are lists/firms-<part>.jsonl.
 Written to --out: lists/ofac_full.jsonl (with aliases), lists/ofac.jsonl (primary names only: the list of the set real),
 lists/made.jsonl (the same and 2,000 people more), lists/latin.jsonl (of the set script), lists/un.jsonl (of original), queries.jsonl (each with
 the id of the record it should find, or null), heldout_classes.txt (rare classes of equal names kept for the part "report")
@@ -16,10 +16,13 @@ import collections
 import hashlib
 import json
 import os
+import pathlib
 import random
 import sys
 
 import corpus
+import firm_aliases
+import firm_lists
 import innocents
 import ofac
 import people_in_scripts
@@ -159,6 +162,20 @@ def write_original(out, persons, others, people, classes, rng):
             out.query("original", "un", kind, script, origin.partition("-")[0], name, innocents.birth_date(rng), country, None, "report")
 
 
+def write_firms(out, folder):
+    """Aliases of firms against primary names. Each part has a list of its own, so tuning sees no firm of the report."""
+    firms = firm_aliases.read(pathlib.Path(folder))
+    for part in firm_aliases.PARTS:
+        out.write_list(f"firms-{part}", [firm.record() for firm in firms if firm.part == part and firm.is_listed])
+    for query in firm_aliases.queries(firms):
+        firm = query.firm
+        if query.kind == firm_aliases.LEFT_OUT:
+            out.counts["firms", query.kind, query.script, firm.part] += 1
+        else:
+            out.query("firms", f"firms-{firm.part}", query.kind, query.script, ORIGIN_OF.get(firm.country, "other"), query.name, None,
+                      firm.country, firm.id if firm.is_listed else None, firm.part)
+
+
 def parse_arguments():
     """The command line."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -169,6 +186,7 @@ def parse_arguments():
     parser.add_argument("--corpus", help="name2nats.pkl of the package name2nat 0.5.1")
     parser.add_argument("--un", default=os.path.join(shared, "un", "consolidated.xml"),
                         help="the Consolidated List of the United Nations Security Council")
+    parser.add_argument("--firms", default=os.path.join(shared, "firms"), help=f"directory with {', '.join(firm_lists.FILES)}")
     parser.add_argument("--per-kind", type=int, default=1500, help="queries of each kind of the set made, at most (default 1500)")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--hard", action=argparse.BooleanOptionalAction, default=True,
@@ -221,6 +239,8 @@ def main():
         others, unlisted = write_script(out, groups, classes, faker, random.Random(f"{args.seed} script"), args.seed, args.hard)
         if present(args.un, "list of the United Nations", "set original is"):
             write_original(out, list(united_nations.read(args.un)), others, unlisted, classes, random.Random(f"{args.seed} original"))
+    if all(present(os.path.join(args.firms, name), "sanctions list", "set firms is") for name in firm_lists.FILES):
+        write_firms(out, args.firms)
     out.close()
 
 

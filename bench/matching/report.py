@@ -22,7 +22,7 @@ import sys
 SHARES = {"0.1%": 0.001, "0.5%": 0.005, "1%": 0.01}
 MODES = ("name", "full")
 COLUMNS = ("top1", "top10", *SHARES)
-SETS = ("real", "made", "script", "original")
+SETS = ("real", "made", "script", "original", "firms")
 GROUPINGS = ("kind", "script", "origin")
 
 

@@ -1,0 +1,217 @@
+//! Reads the name of a firm or vessel as its legal form, places, trades and distinctive words. The first three become
+//! English words, so that they agree across languages and never pass for the distinctive part.
+//!
+//! A second reading adds guesses: it expands abbreviations, separates a legal form that is joined to a word, keeps only
+//! the quoted name, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
+
+use crate::normalise::firm_pieces::{Piece, is_unspaced, pieces, push_lookup_form};
+use crate::normalise::script::{self, Script};
+use crate::normalise::tokens::{self, MakeToken, Token, Word};
+use crate::normalise::vessels;
+use crate::tables::firm_words::{Certainty, Meaning, Role};
+use crate::tables::frozen::Tables;
+
+/// The most words in a known phrase.
+const PHRASE_MAX: usize = 10;
+/// Legal forms that are found joined to a word, longest first, and the fewest letters of that word.
+const JOINED_FORMS: [&str; 18] = [
+    "limited", "gmbh", "ojsc", "pjsc", "cjsc", "corp", "sarl", "coltd", "llc", "jsc", "ltd", "inc", "ooo", "oao", "zao",
+    "pao", "fze", "plc",
+];
+const JOINED_REST_MIN: usize = 3;
+
+/// A word or phrase, with its meaning if it is known.
+#[derive(Clone)]
+struct Part {
+    piece: Piece,
+    meaning: Option<Meaning>,
+}
+
+impl Part {
+    fn has(&self, role: Role, certainty: Certainty) -> bool {
+        self.meaning.is_some_and(|meaning| meaning.role == role && meaning.certainty == certainty)
+    }
+
+    fn is_distinctive(&self) -> bool {
+        self.meaning.is_none()
+    }
+}
+
+/// The name of a firm or vessel.
+pub(crate) struct FirmName<'a> {
+    parts: Vec<Part>,
+    tables: &'a Tables,
+}
+
+impl<'a> FirmName<'a> {
+    pub fn of(name: &str, tables: &'a Tables) -> Self {
+        Self::from(pieces(name, tables), tables)
+    }
+
+    fn from(pieces: Vec<Piece>, tables: &'a Tables) -> Self {
+        let (mut parts, mut rest, mut form) = (Vec::with_capacity(pieces.len()), &pieces[..], String::new());
+        while let Some(first) = rest.first() {
+            let (meaning, taken) = meaning_at_start(rest, &mut form, tables);
+            parts.push(Part { piece: first.clone(), meaning });
+            rest = &rest[taken..];
+        }
+        let mut name = Self { parts, tables };
+        name.settle_short_forms();
+        name
+    }
+
+    /// A short legal form counts at the end, and at the start if a distinctive word follows: `AB Trading` has no other.
+    fn settle_short_forms(&mut self) {
+        let is_form = |part: &Part| part.has(Role::Form, Certainty::Always) || part.has(Role::Form, Certainty::AtEnds);
+        let has_distinctive = self.has_distinctive_word();
+        let first = self.parts.iter().position(|part| !is_form(part)).unwrap_or(0);
+        let last = self.parts.iter().rposition(|part| !is_form(part)).unwrap_or(0);
+        for (at, part) in self.parts.iter_mut().enumerate() {
+            if part.has(Role::Form, Certainty::AtEnds) && at <= last && !(at < first && has_distinctive) {
+                part.meaning = None;
+            }
+        }
+    }
+
+    pub fn has_distinctive_word(&self) -> bool {
+        self.parts.iter().any(Part::is_distinctive)
+    }
+
+    /// Whether it has a legal form that is nobody's name.
+    pub fn has_legal_form(&self) -> bool {
+        let is_form = |part: &Part| part.has(Role::Form, Certainty::Always) && !self.tables.is_attested(&part.piece.text);
+        self.parts.len() > 1 && self.parts.iter().any(is_form)
+    }
+
+    /// Its readings, or none if reading it as a person's name gives the same words. A listed name is always given in
+    /// Latin letters too; a query only if it is unlikely to be a person's, since each of its readings costs a lookup.
+    pub fn readings(&self, is_listed: bool, make: MakeToken) -> Vec<Vec<Token>> {
+        let is_marked = |part: &Part| {
+            let Piece { text, is_quoted, is_initials } = &part.piece;
+            let is_respelt = part.meaning.is_some_and(|it| it.role == Role::Filler || it.english().ne([text.as_str()]));
+            let is_form = part.meaning.is_some_and(|meaning| meaning.role == Role::Form);
+            is_respelt || is_form || *is_quoted || *is_initials || text.starts_with(is_unspaced)
+        };
+        let is_unattested = |part: &Part| !self.tables.is_attested(&part.piece.text);
+        let is_foreign = self.parts.iter().any(|part| part.piece.text.starts_with(is_romanised));
+        let is_foreign = is_foreign && (is_listed || self.parts.iter().all(is_unattested));
+        let rewritten = self.rewritten();
+        if !is_foreign && rewritten.is_none() && !self.parts.iter().any(is_marked) {
+            return Vec::new();
+        }
+        let (certain, guessed) = (self.certain_words(), rewritten.as_ref().unwrap_or(self).guessed_words());
+        let guessed = Some(guessed).filter(|guessed| *guessed != certain);
+        let all = std::iter::once(certain).chain(guessed).map(|words| tokens::of_words(words, make, self.tables));
+        all.filter(|tokens| !tokens.is_empty()).collect()
+    }
+
+    fn certain_words(&self) -> Vec<Word> {
+        let meaning = |part: &Part| part.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
+        self.words(self.parts.iter().map(|part| (part.piece.text.clone(), meaning(part))))
+    }
+
+    fn guessed_words(&self) -> Vec<Word> {
+        let (has_distinctive, last) = (self.has_distinctive_word(), self.parts.len().saturating_sub(1));
+        let has_quoted_name = self.parts.iter().any(|part| part.piece.is_quoted && part.is_distinctive());
+        let is_dropped = |part: &Part| {
+            let is_number = part.piece.text.contains(|c: char| c.is_ascii_digit());
+            has_quoted_name && !part.piece.is_quoted && part.is_distinctive() && !is_number
+        };
+        let kept = self.parts.iter().enumerate().filter(|(_, part)| !is_dropped(part));
+        self.words(kept.map(|(at, part)| {
+            let is_name = part.has(Role::Form, Certainty::Guess) && !(has_distinctive && (at == 0 || at == last));
+            (in_latin(&part.piece.text), part.meaning.filter(|_| !is_name))
+        }))
+    }
+
+    /// The words of a reading. Each English word comes once, and only the first legal form.
+    fn words(&self, parts: impl Iterator<Item = (String, Option<Meaning>)> + Clone) -> Vec<Word> {
+        let (mut words, mut has_form) = (Vec::with_capacity(self.parts.len()), false);
+        let says_more = |(_, meaning): (String, Option<Meaning>)| {
+            meaning.is_none_or(|meaning| matches!(meaning.role, Role::Trade | Role::Place))
+        };
+        let says_more = parts.clone().any(says_more);
+        for (text, meaning) in parts {
+            match meaning.filter(|_| says_more) {
+                None => tokens::push(&text, &mut words),
+                Some(Meaning { role: Role::Filler, .. }) => {}
+                Some(Meaning { role: Role::Form, .. }) if std::mem::replace(&mut has_form, true) => {}
+                Some(meaning) => {
+                    for english in meaning.english() {
+                        if !words.iter().any(|(word, _)| word == english) {
+                            words.push((english.to_string(), Script::Latin));
+                        }
+                    }
+                }
+            }
+        }
+        words
+    }
+
+    /// The name without a vessel's prefix, with its numbers in digits and its legal form apart; `None` if it is so.
+    fn rewritten(&self) -> Option<Self> {
+        let texts: Vec<&str> = self.parts.iter().map(|part| part.piece.text.as_str()).collect();
+        let (mut parts, mut is_changed) = (Vec::new(), false);
+        for (part, rewritten) in self.parts.iter().zip(vessels::rewrite(&texts)) {
+            let with = |text: &str, meaning| Part { piece: Piece { text: text.into(), ..part.piece }, meaning };
+            match (rewritten, self.without_joined_form(part)) {
+                (vessels::Rewrite::Drop, _) => {}
+                (vessels::Rewrite::Number(number), _) => parts.push(with(&number.to_string(), None)),
+                (vessels::Rewrite::Keep, Some((rest, form))) => {
+                    let meaning = self.tables.firm_words.of_word(rest, self.tables);
+                    parts.extend([with(rest, meaning), with(form, self.tables.firm_words.exact(form))]);
+                }
+                (vessels::Rewrite::Keep, None) => {
+                    parts.push(part.clone());
+                    continue;
+                }
+            }
+            is_changed = true;
+        }
+        is_changed.then_some(Self { parts, tables: self.tables })
+    }
+
+    /// `gradient` and `jsc` for `JSCGRADIENT`.
+    fn without_joined_form<'p>(&self, part: &'p Part) -> Option<(&'p str, &'static str)> {
+        let text = Some(part.piece.text.as_str()).filter(|_| part.is_distinctive())?;
+        let split = |form: &&'static str| Some((text.strip_suffix(form).or_else(|| text.strip_prefix(form))?, *form));
+        let (rest, form) = JOINED_FORMS.iter().find_map(split)?;
+        (rest.len() >= JOINED_REST_MIN && !self.tables.is_attested(text)).then_some((rest, form))
+    }
+}
+
+/// The meaning of the longest known phrase or word that the pieces start with, and how many it takes. `form` is a
+/// buffer.
+fn meaning_at_start(pieces: &[Piece], form: &mut String, tables: &Tables) -> (Option<Meaning>, usize) {
+    form.clear();
+    let mut found = (None, 1);
+    for (piece, taken) in pieces.iter().take(PHRASE_MAX).zip(1..) {
+        push_lookup_form(&piece.text, form, tables);
+        let meaning = match taken {
+            1 => tables.firm_words.of_word(form, tables).filter(|it| !piece.is_initials || it.role == Role::Form),
+            _ => tables.firm_words.of_phrase(form).filter(|it| it.certainty == Certainty::Always),
+        };
+        if meaning.is_some() {
+            found = (meaning, taken);
+        }
+    }
+    found
+}
+
+/// Whether a letter's usual romanisation loses too little to confuse two names.
+fn is_romanised(c: char) -> bool {
+    matches!(Script::of(c), Script::Cyrillic | Script::Greek)
+}
+
+fn in_latin(text: &str) -> String {
+    if text.contains(|c: char| c.is_ascii_alphabetic()) || !text.contains(is_romanised) {
+        return text.to_string();
+    }
+    let mut latin = String::with_capacity(text.len());
+    text.chars().for_each(|c| script::latin(c, &mut latin));
+    latin
+}
+
+#[cfg(test)]
+#[path = "firm_name_test.rs"]
+mod tests;

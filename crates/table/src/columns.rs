@@ -35,7 +35,16 @@ pub(crate) struct Column {
     /// The position of its field in the schema.
     pub(crate) field: Option<usize>,
     pub(crate) ignored: bool,
+    /// Whether it is ignored because of its header, and not at the user's request.
+    pub(crate) is_left_out: bool,
+    /// What its values are screened as, beside those of the fields.
+    pub(crate) side: Option<crate::SideKind>,
+    /// Whether it may hold half of a name.
+    pub(crate) is_name_part: bool,
+    pub(crate) is_maiden_name: bool,
     pub(crate) source: Source,
+    /// Its first value, as messages show it.
+    pub(crate) sample: String,
     /// Rows in which it holds something.
     pub(crate) filled: u64,
     pub(crate) dates: date::Evidence,
@@ -59,6 +68,15 @@ impl Column {
             Source::Parts(parts) => birth::join(parts.map(|at| cells.get(at).map_or("", String::as_str))).into(),
             Source::Elsewhere => "".into(),
         }
+    }
+
+    pub(crate) fn is_unused(&self) -> bool {
+        self.field.is_none() && self.side.is_none() && !self.ignored
+    }
+
+    /// The name of the field that it is read as.
+    pub(crate) fn reading(&self, schema: &Schema) -> Option<&'static str> {
+        self.field(schema).map(|field| field.name).or(self.side.map(crate::SideKind::field))
     }
 
     pub(crate) fn field(&self, schema: &Schema) -> Option<&'static Field> {
@@ -122,12 +140,13 @@ pub(crate) fn map(
             columns[at].field = Some(field);
         }
     }
+    crate::content::read(&mut columns, grid, vocabulary);
     check_above(grid, &columns, schema)?;
     Ok(columns)
 }
 
 /// Drops the claims of a second party, such as the beneficiary beside the customer. Joining their names, or giving one the
-/// birth date of the other, could clear either. The columns stay unused and are reported.
+/// birth date of the other, could clear either. The columns are left to `content`.
 fn keep_one_party(claims: &mut Vec<(Certainty, usize, usize)>, headers: &[String], schema: &Schema) {
     let party = |certainty: Certainty, at: usize| {
         wording::read(&headers[at]).filter(|_| certainty == Certainty::Worded).and_then(|it| it.party)

@@ -113,3 +113,12 @@ pub const PLATE: Field = Field::new(
 );
 
 pub const REGISTRATION: Field = Field::new("registration", Kind::Number, "registrations|vin|imo|imo no|tail no").many();
+
+/// The name of another person or firm. This and the next three fields yield [`crate::SideValue`]s.
+pub const RELATED_NAME: Field = Field::new("related_name", Kind::Line, "").many();
+
+pub const POSSIBLE_NUMBER: Field = Field::new("possible_number", Kind::Line, "").many();
+
+pub const POSSIBLE_BIRTH_DATE: Field = Field::new("possible_dob", Kind::Line, "").many();
+
+pub const POSSIBLE_NATIONALITY: Field = Field::new("possible_nationality", Kind::Line, "").many();

@@ -4,10 +4,11 @@ use std::io::{self, Read};
 
 use crate::date::Epoch;
 use crate::error::{listed, shown};
+use crate::first_row::{self, FirstRow};
 use crate::header::{Vocabulary, filled};
 use crate::limits::{HEADER_ROWS_MAX, ROW_BYTES_MAX};
 use crate::workbook::Sheet;
-use crate::{Encoding, Error, Flaw, Input, Options, Record, Records, layout};
+use crate::{Encoding, Error, Flaw, Input, Options, Purpose, Record, Records, layout};
 
 const DELIMITERS: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "pipe")];
 /// Rows that show what the columns of a later table hold.
@@ -29,12 +30,29 @@ pub(crate) struct Grid {
     pub(crate) sample: Vec<Record>,
     /// The number of fields that the header names.
     pub(crate) score: usize,
+    /// Whether the header may be a row of data.
+    pub(crate) is_header_doubtful: bool,
+}
+
+/// How the header is looked for.
+#[derive(Clone, Copy)]
+pub(crate) struct Search<'a> {
+    pub(crate) vocabulary: &'a Vocabulary,
+    pub(crate) header_row: Option<u64>,
+    /// Whether a table may be known by its values alone.
+    pub(crate) may_guess: bool,
 }
 
 impl Grid {
     pub(crate) fn locate(input: &Input, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
-        let attempt = |delimiter| Self::in_text(input, delimiter, options.encoding, vocabulary, options.header_row);
-        let rank = |grid: &Result<Self, Error>| grid.as_ref().ok().map(|grid| (grid.score, grid.header.cells.len()));
+        let other_format = input.other_format()?;
+        let search = Search { vocabulary, header_row: options.header_row, may_guess: other_format.is_none() };
+        let attempt = |delimiter| Self::in_text(input, delimiter, options.encoding, search);
+        let rank = |grid: &Result<Self, Error>| {
+            let grid = grid.as_ref().ok()?;
+            // Names have commas, but no other delimiter.
+            Some((grid.score, grid.score == 0 && grid.delimiter != b',', grid.header.cells.len()))
+        };
         let mut best = attempt(DELIMITERS[0].0);
         for (delimiter, _) in &DELIMITERS[1..] {
             let other = attempt(*delimiter);
@@ -42,14 +60,14 @@ impl Grid {
                 best = other;
             }
         }
-        match (best, input.other_format()?) {
+        match (best, other_format) {
             (Err(_), Some(format)) => Err(Error::NotATable(format)),
             (best, _) => best,
         }
     }
 
-    pub(crate) fn in_sheet(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
-        let grid = Self::in_text(&sheet.csv, b',', Some(Encoding::UTF_8), vocabulary, options.header_row)?;
+    pub(crate) fn in_sheet(sheet: &Sheet, search: Search<'_>) -> Result<Self, Error> {
+        let grid = Self::in_text(&sheet.csv, b',', Some(Encoding::UTF_8), search)?;
         Ok(Self { sheet: Some(shown(&sheet.name)), epoch: sheet.epoch, ..grid })
     }
 
@@ -58,6 +76,7 @@ impl Grid {
         let (input, sheet) = (self.input.rewound(), self.sheet.clone());
         let mut grid =
             Self { input, sheet, above: Vec::new(), header, written: Vec::new(), sample: Vec::new(), ..*self };
+        grid.is_header_doubtful = false;
         let rows = grid.body()?.filter(|row| row.as_ref().map_or(true, |row| !is_blank(row)));
         grid.sample = rows.take(SAMPLE_ROWS).collect::<io::Result<_>>()?;
         Ok(grid.with_whole_header(vocabulary))
@@ -82,13 +101,8 @@ impl Grid {
         self
     }
 
-    fn in_text(
-        input: &Input,
-        delimiter: u8,
-        encoding: Option<Encoding>,
-        vocabulary: &Vocabulary,
-        header_row: Option<u64>,
-    ) -> Result<Self, Error> {
+    fn in_text(input: &Input, delimiter: u8, encoding: Option<Encoding>, search: Search<'_>) -> Result<Self, Error> {
+        let Search { vocabulary, header_row, .. } = search;
         let head = input.rewound().take(3 * ROW_BYTES_MAX as u64);
         let is_wanted = |row: &Record| !is_blank(row) && row.number >= header_row.unwrap_or(0);
         let rows =
@@ -100,7 +114,16 @@ impl Grid {
         }
         let broken = rows.iter().position(|row| matches!(row.flaw, Some(Flaw::TooLong | Flaw::OpenQuote)));
         let searched = broken.unwrap_or(rows.len()).min(if header_row.is_some() { 1 } else { HEADER_ROWS_MAX });
-        let Some((at, score)) = vocabulary.find(&rows[..searched]) else {
+        let mut found = vocabulary.find(&rows[..searched]);
+        let whole = &rows[..broken.unwrap_or(rows.len())];
+        let (start, width) = first_row::start(whole);
+        let start = found.map_or(if header_row.is_some() { 0 } else { start }, |(at, _)| at);
+        let judged = search.judge(&whole[start..], found.is_some()).filter(|_| delimiter == b',' || width > 1);
+        if judged == Some(FirstRow::Data) {
+            rows.insert(0, Record { cells: vec![String::new(); width], ..Record::default() });
+            found = Some((0, 0));
+        }
+        let Some((at, score)) = found.or(judged.map(|_| (start, 0))) else {
             let keys = vocabulary.schema.fields.iter().filter(|it| it.kind.identifies() && !it.kind.is_name_part());
             return Err(match rows[0].flaw {
                 Some(Flaw::TooLong) => Error::HeaderTooLong { row: rows[0].number },
@@ -110,7 +133,20 @@ impl Grid {
         };
         let (sample, header, input) = (rows.split_off(at + 1), rows.remove(at), input.rewound());
         let (sheet, epoch, written) = (None, Epoch::default(), Vec::new());
-        let grid = Self { input, delimiter, encoding, sheet, epoch, above: rows, header, written, sample, score };
+        let (above, is_header_doubtful) = (rows, judged == Some(FirstRow::Doubtful));
+        let grid = Self {
+            input,
+            delimiter,
+            encoding,
+            sheet,
+            epoch,
+            above,
+            header,
+            written,
+            sample,
+            score,
+            is_header_doubtful,
+        };
         Ok(grid.with_whole_header(vocabulary))
     }
 
@@ -160,6 +196,24 @@ impl Grid {
     /// The name of the delimiter; none for a workbook.
     pub(crate) fn delimiter(&self) -> Option<&'static str> {
         DELIMITERS.iter().find(|(byte, _)| *byte == self.delimiter && self.sheet.is_none()).map(|(_, name)| *name)
+    }
+}
+
+impl Search<'_> {
+    /// What the values say about the first of these rows, unless its words settle that.
+    fn judge(&self, rows: &[Record], is_recognised: bool) -> Option<FirstRow> {
+        let is_country = self.vocabulary.is_country.filter(|_| self.may_guess)?;
+        let is_storing = self.vocabulary.schema.purpose == Purpose::Storing;
+        if is_recognised && (is_storing || self.header_row.is_some() || !self.vocabulary.is_weak(rows.first()?)) {
+            return None;
+        }
+        match self.header_row {
+            Some(0) => first_row::judge(rows.get(1..)?, self.vocabulary, is_country).map(|_| FirstRow::Header),
+            Some(_) => first_row::judge(rows, self.vocabulary, is_country).map(|_| FirstRow::Header),
+            // A line of text is no list.
+            None if is_storing && rows.len() < 2 => None,
+            None => first_row::judge(rows, self.vocabulary, is_country),
+        }
     }
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn announces_own_numbers(words: &[String]) -> bool {
 }
 
 /// The words of a cell that are neither digits nor labels of a phone number.
-fn letters(text: &str) -> String {
+pub(crate) fn letters(text: &str) -> String {
     let words = text.split(|c: char| !c.is_alphabetic());
     words.filter(|word| !word.is_empty() && !among(PHONE_LABELS, &word.to_lowercase())).collect::<Vec<_>>().join(" ")
 }

@@ -96,6 +96,8 @@ pub(crate) struct Vocabulary {
     ignored: Vec<String>,
     /// Whether the user gave the row of the header.
     is_placed: bool,
+    /// Present if columns are also read by their content.
+    pub(crate) is_country: Option<crate::IsCountry>,
 }
 
 impl Vocabulary {
@@ -114,7 +116,8 @@ impl Vocabulary {
             let unknown = || Error::NoSuchField { asked: shown(field), fields: schema.names() };
             mapped.push((column.clone(), known.get(&key(field)).ok_or_else(unknown)?.1));
         }
-        Ok(Self { schema, known, mapped, ignored: options.ignored.clone(), is_placed: options.header_row.is_some() })
+        let (ignored, is_placed) = (options.ignored.clone(), options.header_row.is_some());
+        Ok(Self { schema, known, mapped, ignored, is_placed, is_country: None })
     }
 
     /// The field of the column at a position.
@@ -201,6 +204,12 @@ impl Vocabulary {
         let named = row.cells.iter().filter(|cell| is_mapped(cell) || self.recognise(cell).is_some()).count();
         let values = row.cells.iter().filter(|cell| date::is_date(cell) || number::is_identifier(cell)).count();
         if self.is_placed || named > values { fields.len() } else { 0 }
+    }
+
+    /// Whether the headers in a row are all words that occur as values too, such as `Passenger` and `Passport`.
+    pub(crate) fn is_weak(&self, row: &Record) -> bool {
+        let is_value = |cell: &str| among("passport|visa|id|first|last|family|m|f", &key(cell));
+        row.cells.iter().all(|cell| self.recognise(cell).is_none_or(|it| it.0 == Certainty::Vague || is_value(cell)))
     }
 
     /// The position and score of the header among rows.

@@ -41,6 +41,14 @@ pub(crate) fn people(text: &str) -> Vec<String> {
     parts.iter().filter(|part| !is_one_name && !part.is_empty()).map(whole).collect()
 }
 
+/// The names in `Ann Lee, Bo Roe` or `Ann Lee (Acme Trading)`; none for `Lee, Ann`.
+pub(crate) fn listed(text: &str) -> Vec<String> {
+    let pieces = text.split([',', '(', ')', '、', '，']).map(str::trim);
+    let is_whole = |piece: &&str| piece.contains(' ') || piece.chars().any(|c| c >= '\u{2e80}');
+    let names = Vec::from_iter(pieces.filter(is_whole).map(str::to_string));
+    if names.len() > 1 { names } else { Vec::new() }
+}
+
 /// Whether a name has every word of another.
 fn covers(name: &str, other: &str) -> bool {
     let words = |text: &str| -> std::collections::HashSet<String> {

@@ -21,6 +21,12 @@ pub(crate) fn is_identifier(text: &str) -> bool {
     is_scientific(text) || (has(text, 6, 3) && text.chars().all(is_plain) && !has_word && !crate::date::is_date(text))
 }
 
+/// Whether a value has the letters and digits of a passport number. Digits alone are too often a file's own key.
+pub(crate) fn is_like_passport(text: &str) -> bool {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    is_plain && (8..=9).contains(&text.len()) && has(text, 8, 5) && !is_digits(text)
+}
+
 /// The numbers in a text. Separators count only between whole numbers, not in `533,401,372` or `45 07 / 123`.
 pub(crate) fn split(text: &str) -> Vec<&str> {
     let mut pieces: Vec<&str> = text.split([',', ';', '|', '&', '\n', '\r']).collect();

@@ -63,6 +63,7 @@ impl fmt::Display for ColumnReport {
             self.sheet.as_ref().map(|sheet| format!("sheet `{sheet}`")),
             self.delimiter.map(|delimiter| format!("{delimiter}-separated")),
             self.encoding.clone(),
+            (self.header_row == 0).then(|| "no header".to_string()),
             (self.header_row > 1).then(|| format!("header in row {}, rows above it skipped", self.header_row)),
         ];
         write!(f, "columns ({}):", layout.into_iter().flatten().collect::<Vec<_>>().join(", "))?;

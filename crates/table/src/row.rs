@@ -5,7 +5,7 @@ use std::fmt;
 use crate::columns::Column;
 use crate::limits::ROW_BYTES_MAX;
 use crate::survey::Survey;
-use crate::{Error, Field, Flaw, Kind, Purpose, Record, Suspicion, cell, date, harmless, name, number};
+use crate::{Error, Field, Flaw, Kind, Purpose, Record, SideValue, Suspicion, cell, date, harmless, name, number};
 
 const UNDECODABLE: &str = "is not UTF-8; save the file as UTF-8 or give its encoding with --encoding";
 const SCIENTIFIC: &str = "a spreadsheet has destroyed the number by rounding it to scientific notation; format the \
@@ -29,7 +29,8 @@ pub struct Row {
     pub fault: Option<RowFault>,
     pub problems: Vec<Problem>,
     fields: &'static [Field],
-    values: Vec<Vec<String>>,
+    pub(crate) values: Vec<Vec<String>>,
+    pub(crate) sides: Vec<SideValue>,
 }
 
 /// Why a whole row cannot be used.
@@ -80,6 +81,11 @@ impl Row {
         self.fields.iter().position(|known| known.name == field).map_or(&[], |at| &self.values[at])
     }
 
+    /// The values of the side columns. Only [`crate::Table::open_by_content`] finds any.
+    pub fn sides(&self) -> &[SideValue] {
+        &self.sides
+    }
+
     pub(crate) fn read(record: Record, survey: &Survey) -> Self {
         let fault = match record.flaw {
             Some(Flaw::TooLong) => Some(RowFault::TooLong),
@@ -89,8 +95,8 @@ impl Row {
         };
         let (Record { number, cells, ended, flaw }, fields) = (record, survey.schema.fields);
         let values = vec![Vec::new(); fields.len()];
-        let problems = Vec::new();
-        let mut row = Self { number, sheet: None, cells: Vec::new(), ended, fault, problems, fields, values };
+        let (problems, sides) = (Vec::new(), Vec::new());
+        let mut row = Self { number, sheet: None, cells: Vec::new(), ended, fault, problems, fields, values, sides };
         for (at, (column, text)) in survey.columns.iter().zip(&cells).enumerate() {
             if survey.grid.holds_rows(text) {
                 let label = column.field(&survey.schema).map_or(column.label.as_str(), |field| field.name);
@@ -106,7 +112,8 @@ impl Row {
             }
         }
         row.join_name(survey);
-        for (column, text) in survey.columns.iter().zip(&cells).filter(|(column, _)| column.field.is_none()) {
+        row.read_sides(&cells, survey);
+        for (column, text) in survey.columns.iter().zip(&cells).filter(|(column, _)| column.is_unused()) {
             let Some(found) = column.looks.suspicion().filter(|it| column.looks.fits(*it, cell::trim(text))) else {
                 continue;
             };
@@ -118,7 +125,7 @@ impl Row {
     }
 
     /// Whether a text repeats one of the row's names, or a part that has its own column.
-    fn has_name(&self, text: &str) -> bool {
+    pub(crate) fn has_name(&self, text: &str) -> bool {
         let names = self.fields.iter().zip(&self.values).filter(|(field, _)| field.kind.is_name());
         names.flat_map(|(_, values)| values).any(|name| harmless::is_same_name(text, name))
     }

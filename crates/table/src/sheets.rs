@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::error::{listed, shown};
-use crate::grid::Grid;
+use crate::grid::{Grid, Search};
 use crate::header::{Vocabulary, among, words};
 use crate::workbook::Sheet;
 use crate::{Encoding, Error, Kind, Options, Purpose, Records, cell, date, number, unused};
@@ -35,8 +35,12 @@ pub(crate) fn tables(
         }
     }
     let (mut found, mut others, mut fallback) = (Vec::new(), Vec::new(), Err(Error::Empty));
+    // Beside a recognised table, the other sheets are more likely to be notes.
+    let search = Search { vocabulary, header_row: options.header_row, may_guess: false };
+    let is_recognised = |sheet: &Sheet| Grid::in_sheet(sheet, search).is_ok();
+    let search = Search { may_guess: sheets.len() == 1 || !sheets.iter().any(is_recognised), ..search };
     for sheet in sheets {
-        match Grid::in_sheet(&sheet, vocabulary, options) {
+        match Grid::in_sheet(&sheet, search) {
             Ok(grid) if grid.sample.is_empty() => {
                 others.push(sheet);
                 fallback = fallback.or(Ok(grid));

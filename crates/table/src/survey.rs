@@ -1,7 +1,7 @@
 //! The first pass over a table: settles what depends on whole columns, in constant memory.
 
 use crate::columns::Column;
-use crate::error::listed;
+use crate::error::{listed, shown};
 use crate::grid::Grid;
 use crate::header::{Certainty, Vocabulary, filled, key};
 use crate::master::Master;
@@ -23,6 +23,8 @@ pub(crate) struct Survey {
     form_rows: (u64, u64),
     /// People whom only the heading names.
     pub(crate) heading_rows: Vec<Record>,
+    /// Present if columns are also read by their content.
+    pub(crate) is_country: Option<crate::IsCountry>,
 }
 
 impl Survey {
@@ -36,8 +38,9 @@ impl Survey {
         let (columns, mut records) = (crate::columns::map(&grid, vocabulary, options, is_first)?, grid.body()?);
         let (schema, options, encoding) = (vocabulary.schema, options.clone(), Encoding::UTF_8);
         let mut masters = Master::in_heading(&grid, &columns, &schema);
-        let (form_rows, heading_rows) = ((0, 0), Vec::new());
-        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding, end: None, form_rows, heading_rows };
+        let (form_rows, heading_rows, is_country) = ((0, 0), Vec::new(), vocabulary.is_country);
+        let mut survey =
+            Self { schema, options, grid, columns, rows: 0, encoding, end: None, form_rows, heading_rows, is_country };
         let mut next = None;
         while let Some(record) = records.read()? {
             if survey.grid.skips(&record) {
@@ -69,6 +72,13 @@ impl Survey {
         }
         masters.iter().for_each(|master| survey.add(&master.row));
         survey.heading_rows = masters.into_iter().map(|master| master.row).collect();
+        if schema.purpose == Purpose::Screening && is_country.is_some() {
+            survey.settle_sides();
+            if survey.grid.is_header_doubtful {
+                survey.rows += 1;
+                survey.heading_rows.push(survey.grid.header.clone());
+            }
+        }
         Ok((survey, next))
     }
 
@@ -95,13 +105,21 @@ impl Survey {
         self.columns.extend(further.map(|at| Column::new(at, "", &self.options, self.grid.epoch)));
         for (column, text) in self.columns.iter_mut().zip(&record.cells) {
             column.filled += u64::from(!cell::trim(text).is_empty());
+            if column.sample.is_empty() {
+                column.sample = shown(cell::trim(text));
+            }
             match column.field(&self.schema) {
                 Some(field) if field.kind.is_date() => {
                     for value in cell::values(&column.text(text, &record.cells), field) {
                         column.dates.add(record.number, &value, field.kind, &self.options);
                     }
                 }
-                None if !column.ignored => column.looks.add(cell::trim(text)),
+                None if !column.ignored => {
+                    column.looks.add(cell::trim(text));
+                    if self.is_country.is_some() && !column.looks.harmless && crate::date::is_date(text) {
+                        column.dates.add(record.number, text, Kind::BirthDate, &self.options);
+                    }
+                }
                 _ => {}
             }
         }
@@ -137,7 +155,7 @@ impl Survey {
     }
 
     fn ambiguous_row(&self, column: &Column) -> Option<u64> {
-        column.dates.ambiguous_row().filter(|_| self.options.date_order.is_none())
+        column.dates.ambiguous_row().filter(|_| self.options.date_order.is_none() && column.field.is_some())
     }
 
     pub(crate) fn has(&self, kind: Kind) -> bool {
@@ -159,10 +177,11 @@ impl Survey {
         };
         for (at, column) in self.columns.iter().enumerate() {
             let header = column.label.clone();
-            match column.field(&self.schema) {
+            match column.reading(&self.schema) {
                 Some(field) => {
-                    let date_order = self.options.date_order.or(column.dates.order()).filter(|_| field.kind.is_date());
-                    report.used.push(UsedColumn { header, field: field.name, date_order });
+                    let is_date = column.field(&self.schema).is_some_and(|field| field.kind.is_date());
+                    let date_order = self.options.date_order.or(column.dates.order()).filter(|_| is_date);
+                    report.used.push(UsedColumn { header, field, date_order });
                 }
                 None if column.filled == 0 && header == format!("#{}", at + 1) => {}
                 None => report.unused.push(UnusedColumn { header, looks_like: column.looks.suspicion() }),
@@ -177,12 +196,19 @@ impl Survey {
             warnings.push(format!("rows skipped as headings or unused lines of a form: {count}, from row {first}"));
         }
         for Record { number, .. } in &self.heading_rows {
-            warnings.push(format!("row {number}: the master is not in the crew table, and is screened by name alone"));
+            let text = match *number == self.grid.header.number {
+                true => "is read as the header, and is screened too in case it is not; see --header-row",
+                false => "the master is not in the crew table, and is screened by name alone",
+            };
+            warnings.push(format!("row {number}: {text}"));
         }
         for column in &self.columns {
             let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));
-            if let Some(suspicion) = column.looks.suspicion().filter(|_| !column.ignored) {
+            if let Some(suspicion) = column.looks.suspicion().filter(|_| column.is_unused()) {
                 warn(&suspicion.reason());
+            }
+            if column.is_left_out && column.filled > 0 {
+                warn("is not stored, since it identifies nobody");
             }
             if self.ambiguous_row(column).is_some() {
                 warn("the order of day and month is ambiguous, so each reading is screened; see --date-order");
@@ -190,7 +216,7 @@ impl Survey {
             if column.dates.has_serials {
                 warn("numbers of five digits are read as spreadsheet dates");
             }
-            if column.dates.looks_swapped() {
+            if column.dates.looks_swapped() && column.field.is_some() {
                 warn("a spreadsheet converted only some dates and may have swapped their day and month; check them");
             }
         }

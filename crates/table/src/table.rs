@@ -7,6 +7,8 @@ use crate::limits::TABLES_MAX;
 use crate::survey::Survey;
 use crate::{ColumnReport, Error, Input, Kind, Options, ProblemKind, Record, Records, Row, Schema, sheets, workbook};
 
+const PREVIEW_COLUMNS_MAX: usize = 100;
+
 /// Yields every row that holds something, whether or not it can be used.
 ///
 /// For screening, a file may hold several tables, on sheets of their own or one below the other. They are read as one.
@@ -36,7 +38,24 @@ struct Part {
 impl Table {
     /// Finds the tables in the input and reads them once, so that a refusal comes before the first row.
     pub fn open(input: &Input, schema: Schema, options: &Options) -> Result<Self, Error> {
-        let vocabulary = Vocabulary::new(schema, options)?;
+        Self::open_with(input, Vocabulary::new(schema, options)?, options)
+    }
+
+    /// As [`Table::open`], and reads by their values the columns that no header explains. The file needs no header.
+    ///
+    /// A caller that screens must also screen [`Row::sides`], since those columns are not reported as problems.
+    pub fn open_by_content(
+        input: &Input,
+        schema: Schema,
+        options: &Options,
+        is_country: crate::IsCountry,
+    ) -> Result<Self, Error> {
+        let mut vocabulary = Vocabulary::new(schema, options)?;
+        vocabulary.is_country = Some(is_country);
+        Self::open_with(input, vocabulary, options)
+    }
+
+    fn open_with(input: &Input, vocabulary: Vocabulary, options: &Options) -> Result<Self, Error> {
         let (grids, other_sheets) = match workbook::sheets(input, options.sheet.as_deref())? {
             Some(sheets) => sheets::tables(sheets, &vocabulary, options)?,
             None => (vec![Grid::locate(input, &vocabulary, options)?], Vec::new()),
@@ -80,6 +99,20 @@ impl Table {
             all
         });
         joined.unwrap_or_default()
+    }
+
+    /// A line for each column that holds something, with its field and its first value. Empty if every header is the name
+    /// of its field.
+    pub fn preview(&self) -> Vec<String> {
+        let columns =
+            || self.surveys().flat_map(|it| it.columns.iter().map(|column| (column, column.reading(&it.schema))));
+        if columns().all(|(column, field)| field == Some(column.label.as_str())) {
+            return Vec::new();
+        }
+        let filled = columns().filter(|(column, _)| column.filled > 0).take(PREVIEW_COLUMNS_MAX);
+        filled
+            .map(|(it, field)| format!("  {:<24} {:<20} {}", it.label, field.unwrap_or("(not used)"), it.sample))
+            .collect()
     }
 
     /// Warnings about the file and its columns. Those about a row come with the row.

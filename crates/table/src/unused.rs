@@ -26,18 +26,20 @@ const REMARK_WORDS: &str = "is|are|was|were|not|for|from|with|without|this|that|
     flight|seat|meal|luggage|baggage|wheelchair|vegetarian|economy|business|transit";
 /// Allows for long chains of given names and particles.
 const NAME_WORDS_MAX: usize = 16;
+/// The passports of a family can be consecutive, but not so many.
+const RUN_MIN: u64 = 10;
 
 /// What the header and values of a column look like.
 #[derive(Default)]
 pub(crate) struct Looks {
-    harmless: bool,
+    pub(crate) harmless: bool,
     /// Whether the header suits a running number. The passports of a family can be consecutive too.
     may_count: bool,
     by_header: Option<Suspicion>,
     /// Whether it is for the kind of a document, where people write the number too.
     is_for_kinds: bool,
     /// Whether it is for phone or customer numbers.
-    is_for_own_numbers: bool,
+    pub(crate) is_for_own_numbers: bool,
     /// Whether it is for a relative or companion, who may have the traveller's name.
     pub(crate) is_for_others: bool,
     flags: u64,
@@ -49,6 +51,8 @@ pub(crate) struct Looks {
     /// Values whose digits are those of the row before plus one, as in a running number.
     successors: u64,
     repeats: u64,
+    /// Numbers under a header such as `Customer ID` that are shaped like those of passports.
+    passports: u64,
     previous: String,
 }
 
@@ -85,24 +89,52 @@ impl Looks {
 
     /// Takes the next cell of the column.
     pub(crate) fn add(&mut self, text: &str) {
-        if self.harmless || cell::is_placeholder(text, Kind::Name) || self.is_own_number(text) {
+        if self.harmless || cell::is_placeholder(text, Kind::Name) {
+            return;
+        }
+        let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").parse::<u64>().ok();
+        let is_successor = digits(text).zip(digits(&self.previous)).is_some_and(|(a, b)| a.abs_diff(b) == 1);
+        if self.is_own_number(text) {
+            if number::is_like_passport(text) {
+                self.passports += 1;
+                self.successors += u64::from(is_successor);
+                self.previous = text.into();
+            }
             return;
         }
         if harmless::is_flag(text) {
             self.flags += 1;
             return;
         }
-        let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").parse::<u64>().ok();
         self.values += 1;
         self.names += u64::from(if self.is_for_own_numbers { harmless::has_name(text) } else { is_name(text) });
         self.numbers += u64::from(self.fits(Suspicion::Number, text));
         self.old_dates += u64::from(date::is_before(text, 2000));
-        self.successors += u64::from(digits(text).zip(digits(&self.previous)).is_some_and(|(a, b)| a.abs_diff(b) == 1));
+        self.successors += u64::from(is_successor);
         self.repeats += u64::from(text == self.previous);
         self.previous = text.chars().take(64).collect();
     }
 
-    fn is_own_number(&self, text: &str) -> bool {
+    /// Notes that the header announces a person or firm.
+    pub(crate) fn expect_names(&mut self) {
+        (self.harmless, self.is_for_others, self.by_header) = (false, true, Some(Suspicion::Name));
+    }
+
+    /// Whether the file's own numbers may be those of passports. A long run of consecutive ones is not.
+    pub(crate) fn has_passport_numbers(&self) -> bool {
+        self.passports > 0 && (self.passports < RUN_MIN || 2 * self.successors < self.passports)
+    }
+
+    pub(crate) fn is_for_births(&self) -> bool {
+        self.by_header == Some(Suspicion::BirthDate)
+    }
+
+    /// Among names, `No` and `Si` are names too.
+    pub(crate) fn is_flag(&self, text: &str) -> bool {
+        self.flags > 0 && self.flags >= self.values && harmless::is_flag(text)
+    }
+
+    pub(crate) fn is_own_number(&self, text: &str) -> bool {
         self.is_for_own_numbers && harmless::is_own_number(text)
     }
 
@@ -126,8 +158,7 @@ impl Looks {
     pub(crate) fn fits(&self, suspicion: Suspicion, text: &str) -> bool {
         match suspicion {
             _ if self.is_own_number(text) => false,
-            // Among names, `No` and `Si` are names too.
-            _ if self.flags >= self.values && harmless::is_flag(text) => false,
+            _ if self.is_flag(text) => false,
             Suspicion::Name => !cell::is_placeholder(text, Kind::Name),
             Suspicion::BirthDate => text.contains(char::is_numeric),
             Suspicion::Number if self.is_for_kinds => number::has_many_digits(text),
@@ -141,6 +172,24 @@ impl Looks {
 pub(crate) fn is_about_more(text: &str) -> bool {
     let lists = [OTHER_THINGS, BOOKKEEPING, COMPANIONS, "ship|vessel|company|kin|father|mother|maiden|contact"];
     words(text).iter().any(|word| lists.iter().any(|list| among(list, word)))
+}
+
+/// Whether a header speaks of a name, birth date or document, or of several things.
+pub(crate) fn may_identify(header: &str) -> bool {
+    let words = words(header);
+    let has = |list| words.iter().any(|word| among(list, word));
+    let is_place = has("place|city|town|country|province|region");
+    Looks::new(header).by_header.is_some_and(|it| it != Suspicion::BirthDate || !is_place) || has("and|und|et|y|и")
+}
+
+/// Whether a text is a remark around a name, such as `Travels with John Smith`.
+pub(crate) fn is_sentence(text: &str) -> bool {
+    let words = Vec::from_iter(text.split_whitespace().take(NAME_WORDS_MAX + 1));
+    let is_remark = |word: &&str| among(REMARK_WORDS, &word.to_lowercase());
+    let starts_as_remark = words.first().is_some_and(|it| it.starts_with(char::is_lowercase) || is_remark(it));
+    let has_remark = words.iter().any(|word| word.starts_with(char::is_lowercase) && is_remark(word));
+    let has_capitals = words.iter().skip(1).any(|word| word.starts_with(char::is_uppercase));
+    has_capitals && has_remark && (starts_as_remark || words.contains(&"with"))
 }
 
 /// Whether the text could be a name, in any case or script. Codes such as `LHR` and evident remarks are not names.

@@ -5,6 +5,7 @@
 use table::{Problem, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
 use super::fields::{Fields, Listed};
+use super::findings::NO_LINE_END;
 use super::reader::Entries;
 use super::references::Derived;
 use super::source::{Progress, Source};
@@ -34,7 +35,8 @@ impl Csv {
         let (handle, progress) = source.input.into_inner().into_parts();
         let reading = table::Options { utc_offset: options.utc_offset.clone(), ..options.table.for_reader() };
         let schema = Schema { fields: C::FIELDS, purpose: Purpose::Storing };
-        let table = table::Input::from_file(handle, length).and_then(|input| Table::open(&input, schema, &reading));
+        let open = if C::STANDS_BY_NAME { crate::open_by_content } else { Table::open };
+        let table = table::Input::from_file(handle, length).and_then(|input| open(&input, schema, &reading));
         let table = table.map_err(|error| refusal(&file, error))?;
         if !table.has("ref") && !options.derive_refs {
             let reason = "lacks the column `ref`; give --derive-refs to make references, or --column 'HEADER=ref'";
@@ -57,7 +59,7 @@ impl Csv {
                 format!("the file ends before the `{column}` of its last row (if that is empty, add a line end)")
             }
             (_, Some((column, empty))) if DECISIVE.contains(&column) || (empty == 1 && self.rows_read > 1) => {
-                self.doubt(&format!("the file may be cut short: it ends before the `{column}` of its last row"));
+                self.doubt(&format!("{NO_LINE_END}: it ends before the `{column}` of its last row"));
                 return Ok(());
             }
             _ => return Ok(()),
@@ -118,7 +120,7 @@ impl<C: Listed> Entries<C> for Csv {
             Ok(entry) => Item::Entry(entry),
             Err(fault) => {
                 if !row.ended {
-                    self.doubt("the file may be cut short: its last row is rejected and has no line end");
+                    self.doubt(&format!("{NO_LINE_END}: its last row is rejected and has no line end"));
                 }
                 fault.of(self.fields.first("ref").unwrap_or_default()).at(&self.file, row.number)
             }
@@ -131,6 +133,10 @@ impl<C: Listed> Entries<C> for Csv {
 
     fn was_given(&self, column: &str) -> bool {
         self.fields.first(column).is_some()
+    }
+
+    fn preview(&self) -> Vec<String> {
+        self.table.preview()
     }
 
     fn describe(&self, findings: &mut Findings) {

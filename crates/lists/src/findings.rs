@@ -5,6 +5,9 @@ use table::ColumnReport;
 /// Warnings that are kept; the rest are only counted.
 const WARNINGS_MAX: usize = 100;
 
+/// Part of every doubt that rests on a missing last line break.
+pub(crate) const NO_LINE_END: &str = "the file may be cut short";
+
 /// Final once the reader has ended.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Findings {
@@ -20,6 +23,12 @@ pub struct Findings {
 }
 
 impl Findings {
+    /// Whether the file is incomplete only in that it lacks its last line break.
+    #[doc(hidden)]
+    pub fn lacks_only_line_end(&self) -> bool {
+        self.incomplete.as_ref().is_some_and(|reason| reason.contains(NO_LINE_END))
+    }
+
     pub(super) fn warn(&mut self, warnings: Vec<String>) {
         self.warning_count += warnings.len() as u64;
         self.warnings.extend(warnings.into_iter().take(WARNINGS_MAX - self.warnings.len()));

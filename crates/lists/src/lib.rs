@@ -59,9 +59,9 @@ pub use cli_base::error::ImportError;
 pub use fields::{COLUMNS, Column};
 pub use findings::Findings;
 pub use format::{Format, detect};
-#[doc(hidden)]
-pub use options::mapping;
 pub use options::{ReadOptions, TableOptions};
+#[doc(hidden)]
+pub use options::{mapping, open_by_content};
 #[doc(hidden)]
 pub use packed::lower_temporary_bytes_max;
 pub use reader::{

@@ -48,6 +48,16 @@ pub fn mapping(text: &str) -> Result<(String, String), &'static str> {
     Ok((header.trim().to_string(), field.trim().to_string()))
 }
 
+/// Opens a table whose columns are known by their values as well as their headers.
+#[doc(hidden)]
+pub fn open_by_content(
+    input: &table::Input,
+    schema: table::Schema,
+    options: &table::Options,
+) -> Result<table::Table, table::Error> {
+    table::Table::open_by_content(input, schema, options, |text| model::identity::country::code_of(text).is_some())
+}
+
 fn offset(text: &str) -> Result<String, &'static str> {
     let is_valid =
         text.starts_with(['+', '-', 'Z']) && format!("2000-01-01T00:00:00{text}").parse::<jiff::Timestamp>().is_ok();

@@ -28,6 +28,10 @@ pub(super) trait Entries<C> {
     fn was_given(&self, _column: &str) -> bool {
         true
     }
+    /// How each column is read, with a value.
+    fn preview(&self) -> Vec<String> {
+        Vec::new()
+    }
     /// Adds what is known about the file as a whole.
     fn describe(&self, _findings: &mut Findings) {}
 }
@@ -120,6 +124,11 @@ impl<C> Reader<C> {
         let mut findings = self.findings.clone();
         self.entries.describe(&mut findings);
         findings
+    }
+
+    /// A line for each column of a table: how it is read, and its first value.
+    pub fn preview(&self) -> Vec<String> {
+        self.entries.preview()
     }
 
     /// Whether the entry yielded last had a value in a column, as opposed to its default.

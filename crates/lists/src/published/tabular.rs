@@ -8,6 +8,7 @@ use super::joined::Joined;
 use super::list::Parties;
 use super::party::Party;
 use super::record::{Record, key};
+use crate::findings::NO_LINE_END;
 use crate::source::Source;
 use crate::{Fault, Format, ImportError, csv};
 
@@ -121,7 +122,7 @@ pub fn open(
         // A last cell that is as long as any above it is whole.
         let length = row.cells.last().map(String::len);
         if layout.last_cell_matters && !row.ended && (length < longest || longest.is_none()) {
-            *incomplete = Some(format!("{file}: row {}: the file may be cut short in its last cell", row.number));
+            *incomplete = Some(format!("{file}: row {}: {NO_LINE_END} in its last cell", row.number));
         }
         longest = longest.max(length);
         match start(&row, &header, layout) {

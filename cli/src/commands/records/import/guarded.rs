@@ -79,6 +79,7 @@ impl Job<'_> {
             complete_unchanged: true,
         };
         findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
+        first.preview().iter().for_each(|line| self.observer.note(line));
         let mut unread = Some(first);
         let mut reader = async || match unread.take() {
             Some(reader) => Ok(reader),
@@ -89,15 +90,28 @@ impl Job<'_> {
             }),
         };
         let id = self.id(&digest);
-        let mut attempt = 1;
+        let (mut attempt, mut removes_nothing) = (1, self.manner.partial);
         let (pass, preview) = loop {
-            match self.preview(&id, &mut reader, &mut finish).await {
+            match self.preview(&id, &mut reader, &mut finish, removes_nothing).await {
                 Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable && attempt < PREVIEW_ATTEMPTS => {
                     attempt += 1
+                }
+                // The file is previewed again as a whole one, for which the node counts the removals exactly.
+                Ok((Some(pass), preview)) if !removes_nothing && pass.lacks_only_line_end && names_all(&preview) => {
+                    removes_nothing = true
                 }
                 previewed => break previewed?,
             }
         };
+        if removes_nothing && preview.change.as_ref().is_some_and(|change| change.removed > 0) {
+            return Err(CliError::Failed(
+                "the file may be cut short, and would remove entries; nothing was imported. If the file is complete, \
+                 add --assume-complete"
+                    .into(),
+            ));
+        }
+        // A new source has no pass.
+        removes_nothing |= pass.is_none() && names_all(&preview);
         let change = Change::of(&preview);
         let warnings = self.warnings(&preview, change.as_ref(), &finish.fields, C::Sent::OF_A_FEED);
         warnings.iter().for_each(|warning| self.observer.warn(warning));
@@ -141,7 +155,15 @@ impl Job<'_> {
                         let pass = pass.replay(recording, &mut session, self.observer.pass(manner.what, bytes)).await?;
                         conclude(pass, session, manner, checks, self.observer).await?
                     }
-                    None => apply(reader().await?, begin(&id).await?, manner, checks, self.observer).await?,
+                    None => {
+                        let (reader, mut session) = (reader().await?, begin(&id).await?);
+                        let progress = self.observer.pass(manner.what, reader.bytes_total());
+                        let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+                        if removes_nothing {
+                            pass.excuse_line_end();
+                        }
+                        conclude(pass, session, manner, checks, self.observer).await?
+                    }
                 }
             }
         };
@@ -162,6 +184,7 @@ impl Job<'_> {
         id: &str,
         reader: &mut impl AsyncFnMut() -> Result<Reader<C>, CliError>,
         finish: &mut v1::PreviewFinish,
+        removes_nothing: bool,
     ) -> Result<(Option<Pass>, v1::PreviewResponse), CliError> {
         let Some(mut preview) = self.client.begin_preview::<C::Sent>(&self.manner.source, id).await? else {
             if self.guards.dry_run {
@@ -171,7 +194,7 @@ impl Job<'_> {
                 .warn("the node is too old to preview imports, so a large change or a lifted report goes unnoticed");
             return Ok((None, v1::PreviewResponse::default()));
         };
-        let pass = match preview.is_new() && !self.guards.dry_run {
+        let mut pass = match preview.is_new() && !self.guards.dry_run {
             true => None,
             false => {
                 let reader = reader().await?;
@@ -179,6 +202,7 @@ impl Job<'_> {
                 Some(Pass::over(reader, &mut preview, progress, (&self.manner, self.guards.checks)).await?)
             }
         };
+        pass.iter_mut().filter(|_| removes_nothing).for_each(Pass::excuse_line_end);
         finish.removes = !self.manner.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.manner));
         Ok((pass, preview.finish(finish.clone()).await?))
     }
@@ -221,6 +245,11 @@ impl Job<'_> {
     }
 }
 
+/// Whether the file has every entry of its source.
+fn names_all(preview: &v1::PreviewResponse) -> bool {
+    preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
+}
+
 fn held(text: String) -> CliError {
     let code = RefusalCode::ImportHeld.code().to_string();
     ClientError { kind: ErrorKind::Refused, code, field: None, text, outcome_unknown: false, request_id: None }.into()
@@ -230,24 +259,18 @@ fn held(text: String) -> CliError {
 pub async fn unguarded<C: Content>(
     globals: &Globals,
     reader: Reader<C>,
-    session: ImportSession<C::Sent>,
+    mut session: ImportSession<C::Sent>,
     manner: &Manner,
     checks: Checks,
 ) -> Result<(), CliError> {
     reader.findings().columns.iter().for_each(note);
-    apply(reader, session, manner, checks, &Terminal).await?.show(globals.output)
-}
-
-async fn apply<C: Content>(
-    reader: Reader<C>,
-    mut session: ImportSession<C::Sent>,
-    manner: &Manner,
-    checks: Checks,
-    observer: &dyn Observer,
-) -> Result<Report, CliError> {
-    let progress = observer.pass(manner.what, reader.bytes_total());
-    let pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
-    conclude(pass, session, manner, checks, observer).await
+    reader.preview().iter().for_each(note);
+    let progress = Terminal.pass(manner.what, reader.bytes_total());
+    let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    if manner.partial {
+        pass.excuse_line_end();
+    }
+    conclude(pass, session, manner, checks, &Terminal).await?.show(globals.output)
 }
 
 /// Ends the import if the whole list was sent.

@@ -69,6 +69,8 @@ pub struct Pass {
     pub held: Option<String>,
     /// Why the file seems to lack entries.
     incomplete: Option<String>,
+    /// Whether its only sign is a missing last line break.
+    pub lacks_only_line_end: bool,
     /// The batches of a preview, unless they were too many.
     recording: Option<Recording>,
 }
@@ -115,12 +117,23 @@ impl Pass {
         pass.drain(to).await?;
 
         let findings = reader.findings();
+        pass.lacks_only_line_end = findings.lacks_only_line_end() && !checks.assume_complete;
         findings.warnings.iter().for_each(|text| pass.warn(text));
         pass.summary.warnings += findings.warning_count.saturating_sub(findings.warnings.len() as u64);
         (pass.summary.read, pass.summary.columns, pass.summary.notes) =
             (reader.entries_read(), findings.columns, findings.warnings);
         (pass.error, pass.incomplete) = (read.err(), findings.incomplete.filter(|_| !checks.assume_complete));
         Ok(pass)
+    }
+
+    /// Makes a missing last line break a warning. Only for an import that removes nothing.
+    pub fn excuse_line_end(&mut self) {
+        if self.lacks_only_line_end
+            && let Some(reason) = self.incomplete.take()
+        {
+            self.warn(&reason);
+            self.summary.notes.push(reason);
+        }
     }
 
     /// The batches of a preview, if they are the whole file.
@@ -280,6 +293,15 @@ mod tests {
         assert!(text.ends_with(
             "3 rejected (1 of them without a readable reference: their existing records could not be kept)"
         ));
+    }
+
+    #[test]
+    fn only_a_missing_line_end_is_excused() {
+        for lacks_only_line_end in [true, false] {
+            let mut pass = Pass { accepted: 1, incomplete: Some("cut".into()), lacks_only_line_end, ..import(false) };
+            pass.excuse_line_end();
+            assert_eq!(pass.failure(Checks::default()).is_none(), lacks_only_line_end);
+        }
     }
 
     #[test]

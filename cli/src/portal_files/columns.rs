@@ -16,6 +16,9 @@ const LABEL_CHARS: usize = 80;
 /// Duplicate columns that are set aside to show how the others are read.
 const DUPLICATES_MAX: usize = 4;
 
+/// Opens a table, by its headers alone or also by its values.
+pub type Opener = fn(&Input, Schema, &Options) -> Result<Table, Error>;
+
 /// The flags that mean the same as a layout.
 pub fn options(layout: &Layout) -> Result<TableOptions, FileError> {
     fn parse<T: FromStr<Err: Display>>(name: &str, text: &str) -> Result<Option<T>, FileError> {
@@ -43,9 +46,9 @@ pub fn check_width(table: &Table) -> Result<(), FileError> {
 }
 
 /// Opens a table as its import would.
-pub fn open(input: &Input, fields: &'static [Field], layout: &Layout) -> Result<Table, FileError> {
+pub fn open(input: &Input, fields: &'static [Field], layout: &Layout, opener: Opener) -> Result<Table, FileError> {
     let schema = Schema { fields, purpose: Purpose::Storing };
-    let table = Table::open(input, schema, &options(layout)?.for_reader()).map_err(refusal)?;
+    let table = opener(input, schema, &options(layout)?.for_reader()).map_err(refusal)?;
     check_width(&table).map(|()| table)
 }
 
@@ -59,12 +62,13 @@ pub fn describe(
     input: &Input,
     fields: &'static [Field],
     layout: &Layout,
+    opener: Opener,
     opened: Result<Table, FileError>,
 ) -> Description {
     let (schema, options) =
         (Schema { fields, purpose: Purpose::Screening }, options(layout).unwrap_or_default().for_reader());
     let problem = opened.as_ref().err().map(ToString::to_string);
-    let recognised = opened.ok().or_else(|| open_leniently(input, schema, options.clone()));
+    let recognised = opened.ok().or_else(|| open_leniently(input, schema, options.clone(), opener));
     let mut description = Description {
         problem,
         fields: fields.iter().map(|field| field.name).collect(),
@@ -80,9 +84,9 @@ pub fn describe(
     description
 }
 
-fn open_leniently(input: &Input, schema: Schema, mut options: Options) -> Option<Table> {
+fn open_leniently(input: &Input, schema: Schema, mut options: Options, opener: Opener) -> Option<Table> {
     for _ in 0..=DUPLICATES_MAX {
-        match Table::open(input, schema, &options) {
+        match opener(input, schema, &options) {
             Err(Error::Twice { second, .. }) => options.ignored.push(format!("#{second}")),
             opened => return opened.ok(),
         }

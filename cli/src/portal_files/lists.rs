@@ -79,7 +79,9 @@ pub fn describe(list: &List) -> Result<ListDescription, FileError> {
     if format == Format::Csv {
         let (input, fields) =
             (Input::open(path).map_err(refusal)?, if list.is_feed { schemas::DOCUMENTS } else { schemas::LIST });
-        table = Some(columns::describe(&input, fields, &list.layout, columns::open(&input, fields, &list.layout)));
+        let opener: columns::Opener = if list.is_feed { table::Table::open } else { lists::open_by_content };
+        let opened = columns::open(&input, fields, &list.layout, opener);
+        table = Some(columns::describe(&input, fields, &list.layout, opener, opened));
     }
     let mut problem = table.as_mut().and_then(|table| table.problem.take());
     if problem.is_none() {

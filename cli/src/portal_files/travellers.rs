@@ -33,17 +33,24 @@ fn open(input: &Input, layout: &Layout) -> Result<Travellers, FileError> {
 pub fn describe(input: &Input, layout: &Layout) -> Description {
     let opened = open(input, layout);
     let warnings = opened.iter().flat_map(Travellers::warnings).map(|text| without_flags(&text)).collect();
-    Description { warnings, ..columns::describe(input, SCHEMA.fields, layout, opened.map(|it| it.table)) }
+    Description {
+        warnings,
+        ..columns::describe(input, SCHEMA.fields, layout, lists::open_by_content, opened.map(|it| it.table))
+    }
 }
 
 pub fn read(input: &Input, layout: &Layout) -> Result<files::Travellers, FileError> {
     let display = |cells: &[String]| cells.iter().take(COLUMNS_MAX).map(|cell| shortened(cell)).collect();
     let (mut travellers, mut rows, mut bytes) = (open(input, layout)?, Vec::new(), 0);
     // A row's warning is also one of its gaps.
-    while let Some(Traveller { number, file_row, cells, queries, gaps, notes, .. }) =
+    while let Some(Traveller { number, file_row, cells, queries, columns, gaps, notes, .. }) =
         travellers.read().map_err(refusal)?
     {
-        let queries: Vec<String> = queries.iter().map(|query| STANDARD.encode(query.encode_to_vec())).collect();
+        let encode = |(at, query): (usize, &v1::ScreenRequest)| {
+            let column = columns.get(&at).map(|column| format!(" {column}")).unwrap_or_default();
+            format!("{}{column}", STANDARD.encode(query.encode_to_vec()))
+        };
+        let queries: Vec<String> = queries.iter().enumerate().map(encode).collect();
         bytes += [&cells, &queries, &gaps, &notes].into_iter().flatten().map(String::len).sum::<usize>();
         if bytes > TEXT_BYTES_MAX {
             return Err(unusable(format!("the rows take more than {} MiB; {TOO_LARGE}", TEXT_BYTES_MAX >> 20)));
@@ -63,9 +70,14 @@ pub async fn screen(client: Client, rows: Vec<files::Traveller>) -> Result<Vec<f
 
 fn decode(row: files::Traveller) -> Result<Traveller, FileError> {
     let files::Traveller { number, file_row, cells, queries, gaps, notes } = row;
-    let query = |text: &String| v1::ScreenRequest::decode(&*STANDARD.decode(text).map_err(internal)?).map_err(internal);
+    let query = |text: &String| {
+        let encoded = text.split(' ').next().unwrap_or_default();
+        v1::ScreenRequest::decode(&*STANDARD.decode(encoded).map_err(internal)?).map_err(internal)
+    };
+    let columns = queries.iter().enumerate().filter_map(|(at, text)| Some((at, text.split_once(' ')?.1.to_string())));
+    let columns = columns.collect();
     let queries = queries.iter().map(query).collect::<Result<_, _>>()?;
-    Ok(Traveller { number, file_row, cells, queries, gaps, notes, warning: None })
+    Ok(Traveller { number, file_row, cells, queries, columns, gaps, notes, warning: None })
 }
 
 fn judge(Screened { traveller, mut line, receipts }: Screened) -> Result<files::Screened, FileError> {
@@ -134,14 +146,21 @@ mod tests {
     fn an_ambiguous_file_shows_its_columns_and_a_layout_settles_it() {
         let columns = [(1, files::IGNORE.into()), (2, "name".into())].into();
         let layout = Layout { columns, header_row: "1".into(), ..Layout::default() };
-        for text in ["name,name\nAl Bo,Cy Di\n", "x;y\nAl Bo;Cy Di\n"] {
+        for (text, sample) in [("name,name\nAl Bo,Cy Di\n", "Cy Di"), ("x;y\n1;2\n", "2")] {
             let before = describe(&input(text), &Layout::default());
             assert!(before.problem.is_some_and(|problem| !problem.contains("--")), "{text}");
-            assert_eq!(before.columns[1].samples, ["Cy Di"]);
+            assert_eq!(before.columns[1].samples, [sample]);
             let after = describe(&input(text), &layout);
             let used: Vec<bool> = after.columns.iter().map(|column| column.used.is_some()).collect();
             assert_eq!((after.problem, used), (None, vec![false, true]));
         }
+    }
+
+    #[test]
+    fn a_stored_query_keeps_its_column() {
+        let mut rows = read(&input("Customer,Agent name\nAl Bo,Cy Di\n"), &Layout::default()).expect("reads").rows;
+        let traveller = decode(rows.remove(0)).expect("decodes");
+        assert_eq!((traveller.queries[1].name.as_str(), traveller.columns[&1].as_str()), ("Cy Di", "Agent name"));
     }
 
     #[test]

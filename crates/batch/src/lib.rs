@@ -14,6 +14,7 @@ pub mod results;
 pub mod rows;
 #[doc(hidden)]
 pub mod screening;
+mod sides;
 pub mod sink;
 #[doc(hidden)]
 pub mod travellers;

@@ -82,6 +82,7 @@ impl Results {
         let summary = Summary { rows, resumed, columns: travellers.table.columns(), ..Summary::default() };
         let mut results = Self { binding, sink: None, report, progress: Progress::new("batch", rows), summary };
         results.progress.note(&results.summary.columns.to_string());
+        travellers.table.preview().iter().for_each(|line| results.progress.note(line));
         travellers.warnings().into_iter().for_each(|warning| results.warn(warning));
         if let Some(sink) = sink.as_ref().filter(|_| resumed > 0) {
             results.progress.note(&format!(

@@ -50,7 +50,7 @@ async fn collect(
     replies: &mut impl Iterator<Item = Reply>,
 ) -> Result<Screened, CliError> {
     let (mut answers, mut verdicts) = (Vec::new(), Vec::new());
-    for query in &traveller.queries {
+    for (at, query) in traveller.queries.iter().enumerate() {
         let mut reply = replies.next();
         for _ in 1..PARTIAL_ATTEMPTS {
             if matches!(&reply, Some(Ok(answer)) if answer.partial) {
@@ -61,7 +61,11 @@ async fn collect(
         match reply {
             Some(Ok(answer)) => {
                 verdicts.push((query, answer.verdict.clone()));
-                answers.push(Answer::from(answer));
+                let mut answer = Answer::from(answer);
+                if let Some(column) = traveller.columns.get(&at) {
+                    name_column(&mut answer, column, &mut traveller.notes);
+                }
+                answers.push(answer);
             }
             Some(Err(error)) if error.kind == ErrorKind::Invalid => add(&mut traveller.gaps, error.to_string()),
             Some(Err(error)) => return Err(error.into()),
@@ -71,6 +75,16 @@ async fn collect(
     let receipts = answers.iter().flat_map(|answer| &answer.audit).map(|audit| audit.receipt.clone()).collect();
     let verdict = combined(verdicts.iter().map(|(query, verdict)| (*query, verdict.as_ref())), &traveller.gaps);
     Ok(Screened { line: line_of(&traveller, answers, verdict), traveller, receipts })
+}
+
+/// Says which column the matches of an answer came from.
+fn name_column(answer: &mut Answer, column: &str, notes: &mut Vec<String>) {
+    for hit in answer.hits.iter_mut().chain(&mut answer.possible) {
+        hit.sentence = format!("From column “{column}”. {}", hit.sentence);
+    }
+    if answer.document_state.is_some() || !answer.hits.is_empty() || !answer.possible.is_empty() {
+        add(notes, format!("column “{column}” has a match"));
+    }
 }
 
 fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verdict>) -> Advised<Line> {

@@ -1,5 +1,7 @@
 //! Turns each row of a table into queries, and records what they leave unchecked.
 
+use std::collections::BTreeMap;
+
 use cli_base::error::CliError;
 use client::v1;
 use lists::TableOptions;
@@ -25,6 +27,10 @@ pub const SCHEMA: Schema = Schema {
         MRZ,
         PLATE.many(),
         REGISTRATION,
+        RELATED_NAME,
+        POSSIBLE_NUMBER,
+        POSSIBLE_BIRTH_DATE,
+        POSSIBLE_NATIONALITY,
     ],
 };
 
@@ -44,6 +50,8 @@ pub struct Traveller {
     pub cells: Vec<String>,
     /// Together they cover every value of the row. If there is none, `gaps` says why.
     pub queries: Vec<v1::ScreenRequest>,
+    /// By the position of a query: the column that it came from, unless it is for the row's own name.
+    pub columns: BTreeMap<usize, String>,
     /// Why the row is not clear even if nothing is found.
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
@@ -61,7 +69,7 @@ pub struct Travellers {
 
 impl Travellers {
     pub fn open(input: &Input, table_options: &TableOptions, options: QueryOptions) -> Result<Self, table::Error> {
-        let table = Table::open(input, SCHEMA, &table_options.for_reader())?;
+        let table = lists::open_by_content(input, SCHEMA, &table_options.for_reader())?;
         Ok(Self { table, options, number: 0, ends_in_quotes: false })
     }
 
@@ -71,10 +79,14 @@ impl Travellers {
         if self.table.row_count() == 0 {
             warnings.push("the file has a header but no rows".into());
         }
-        if !["name", "aliases", "mrz"].iter().any(|field| self.table.has(field)) {
+        if !["name", "aliases", "mrz"].iter().any(|field| self.table.has(field)) && !self.has_related_names() {
             warnings.push("no column holds names, so only numbers are screened".into());
         }
         warnings
+    }
+
+    fn has_related_names(&self) -> bool {
+        self.table.columns().used.iter().any(|column| column.field == RELATED_NAME.name)
     }
 
     /// The next traveller; none at the end.
@@ -90,6 +102,7 @@ impl Travellers {
             None => {
                 traveller.prepare(&row, self.options);
                 traveller.check_name(self.table.has("name"));
+                traveller.add_sides(&row, self.options);
             }
             Some(RowFault::OpenQuote) => traveller.gaps.push(OPEN_QUOTE.into()),
             Some(fault @ RowFault::TooLong) => traveller.gaps.push(format!("the row is too long: it {fault}")),

@@ -30,6 +30,18 @@ fn every_name_meets_every_date_and_every_number_is_queried() {
 }
 
 #[test]
+fn side_columns_add_queries_and_never_qualify_the_name_alone() {
+    let traveller = first("Customer,Tarehe,Country,Spouse,Pasipoti\nAnn Lee,22.01.1970,France,Bo Roe,X1234567\n");
+    let queries = Vec::from_iter(
+        traveller.queries.iter().map(|it| format!("{}|{}|{}|{}", it.name, it.birth_date, it.nationality, it.document)),
+    );
+    assert_eq!(queries, ["Ann Lee|||", "Bo Roe|||", "|||X1234567", "Ann Lee|1970-01-22||", "Ann Lee||FRA|"]);
+    assert_eq!(Vec::from_iter(traveller.columns), [(1, "Spouse".to_string()), (2, "Pasipoti".to_string())]);
+    assert!(traveller.gaps.is_empty(), "{:?}", traveller.gaps);
+    assert_eq!(first("name,Former name\nAnn Lee,Ann Roe\n").columns[&1], "Former name");
+}
+
+#[test]
 fn what_is_left_out_is_a_gap_and_the_rest_is_screened() {
     let many: String = (0..17).map(|number| format!("X{number};")).collect();
     for (text, gap) in [

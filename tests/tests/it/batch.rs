@@ -88,9 +88,9 @@ fn a_report_keeps_the_columns_and_belongs_to_its_input() {
     let input = file(&playground, "party.csv", PARTY);
     let [out, xlsx, csv] = ["out", "report.xlsx", "report.csv"].map(|name| playground.text_path(name));
     let run = |input: &str, flags: &[&str]| cli.run(&[&["batch", "--in", input], flags].concat());
-    let outcomes = ["hit", "clear", "not checked", "not checked", "hit"];
+    let outcomes = ["hit", "clear", "not checked", "clear", "hit"];
 
-    run(&input, &["--out", &out, "--report", &xlsx]).ok().says(&["not used: `Seat`, `Maiden name`"]);
+    run(&input, &["--out", &out, "--report", &xlsx]).ok().says(&["`Maiden name` as related_name; not used: `Seat`"]);
     assert_eq!(reported(&xlsx, "Outcome"), outcomes);
     for (title, row, value) in
         [("Seat", 0, "=1+1"), ("Passport No", 1, "007712"), ("Matched name", 4, "Balthazar Nkemelu")]
@@ -106,7 +106,7 @@ fn a_report_keeps_the_columns_and_belongs_to_its_input() {
     assert_eq!(run(&input, &["--out", &out, "--report", &csv]).ok().json()["resumed"], 2);
     assert_eq!(reported(&csv, "Outcome"), outcomes);
     assert_eq!(reported(&csv, "Receipt")[..2], receipts[..2]);
-    run(&input, &["--out", &out, "--strict"]).fails(1, &["2 of 5 rows not fully checked"]);
+    run(&input, &["--out", &out, "--strict"]).fails(1, &["1 of 5 rows not fully checked"]);
 
     let before = std::fs::read(&out).unwrap();
     let other = file(&playground, "other.csv", &PARTY.replace("Bertil", "Bertel"));

@@ -33,7 +33,7 @@ const STREAMS_MAX: usize = model::base::limits::USER_STREAMS_MAX / 2;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The travellers: a workbook or CSV with a header. Up to 16 GiB; 1 GiB for a pipe or an unpacked workbook.
+    /// The travellers: a workbook or CSV. Up to 16 GiB; 1 GiB for a pipe or an unpacked workbook.
     #[arg(long = "in", value_name = "FILE")]
     pub input: PathBuf,
     /// Write the answers as one JSON object per line; an interrupted run resumes from this file.
@@ -70,7 +70,8 @@ pub struct Options {
 const HELP: &str = "\
 Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, nationality, \
 document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are \
-recognised. If an unused column looks like a name, number or birth date, its rows are not fully checked.
+recognised, and other columns are read by their values. Those are screened as related_name, possible_number, possible_dob or \
+possible_nationality, which can add a match but never hide one.
 
 The report's outcome is hit, possible, clear or not checked. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]} \
 with the other fields of `screen`; rows count from 1, without the header and empty rows. A bad row gets an error and the \

@@ -1,0 +1,74 @@
+//! Queries for the side columns of a row. They come beside the row's own queries, so they can add a match but hide none.
+
+use table::{Row, SideKind};
+
+use crate::query::{QueryInput, QueryOptions};
+use crate::travellers::{Traveller, add};
+
+/// Queries for the other names and numbers of one row.
+const PARTY_QUERIES_MAX: usize = 64;
+/// Queries that add an uncertain date or country to a name of one row.
+const DETAIL_QUERIES_MAX: usize = 16;
+
+impl Traveller {
+    /// Adds the queries for the side values, and notes the columns of the aliases.
+    pub(crate) fn add_sides(&mut self, row: &Row, options: QueryOptions) {
+        let of = |kind: SideKind| row.sides().iter().filter(move |side| side.kind == kind);
+        for alias in of(SideKind::Alias).filter(|alias| !row.values("name").contains(&alias.value)) {
+            let places = self.queries.iter().enumerate().filter(|(_, query)| query.name == alias.value);
+            self.columns.extend(places.map(|(at, _)| (at, alias.column.clone())));
+        }
+        for (count, side) in of(SideKind::Name).chain(of(SideKind::Number)).enumerate() {
+            if count == PARTY_QUERIES_MAX {
+                let limit = format!("has more than {PARTY_QUERIES_MAX} other names and numbers");
+                self.gaps.push(format!("row: {limit}; ignore the columns that hold none"));
+                break;
+            }
+            let value = Some(side.value.clone());
+            let message = if side.kind == SideKind::Name {
+                QueryInput { name: value, ..QueryInput::default() }.to_message(options)
+            } else {
+                let document = QueryInput { document: value.clone(), ..QueryInput::default() };
+                let any = QueryInput { plate: value.clone(), registration: value, ..document.clone() };
+                any.to_message(options).or_else(|_| document.to_message(options))
+            };
+            match message {
+                Ok(message) if self.queries.contains(&message) => {}
+                Ok(message) => {
+                    self.columns.insert(self.queries.len(), side.column.clone());
+                    self.queries.push(message);
+                }
+                Err(error) => add(&mut self.gaps, format!("column `{}`: {error}", side.column)),
+            }
+        }
+        self.add_details(row, options);
+    }
+
+    /// A date or country can turn a weak match of names into a hit. One that is not valid was something else.
+    fn add_details(&mut self, row: &Row, options: QueryOptions) {
+        let mut inputs = Vec::new();
+        for name in row.values("name").iter().take(DETAIL_QUERIES_MAX) {
+            let own = QueryInput {
+                name: Some(name.clone()),
+                dob: row.values("dob").first().cloned(),
+                ..QueryInput::default()
+            };
+            inputs.extend(row.sides().iter().filter_map(|side| match side.kind {
+                SideKind::Date if own.dob.is_none() => {
+                    Some(QueryInput { dob: Some(side.value.clone()), ..own.clone() })
+                }
+                SideKind::Country if row.values("nationality").is_empty() => {
+                    Some(QueryInput { nationality: Some(side.value.clone()), ..own.clone() })
+                }
+                _ => None,
+            }));
+        }
+        let mut messages = inputs.iter().filter_map(|input| input.to_message(options).ok());
+        for message in messages.by_ref().take(DETAIL_QUERIES_MAX) {
+            add(&mut self.queries, message);
+        }
+        if messages.next().is_some() {
+            self.notes.push(format!("only {DETAIL_QUERIES_MAX} of its uncertain dates and countries were tried"));
+        }
+    }
+}

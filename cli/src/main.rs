@@ -12,7 +12,9 @@ use portcullis_cli::{command_line, commands};
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let invocation = command_line::parse_invocation(std::env::args_os()).unwrap_or_else(|error| error.exit());
+    let invocation = command_line::with_layout(std::env::args_os())
+        .and_then(command_line::parse_invocation)
+        .unwrap_or_else(|error| error.exit());
     let (context, form) = (invocation.context.clone(), invocation.output);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let result = match runtime {

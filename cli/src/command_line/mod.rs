@@ -5,6 +5,7 @@ mod added;
 mod addition;
 mod guesses;
 mod help;
+mod layout;
 mod spellings;
 
 use std::ffi::OsString;
@@ -18,6 +19,8 @@ use model::base::date::BirthDate;
 use crate::args::{Cli, Command};
 use crate::commands::screening::scans::ScanFlags;
 use crate::commands::screening::subscription;
+#[doc(hidden)]
+pub use layout::with_layout;
 
 /// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
 const NAME_WORDS: &str = "name_words";
@@ -106,7 +109,7 @@ fn with_additions(command: clap::Command) -> clap::Command {
         }),
         _ => sub,
     });
-    spellings::apply(command)
+    spellings::apply(layout::add_flags(command))
 }
 
 /// The part of the definition that [`Cli`] can hold.

@@ -106,6 +106,12 @@ impl Job {
         Ok(Self { summary: decode(&part.content)?, version: part.version, ..job })
     }
 
+    /// A job of a listing, to read from. An upload that broke off is none.
+    pub fn listed(cx: &Cx, info: &v1::JobInfo) -> Result<Option<Self>, Error> {
+        let job = Self::new(cx, info.job.clone())?;
+        Ok(decode(&info.summary).ok().map(|summary| Self { summary, ..job }))
+    }
+
     pub fn url(&self) -> String {
         format!("/batch/{}", self.id)
     }

@@ -1,6 +1,7 @@
 //! Batch vetting: upload a table, confirm its columns, screen it in steps, review the matches, download the report.
 
 mod download;
+mod earlier;
 mod job;
 pub(super) mod reading;
 mod results;

@@ -11,13 +11,22 @@ use crate::web::{Cx, Error, Reply};
 const NAME_CHARS_MAX: usize = 255;
 
 pub async fn create(cx: Cx) -> Reply {
+    let mut is_known = false;
     let created = match cx.form().files.as_slice() {
         [file] if file.content.is_empty() => Err(Error::invalid("file", "is empty; export it again")),
         [file] if file.name.chars().count() > NAME_CHARS_MAX => Err(Error::invalid("file", "needs a shorter name")),
-        [file] => Job::create(&cx, &file.name, &file.content, None).await,
+        [file] => {
+            // Without it, the columns are detected as for any file.
+            let plan = super::earlier::plan_for(&cx, &file.content).await.ok().flatten();
+            is_known = plan.is_some();
+            Job::create(&cx, &file.name, &file.content, plan).await
+        }
         _ => Err(Error::invalid("file", "choose one file")),
     };
     match created {
+        Ok(job) if is_known => {
+            cx.done(&format!("{}/columns", job.url()), "The columns are set as for your last file with these headers.")
+        }
         Ok(job) => cx.redirect(&format!("{}/columns", job.url())),
         Err(error) => super::index(cx, Some(error)).await,
     }

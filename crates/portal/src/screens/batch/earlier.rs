@@ -1,0 +1,40 @@
+//! Finds the layout that the user chose for an earlier file with the same columns.
+
+use client::v1;
+
+use super::job::{Job, Plan};
+use super::reading::with_files;
+use crate::web::{Cx, Error};
+
+/// The latest jobs that are looked at.
+const JOBS_MAX: usize = 20;
+/// Each layout that is tried reads the file once.
+const LAYOUTS_MAX: usize = 3;
+
+/// The plan of the latest job with these headers, if the user corrected its columns.
+pub async fn plan_for(cx: &Cx, file: &[u8]) -> Result<Option<Plan>, Error> {
+    let jobs = cx.client()?.list_jobs(v1::ListJobsRequest {}).await?.jobs;
+    // The file's headers, for each way of finding them that was tried.
+    let mut found: Vec<([String; 3], Vec<String>)> = Vec::new();
+    for info in jobs.iter().take(JOBS_MAX) {
+        let Some(job) = Job::listed(cx, info)?.filter(|job| job.summary.started_at.is_some()) else { continue };
+        let plan = job.plan().await?;
+        let layout = plan.layout.clone();
+        let way = [layout.sheet.clone(), layout.encoding.clone(), layout.header_row.clone()];
+        let is_corrected = !layout.columns.is_empty() || !layout.date_order.is_empty() || !way.concat().is_empty();
+        let earlier = Vec::from_iter(plan.headers.iter().map(|header| header.trim().to_string()));
+        // Without headers, nothing shows that the columns are the same.
+        if !is_corrected || earlier.iter().all(String::is_empty) {
+            continue;
+        }
+        if found.len() < LAYOUTS_MAX && !found.iter().any(|(tried, _)| *tried == way) {
+            let file = file.to_vec();
+            let table = with_files(cx, move |files| files.describe_travellers(file, &layout)).await?;
+            found.push((way.clone(), table.columns.into_iter().map(|column| column.header).collect()));
+        }
+        if found.contains(&(way, earlier)) {
+            return Ok(Some(plan));
+        }
+    }
+    Ok(None)
+}

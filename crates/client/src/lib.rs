@@ -8,6 +8,7 @@ mod audit;
 mod batch;
 mod call;
 mod cases;
+mod cleared_matches;
 mod cluster;
 mod cluster_clock;
 mod completeness;

@@ -153,6 +153,8 @@ signable! {
     ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;
     DeleteJobRequest(_it) => None;
+    ClearMatchRequest(_it) => None;
+    WithdrawClearedMatchRequest(_it) => None;
     CreateSubscriptionRequest(_it) => None;
     AddSubscriptionRowsRequest(_it) => None;
     ExtendSubscriptionRequest(_it) => None;

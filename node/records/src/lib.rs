@@ -5,6 +5,7 @@
 // The future of a call holds those of its steps, each within its span.
 #![recursion_limit = "256"]
 
+mod cleared_matches;
 mod documents;
 mod imports;
 mod inquiries;

@@ -7,6 +7,7 @@ use node_core::services::{Core, Parts};
 use tokio::sync::Semaphore;
 use tokio_util::task::TaskTracker;
 
+use crate::cleared_matches::ClearedMatchService;
 use crate::documents::DocumentService;
 use crate::imports::ImportService;
 use crate::inquiries::look_back::LooksBack;
@@ -31,6 +32,7 @@ pub struct Services {
     pub sources: Arc<SourceService>,
     pub travel_documents: Arc<DocumentService>,
     pub subscriptions: Arc<SubscriptionService>,
+    pub cleared_matches: Arc<ClearedMatchService>,
     pub notice_service: Arc<NoticeService>,
 }
 
@@ -166,6 +168,15 @@ impl Services {
             documents: core.documents.clone(),
             searcher: core.searcher.clone(),
         });
+        let cleared_matches = Arc::new(ClearedMatchService {
+            gate: parts.gate.clone(),
+            records: parts.records.clone(),
+            store: parts.store.clone(),
+            entries: parts.entries.clone(),
+            requests: core.requests.clone(),
+            reader: core.reader.clone(),
+            writer: core.writer.clone(),
+        });
         let notice_service = Arc::new(NoticeService {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
@@ -189,6 +200,7 @@ impl Services {
             sources,
             travel_documents,
             subscriptions,
+            cleared_matches,
             notice_service,
         }
     }

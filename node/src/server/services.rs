@@ -38,6 +38,7 @@ impl Services {
             backups: admin.backup_service.backups_server(),
             cases: cases.cases.cases_server(),
             catalog: accounts.portal.catalog_server(),
+            cleared_matches: records.cleared_matches.cleared_matches_server(),
             cluster: admin.cluster.cluster_server(),
             cluster_time: admin.cluster.cluster_time_server(),
             copies: accounts.portal.copies_server(),

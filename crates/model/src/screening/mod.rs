@@ -2,6 +2,8 @@
 
 pub mod against_advice;
 pub mod calibration;
+#[doc(hidden)]
+pub mod cleared;
 mod likeness;
 #[doc(hidden)]
 pub mod loosening;

@@ -4,6 +4,7 @@ mod access_requests;
 mod admission;
 mod against_advice;
 mod chips;
+mod cleared_matches;
 mod corrections;
 mod crossings;
 mod entries;

@@ -91,6 +91,10 @@ fn plain_reads() -> Vec<Step> {
         ask("Cases/Get", json!({"id": "$report"})),
         ask("Cases/List", json!({"kind": "secondary"})),
         ask("Cases/Timeline", CROSSED.question()),
+        ask(
+            "ClearedMatches/Review",
+            json!({"matches": [{"queries": [BY_NAME.question()], "reference": "1", "lookout": BY_DOCUMENT.id()}]}),
+        ),
         ask("Documents/Find", json!({"number": STOLEN.passport})),
         ask("Flights/Get", json!({"id": "$flight"})),
         ask("Inquiries/Find", json!({"question": by_document})),

@@ -8,8 +8,8 @@ pub mod approval;
 mod rule;
 mod stored;
 
-pub(crate) use rule::words as name_words;
 pub use rule::{Mark, MarkTold, may_be_told_apart};
+pub(crate) use rule::{may_be as may_be_born_on, whole_day, words as name_words};
 pub use stored::{OverrideDraft, OverrideHeader, StoredOverride};
 
 use serde::{Deserialize, Serialize};

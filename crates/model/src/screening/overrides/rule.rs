@@ -94,13 +94,13 @@ fn meets(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
 }
 
 /// The day, if the date is exact.
-pub(super) fn whole_day(date: BirthDate) -> Option<PartialDate> {
+pub(crate) fn whole_day(date: BirthDate) -> Option<PartialDate> {
     (date.to.is_none() && !date.circa && date.from.day().is_some()).then_some(date.from)
 }
 
 /// Whether a day could be the listed person's date of birth: within its range, or with day and month swapped. 1 January
 /// counts as the whole year.
-pub(super) fn may_be(own: BirthDate, day: PartialDate) -> bool {
+pub(crate) fn may_be(own: BirthDate, day: PartialDate) -> bool {
     let is_within = |date| is_within(date, day);
     is_within(own) || (birth_date::is_impossible(own) && birth_date::readings(own).into_iter().any(is_within))
 }

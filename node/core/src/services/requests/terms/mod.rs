@@ -13,6 +13,7 @@ macro_rules! audit_terms {
 }
 
 pub mod cases;
+mod cleared_matches;
 pub mod disclosure;
 pub mod documents;
 pub mod entities;

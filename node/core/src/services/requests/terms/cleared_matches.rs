@@ -1,0 +1,37 @@
+//! What the audit log keeps of the requests of `cleared_matches.proto`.
+
+use model::audit::event::Term;
+use model::identity::ssn;
+use proto::v1;
+
+use crate::services::requests::terms::primary::kept;
+use crate::services::requests::terms::{AuditTerms, number, stated};
+
+/// Tells these events from those of overrides, whose kinds they share.
+const SCOPE: &str = "batch vetting only";
+
+/// Every query, so that a search of the log finds who has cleared a person.
+impl AuditTerms for v1::ClearMatchRequest {
+    fn terms(&self) -> Vec<Term> {
+        let mut terms = Vec::new();
+        if let Some(row) = &self.row {
+            terms = stated([
+                ("lookout", row.lookout.clone()),
+                ("expected_version", number(row.version)),
+                ("scope", SCOPE.into()),
+                ("reason", ssn::guarded_text(&self.note)),
+                ("reference", ssn::guarded_text(&row.reference)),
+            ]);
+            terms.extend(row.queries.iter().flat_map(|query| query.terms()));
+        }
+        kept(terms)
+    }
+}
+
+/// Without the row: these terms are also shown to an auditor who may not see the lookout.
+impl AuditTerms for v1::WithdrawClearedMatchRequest {
+    fn terms(&self) -> Vec<Term> {
+        let lookout = self.row.as_ref().map(|row| row.lookout.clone()).unwrap_or_default();
+        stated([("lookout", lookout), ("scope", SCOPE.into())])
+    }
+}

@@ -1,0 +1,92 @@
+//! The review of batch results, and the false matches that an agency remembers (decision 146).
+
+mod change;
+mod review;
+
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::records::lookout::Lookout;
+use model::screening::cleared::{Row, RowQuery, listed_identity};
+use node_core::gate::{Admitted, Gate};
+use node_core::records::Records;
+use node_core::records::entries::{Collection, Entries};
+use node_core::records::store::RecordStore;
+use node_core::rpcs;
+use node_core::services::reading::RecordReader;
+use node_core::services::requests::terms::AuditTerms;
+use node_core::services::requests::{Call, Requests};
+use node_core::services::writing::RecordWriter;
+use proto::v1 as message;
+
+/// Cleared matches of one agency.
+const CLEARED_MAX: u64 = 200_000;
+const CLEARED_BYTES_MAX: u64 = 128 << 20;
+
+/// Serves cleared matches.
+#[derive(Clone)]
+pub struct ClearedMatchService {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) records: Records,
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) entries: Entries,
+    pub(crate) requests: Arc<Requests>,
+    pub(crate) reader: Arc<RecordReader>,
+    pub(crate) writer: Arc<RecordWriter>,
+}
+
+rpcs! { cleared_matches_server::ClearedMatches for ClearedMatchService, |service, admitted, call, it| {
+    review as REVIEW: Call::new("matches_review", EventKind::JobView, Function::BatchVetting),
+        audit ["list" = "matches".into()]
+        => service.review_matches(admitted, it).await;
+    clear as CLEAR: Call::new("match_clear", EventKind::OverrideRecord, Function::BatchVetting),
+        audit (it.terms())
+        => service.clear_match(admitted, it).await;
+    withdraw as WITHDRAW: Call::new("match_withdraw", EventKind::OverrideEnd, Function::BatchVetting),
+        audit (it.terms())
+        => service.withdraw_match(admitted, it).await;
+} }
+
+/// A match as a request names it.
+struct Match {
+    row: Row,
+    lookout: RecordId,
+    version: u64,
+    /// Of its entry in the agency's collection.
+    key: String,
+}
+
+fn collection(admitted: &Admitted) -> Collection {
+    let home = RecordId::of_object("cleared-matches", admitted.caller.agency.as_str());
+    Collection::new(home, "cleared").limited(CLEARED_MAX, CLEARED_BYTES_MAX)
+}
+
+/// The caller's user name; None for a system, which may have the name of an account.
+fn person(admitted: &Admitted) -> Option<&str> {
+    let is_system = admitted.authorised.is_some() && admitted.session().is_none();
+    (!is_system).then_some(admitted.caller.user.as_str())
+}
+
+fn row_query(query: message::ScreenRequest) -> RowQuery {
+    let message::ScreenRequest { name, birth_date, nationality, document, plate, registration, mrz, .. } = query;
+    RowQuery { name, birth_date, nationality, document, plate, registration, mrz }
+}
+
+impl ClearedMatchService {
+    fn read_match(&self, admitted: &Admitted, request: message::RowMatch) -> Result<Match, Invalid> {
+        let lookout: RecordId =
+            request.lookout.parse().map_err(|error: Invalid| Invalid::new("lookout", error.reason))?;
+        let queries = Vec::from_iter(request.queries.into_iter().map(row_query));
+        let row = Row::read(&queries, &request.reference, admitted.at)?;
+        let (agency, ring) = (collection(admitted).id, self.records.keys().ring());
+        let key = ring.content(&[&agency.0[..], &lookout.0[..], row.identity()].concat()).to_string();
+        Ok(Match { row, lookout, version: request.version, key })
+    }
+
+    fn listed_digest(&self, lookout: &Lookout) -> String {
+        self.records.keys().ring().content(&listed_identity(lookout)).to_string()
+    }
+}

@@ -68,7 +68,7 @@ fn decode(row: files::Traveller) -> Result<Traveller, FileError> {
     Ok(Traveller { number, file_row, cells, queries, gaps, notes, warning: None })
 }
 
-fn judge(Screened { traveller, mut line, receipts }: Screened) -> Result<files::Screened, FileError> {
+fn judge(Screened { traveller, mut line, receipts, .. }: Screened) -> Result<files::Screened, FileError> {
     // The largest part of an answer, which neither the page nor the report shows.
     let matches = line.view.hits.iter_mut().chain(&mut line.view.possible);
     matches.flat_map(|hit| &mut hit.explanation).for_each(|it| it.words.clear());

@@ -11,6 +11,8 @@ pub mod query;
 pub mod report;
 #[doc(hidden)]
 pub mod results;
+#[doc(hidden)]
+pub mod review;
 pub mod rows;
 #[doc(hidden)]
 pub mod screening;

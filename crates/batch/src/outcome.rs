@@ -1,8 +1,26 @@
 //! What a line of answers means for its row. New and resumed lines are both read through this.
 
+use std::collections::BTreeMap;
+
 use cli_base::error::CliError;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
+
+use crate::review::MatchReview;
+
+/// The reasons of a verdict that only say that a lookout matches.
+const MATCH_REASONS: [&str; 10] = [
+    "lookout",
+    "armed-and-dangerous",
+    "possibly-armed-and-dangerous",
+    "for-customs",
+    "for-immigration",
+    "for-agriculture",
+    "verify-visa",
+    "possible",
+    "information",
+    "overridden",
+];
 
 /// The result of a row.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,6 +49,8 @@ pub struct RowResult {
     /// Absent in the lines of earlier releases.
     advice: Option<String>,
     verdict: Reason,
+    /// By the ID of a match.
+    review: BTreeMap<String, MatchReview>,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -38,6 +58,7 @@ pub struct RowResult {
 struct Reason {
     state: String,
     reason: String,
+    reasons: Vec<String>,
 }
 
 /// A hit or a possible match.
@@ -105,7 +126,7 @@ impl RowResult {
     pub fn explanation(&self) -> String {
         let first = self.matches().next();
         let state = self.document_state.as_ref().or(first.and_then(|it| it.document_state.as_ref()));
-        let Reason { state: shown, reason } = &self.verdict;
+        let Reason { state: shown, reason, .. } = &self.verdict;
         let parts = [
             (["refer", "compare"].contains(&shown.as_str()) && !self.has_hit()).then(|| format!("{reason}.")),
             state.map(|state| format!("The document is reported {state}.")),
@@ -135,7 +156,43 @@ impl RowResult {
 
     pub fn notes(&self) -> Vec<String> {
         let warnings = self.warnings.iter().map(|Warning { field, text }| format!("{field}: {text}"));
-        self.note.iter().cloned().chain(warnings).collect()
+        let unread =
+            self.review.values().any(|it| it.unread).then(|| "earlier decisions could not be read".to_string());
+        self.note.iter().cloned().chain(warnings).chain(unread).collect()
+    }
+
+    /// What its list says about the first match.
+    pub fn listed_identifiers(&self) -> String {
+        self.matches().next().and_then(|it| self.review.get(&it.id)).map(MatchReview::listed_text).unwrap_or_default()
+    }
+
+    fn is_cleared(&self, found: &Match) -> bool {
+        self.review.get(&found.id).is_some_and(MatchReview::is_cleared)
+    }
+
+    /// Whether the row has matches, all were cleared earlier, and nothing else about it needs a review.
+    pub fn is_cleared_earlier(&self) -> bool {
+        let is_of_a_match = |reason: &String| MATCH_REASONS.contains(&reason.as_str());
+        let has_other_ground = self.document_state.is_some() || !self.verdict.reasons.iter().all(is_of_a_match);
+        let is_whole = !self.more_hits && self.gaps().is_none();
+        self.matches().next().is_some() && self.matches().all(|it| self.is_cleared(it)) && is_whole && !has_other_ground
+    }
+
+    /// `all`, `some` or nothing.
+    pub fn cleared_earlier(&self) -> &'static str {
+        if self.is_cleared_earlier() {
+            "all"
+        } else if self.matches().any(|it| self.is_cleared(it)) {
+            "some"
+        } else {
+            ""
+        }
+    }
+
+    /// The earlier decisions, one to a line.
+    pub fn earlier_decisions(&self) -> String {
+        let line = |it: &Match| Some(format!("{}: {}", it.name, self.review.get(&it.id)?.cleared_text()?));
+        self.matches().filter_map(line).collect::<Vec<_>>().join("\n")
     }
 }
 
@@ -160,6 +217,31 @@ mod tests {
             let verdict = RowResult::parse(line).expect("parses");
             assert_eq!(verdict.outcome(), outcome, "{line}");
             assert!(verdict.explanation().contains(explanation), "{line}");
+        }
+    }
+
+    #[test]
+    fn an_earlier_decision_is_reported_and_changes_no_outcome() {
+        let read = |rest: &str, applies: bool| {
+            let review = serde_json::json!({"a": {
+                "listed": [{"field": "birth_date", "values": ["1961", "1962"]}],
+                "cleared": {"by": "ann", "at": "2027-01-05T10:00:00Z", "note": "Born 1990", "applies": applies},
+            }});
+            RowResult::parse(&format!(r#"{{"hits":[{{"id":"a","name":"Ali"}}],"review":{review}{rest}}}"#)).expect(rest)
+        };
+        let cleared = read("", true);
+        assert_eq!((cleared.outcome(), cleared.cleared_earlier()), (Outcome::Hit, "all"));
+        assert_eq!(cleared.earlier_decisions(), "Ali: cleared earlier by ann on 2027-01-05: Born 1990");
+        assert_eq!(cleared.listed_identifiers(), "birth date: 1961, 1962");
+        assert_eq!(read("", false).cleared_earlier(), "");
+        for rest in [
+            r#","possible":[{"id":"b"}]"#,
+            r#","more_hits":true"#,
+            r#","partial":true"#,
+            r#","document_state":"lost""#,
+            r#","verdict":{"reasons":["document-expired"]}"#,
+        ] {
+            assert_eq!(read(rest, true).cleared_earlier(), "some", "{rest}");
         }
     }
 }

@@ -12,7 +12,7 @@ use table::{Field, Input, Kind, OutputFormat, Purpose, Schema, Table, Value, Wri
 use crate::outcome::{Outcome, RowResult};
 
 /// Titles and widths of the added columns.
-const ADDED: [(&str, u16); 10] = [
+const ADDED: [(&str, u16); 13] = [
     ("Outcome", 12),
     ("Matched name", 28),
     ("Score", 8),
@@ -23,6 +23,9 @@ const ADDED: [(&str, u16); 10] = [
     ("Matched reference", 18),
     ("Other matches", 40),
     ("Screening notes", 40),
+    ("Listed identifiers", 50),
+    ("Cleared earlier", 14),
+    ("Earlier decisions", 50),
 ];
 
 /// A report that is being written.
@@ -120,6 +123,7 @@ impl<W: Write + Send> Sheet<W> {
         }
         let (first, explanation, others) = (result.matches().next(), result.explanation(), result.other_matches());
         let (receipts, notes) = (result.receipts.join(" "), notes.join("; "));
+        let (listed, earlier) = (result.listed_identifiers(), result.earlier_decisions());
         let added: [Value; ADDED.len()] = [
             match result.outcome() {
                 Outcome::Hit => Value::Coloured("hit", 0xff_c7_ce),
@@ -138,6 +142,9 @@ impl<W: Write + Send> Sheet<W> {
             text(first.map(|it| it.source_ref.as_ref().unwrap_or(&it.id))),
             Value::Text(&others),
             Value::Text(&notes),
+            Value::Text(&listed),
+            Value::Text(result.cleared_earlier()),
+            Value::Text(&earlier),
         ];
         let own = (0..self.width).map(|at| text(cells.get(at)));
         self.writer.push(own.chain(added).chain(extra.iter().map(|text| Value::Text(text))))

@@ -6,6 +6,7 @@ use std::time::Instant;
 use cli_base::error::CliError;
 use cli_base::progress::Progress;
 use serde::Serialize;
+use serde_json::{Map, Value};
 use table::ColumnReport;
 
 use crate::answer::verdict::Advised;
@@ -18,7 +19,7 @@ use crate::travellers::{Traveller, Travellers, refusal};
 /// Warnings that are printed. Each row also has its own in the results.
 const WARNINGS_MAX: usize = 100;
 
-/// The counts from `with_hits` to `noted` are of this run; `outcomes` and `not_fully_checked` include resumed rows.
+/// The counts from `with_hits` to `noted` are of this run; those after them include resumed rows.
 #[derive(Debug, Default, Serialize)]
 pub struct Summary {
     rows: u64,
@@ -31,6 +32,8 @@ pub struct Summary {
     seconds: f64,
     outcomes: Outcomes,
     not_fully_checked: u64,
+    /// Rows in which every match was cleared earlier.
+    cleared_earlier: u64,
     columns: ColumnReport,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
@@ -54,6 +57,8 @@ struct Outcomes {
 struct Stored<'a> {
     #[serde(flatten)]
     line: &'a Advised<Line>,
+    #[serde(skip_serializing_if = "Map::is_empty")]
+    review: Map<String, Value>,
     file_row: u64,
     input: &'a str,
     /// Only with a report, which needs them after resuming. Without them, equal answers are equal bytes.
@@ -98,7 +103,7 @@ impl Results {
     }
 
     /// Takes the answer to the next row.
-    pub fn push(&mut self, Screened { traveller, line, receipts }: Screened) -> Result<(), CliError> {
+    pub fn push(&mut self, Screened { traveller, line, receipts, review }: Screened) -> Result<(), CliError> {
         self.summary.with_hits += u64::from(!line.view.hits.is_empty());
         self.summary.with_possible += u64::from(!line.view.possible.is_empty());
         self.summary.reported_documents += u64::from(line.view.document_state.is_some());
@@ -107,6 +112,7 @@ impl Results {
         let receipts = self.report.is_some().then_some(receipts);
         let json = cli_base::output::json(&Stored {
             line: &line,
+            review,
             file_row: traveller.file_row,
             input: &self.binding,
             receipts,
@@ -126,6 +132,7 @@ impl Results {
             Outcome::Clear => summary.outcomes.clear += 1,
             Outcome::NotChecked => summary.outcomes.not_checked += 1,
         }
+        summary.cleared_earlier += u64::from(result.is_cleared_earlier());
         if let Some(gaps) = result.gaps() {
             summary.not_fully_checked += 1;
             summary.first_gap.get_or_insert_with(|| format!("row {} of the file: {gaps}", traveller.file_row));
@@ -180,6 +187,9 @@ impl Summary {
         if let Some(label) = self.report.as_deref().or((*resumed > 0).then_some("all rows")) {
             let Outcomes { hit, possible, clear, not_checked } = self.outcomes;
             text += &format!("\n{label}: {hit} hit, {possible} possible, {clear} clear, {not_checked} not checked");
+        }
+        if self.cleared_earlier > 0 {
+            text += &format!("\nrows in which every match was cleared earlier: {}", self.cleared_earlier);
         }
         text
     }

@@ -6,6 +6,7 @@ use cli_base::error::CliError;
 use client::convert::verdict::combined;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::screening::primary::Advice;
+use serde_json::{Map, Value};
 
 use crate::answer::verdict::Advised;
 use crate::answer::{Answer, Hit};
@@ -22,6 +23,8 @@ pub struct Screened {
     pub line: Advised<Line>,
     /// One for each answered query.
     pub receipts: Vec<String>,
+    /// By the ID of a match. Empty until [`crate::review`] fills it.
+    pub review: Map<String, Value>,
 }
 
 type Reply = Result<v1::ScreenResponse, ClientError>;
@@ -70,7 +73,7 @@ async fn collect(
     }
     let receipts = answers.iter().flat_map(|answer| &answer.audit).map(|audit| audit.receipt.clone()).collect();
     let verdict = combined(verdicts.iter().map(|(query, verdict)| (*query, verdict.as_ref())), &traveller.gaps);
-    Ok(Screened { line: line_of(&traveller, answers, verdict), traveller, receipts })
+    Ok(Screened { line: line_of(&traveller, answers, verdict), traveller, receipts, review: Map::new() })
 }
 
 fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verdict>) -> Advised<Line> {

@@ -3,6 +3,7 @@
 use cli_base::error::CliError;
 use client::v1;
 use lists::TableOptions;
+use model::screening::cleared::References;
 use table::fields::*;
 use table::{Field, Input, Kind, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
@@ -54,6 +55,8 @@ pub struct Traveller {
 /// Reads travellers.
 pub struct Travellers {
     pub table: Table,
+    /// Set by a caller that reviews the rows, since it needs a digest of the input.
+    pub references: References,
     options: QueryOptions,
     number: u64,
     ends_in_quotes: bool,
@@ -62,7 +65,7 @@ pub struct Travellers {
 impl Travellers {
     pub fn open(input: &Input, table_options: &TableOptions, options: QueryOptions) -> Result<Self, table::Error> {
         let table = Table::open(input, SCHEMA, &table_options.for_reader())?;
-        Ok(Self { table, options, number: 0, ends_in_quotes: false })
+        Ok(Self { table, references: References::default(), options, number: 0, ends_in_quotes: false })
     }
 
     /// Warnings about the whole file.

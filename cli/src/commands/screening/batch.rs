@@ -7,7 +7,7 @@ use std::time::Instant;
 use batch::query::{QueryInput, QueryOptions};
 use batch::report::Report;
 use batch::results::{Results, Summary};
-use batch::screening::screen;
+use batch::review::screen_and_review;
 use batch::sink::Sink;
 use batch::travellers::{HITS_DEFAULT, Travellers, refusal};
 use clap::builder::{OsStringValueParser, TypedValueParser};
@@ -17,6 +17,7 @@ use cli_base::output::note;
 use futures_util::StreamExt;
 use lists::TableOptions;
 use model::access::function::Function;
+use model::screening::cleared::References;
 use sha2::{Digest, Sha256};
 use table::{Input, OutputFormat};
 use tokio::sync::mpsc;
@@ -72,7 +73,8 @@ Give --report, --out or both. The fields are name (or given_name, middle_name an
 document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are \
 recognised. If an unused column looks like a name, number or birth date, its rows are not fully checked.
 
-The report's outcome is hit, possible, clear or not checked. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]} \
+The report's outcome is hit, possible, clear or not checked. A match that your agency has cleared in the portal keeps \
+its outcome, and is marked in the column `Cleared earlier`. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]} \
 with the other fields of `screen`; rows count from 1, without the header and empty rows. A bad row gets an error and the \
 rest continue. The same command resumes an interrupted run; an --out file from another input is refused.
 
@@ -116,6 +118,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     let mut results = Results::start(&mut travellers, binding, sink, report)?;
 
+    let references = travellers.references.clone();
     let (sender, receiver) = mpsc::channel(STREAM_ROWS);
     let reading = tokio::task::spawn_blocking(move || {
         // If nobody receives, the batch has already failed and says why.
@@ -127,7 +130,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         many => (STREAM_ROWS, (many / STREAM_CONCURRENCY).min(STREAMS_MAX)),
     };
     let streams = globals.at_once(&client, Function::BatchVetting, streams).await;
-    let answers = ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| screen(&client, rows));
+    let answers =
+        ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| screen_and_review(&client, &references, rows));
     let mut answers = std::pin::pin!(answers.buffered(streams).flat_map(futures_util::stream::iter));
     while let Some(screened) = answers.next().await {
         if let Err(error) = screened.and_then(|screened| results.push(screened)) {
@@ -164,12 +168,16 @@ pub(super) fn open(
 ) -> Result<(Travellers, String), CliError> {
     let read = || -> Result<_, table::Error> {
         let mut input = Input::open(path)?;
-        let travellers = Travellers::open(&input, options, manner)?;
+        let mut travellers = Travellers::open(&input, options, manner)?;
         let flags = serde_json::json!([options.fingerprint(), manner.limit, manner.threshold]);
         let (mut hash, mut block) = (Sha256::new_with_prefix(flags.to_string()), vec![0; 64 << 10]);
+        let mut content = Sha256::new();
         while let length @ 1.. = input.read(&mut block)? {
             hash.update(&block[..length]);
+            content.update(&block[..length]);
         }
+        let content = model::base::ids::to_hex(&content.finalize()[..16]);
+        travellers.references = References::new(&travellers.table.headers(), &content);
         Ok((travellers, model::base::ids::to_hex(&hash.finalize()[..16])))
     };
     read().map_err(|error| refusal(path.display(), error))

@@ -105,6 +105,31 @@ test("a job and its decisions survive a reload and a restart of the portal", asy
   await press(page, "Delete permanently");
   await expect(page.getByText("The job was deleted")).toBeVisible();
   expect((await page.goto(job))?.status()).toBe(404);
+
+  const namesakes = join(cluster.dir, "batch-namesakes.csv");
+  await writeFile(namesakes, "ref,name,dob,reason\n1,Evander Quillfeather,1961-03-04,Fraud\n2,Evander Quillfeather,1975-08-09,Theft\n");
+  await cluster.cli("import", "--source", "batch-namesakes", namesakes);
+  /** @type {(ids: string[]) => Promise<void>} */
+  const screen = async (ids) => {
+    await page.goto("/batch");
+    await choose(page, "customers.csv", ["Customer ID,Name", ...ids.map((id) => `${id},Evander Quillfeather`)]);
+    await press(page, "Upload");
+    await press(page, "Start screening");
+    await expect(page.getByRole("link", { name: "1 To review" })).toBeVisible({ timeout: 60_000 });
+  };
+  await screen(["C-17"]);
+  await expect(page.locator("#row-1")).toContainText("1975-08-09");
+  await page.getByLabel("Why is this none of them?").fill("Born in 1990");
+  await press(page, "Clear all open matches");
+  await expect(page.getByText("No match is waiting")).toBeVisible();
+  await screen(["C-18", "C-17"]);
+  await page.goto(`${new URL(page.url()).pathname}?show=all`);
+  await expect(page.locator("#row-1")).not.toContainText("Cleared earlier");
+  await expect(page.locator("#row-2").getByText("Cleared earlier by officer")).toHaveCount(2);
+  await check("batch-cleared-earlier");
+  await page.locator("#row-2").getByText("Change the decision").first().click();
+  await page.locator("#row-2").getByRole("button", { name: "Withdraw" }).first().click();
+  await expect(page.getByRole("link", { name: "2 To review" })).toBeVisible();
 });
 
 test("a file beyond the limits is refused", async ({ page, signIn }) => {

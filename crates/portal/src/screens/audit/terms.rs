@@ -22,8 +22,8 @@ const TYPED: &str = "name document documents number plate registration rfid redr
 const CODED: &str = "by change chip corrected decision direction disposition document_kind inquiry kind kinds list \
     modality mode only operation order outcome referral report result seal stage state status step steps table verdicts";
 /// They mean nothing to a reader. The event's page lists them among its technical details.
-const TECHNICAL: &str = "before before_version expected_version freshness group history_check index issuer_check \
-    limit missing page_size page_token prefix searched version";
+const TECHNICAL: &str = "before before_version cleared_match expected_version freshness group history_check index \
+    issuer_check limit missing page_size page_token prefix searched version";
 /// A shorter run of hexadecimal digits may be a word or a number.
 const ID_DIGITS_MIN: usize = 16;
 

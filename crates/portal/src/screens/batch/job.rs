@@ -3,11 +3,12 @@
 
 use axum::http::StatusCode;
 use client::{Client, v1};
-use model::base::ids::RecordId;
+use model::base::ids::{RecordId, to_hex};
 use model::records::job::{PART_BYTES_MAX, SUMMARY};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 
 use super::results::{Counts, Filter, Row};
 use crate::files::Layout;
@@ -18,6 +19,9 @@ use crate::web::{Cx, Error};
 pub struct Summary {
     pub name: String,
     pub file_parts: usize,
+    /// As `portcullis batch` computes it. Empty in a job of an earlier release.
+    #[serde(default)]
+    pub file_digest: String,
     /// The part with the [`Plan`], once the columns are confirmed.
     pub plan: Option<String>,
     pub started_at: Option<String>,
@@ -87,6 +91,7 @@ impl Job {
     pub async fn create(cx: &Cx, name: &str, file: &[u8], plan: Option<Plan>) -> Result<Self, Error> {
         let mut job = Self::new(cx, cx.portal.random())?;
         job.summary.name = name.into();
+        job.summary.file_digest = to_hex(&Sha256::digest(file)[..16]);
         for (at, content) in file.chunks(PART_BYTES_MAX).enumerate() {
             job.put(&format!("file-{at}"), 0, content.into(), Vec::new(), "store the file").await?;
             job.summary.file_parts += 1;

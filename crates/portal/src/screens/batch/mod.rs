@@ -1,7 +1,9 @@
 //! Batch vetting: upload a table, confirm its columns, screen it in steps, review the matches, download the report.
 
+mod decide;
 mod download;
 mod job;
+mod memory;
 pub(super) mod reading;
 mod results;
 mod review;
@@ -27,7 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
         .upload("/batch/{job}/columns", NEEDS, upload::confirm)
         .upload("/batch/{job}/again", NEEDS, upload::again)
         .post("/batch/{job}/step", NEEDS, screening::step)
-        .post("/batch/{job}/decide", NEEDS, review::decide)
+        .post("/batch/{job}/decide", NEEDS, decide::decide)
         .upload("/batch/{job}/download", NEEDS, download::report)
         .post("/batch/{job}/delete", NEEDS, delete)
         .upload("/batch/{job}/subscribe", NEEDS, subscriptions::create)

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use model::screening::cleared::NOTE_CHARS_MAX;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::files::{Outcome, ReportRow, Screened};
 
 /// Stands for a record's ID in a decision about a reported document.
 const DOCUMENT: &str = "document";
-pub const NOTE_CHARS_MAX: usize = 500;
 /// Room for one decision: a note of four bytes a character, and the other fields.
 pub const DECISION_BYTES_MAX: usize = 4 * NOTE_CHARS_MAX + 250;
 
@@ -27,6 +28,9 @@ pub struct Decision {
     pub at: String,
     /// From 1.
     pub version: u64,
+    /// Whether it was taken over from the review of an earlier file.
+    #[serde(default)]
+    pub earlier: bool,
 }
 
 pub fn decision_text(confirmed: bool) -> &'static str {
@@ -38,6 +42,15 @@ impl Row {
     pub fn matches(&self) -> impl Iterator<Item = (&str, &str)> {
         let document = self.screened.has_reported_document.then_some((DOCUMENT, "Reported document"));
         document.into_iter().chain(self.screened.matches.iter().map(|(id, name)| (id.as_str(), name.as_str())))
+    }
+
+    /// Removes the decision on a match and any earlier one that is shown with it. Returns its version, or 0.
+    pub fn reopen(&mut self, id: &str) -> u64 {
+        let review = self.screened.answer.get_mut("review").and_then(|review| review.get_mut(id));
+        if let Some(review) = review.and_then(Value::as_object_mut) {
+            review.remove("cleared");
+        }
+        self.decisions.remove(id).map_or(0, |decision| decision.version)
     }
 
     pub fn is(&self, filter: Filter) -> bool {

@@ -6,6 +6,7 @@ use model::records::job::PART_BYTES_MAX;
 use serde::Serialize;
 
 use super::job::{Job, Plan, encode, is_conflict};
+use super::memory::{self, Party};
 use super::reading::with_files;
 use super::results::{Counts, DECISION_BYTES_MAX, Filter, Row, records};
 use crate::files::{FileError, Layout, Traveller, Travellers};
@@ -45,9 +46,14 @@ async fn screen_next(cx: &Cx, job: &mut Job) -> Result<(), Error> {
     let sizes = job.summary.queue.iter().map(|(_, rows)| *rows);
     let Some((part, done)) = locate(sizes, job.summary.count(Filter::All)) else { return Ok(()) };
     let waiting: Vec<Traveller> = job.read(&job.summary.queue[part].0).await?;
-    let next = waiting.into_iter().skip(done).take(STEP_ROWS).collect();
+    let next: Vec<Traveller> = waiting.into_iter().skip(done).take(STEP_ROWS).collect();
+    let references = memory::references(job).await?;
+    let parties = next.iter().map(|row| Party::of(row, &references)).collect::<Result<Vec<_>, _>>()?;
     let screened = cx.portal.settings.files.screen(cx.client()?, next).await?;
-    let rows: Vec<Row> = screened.into_iter().map(|screened| Row { screened, decisions: BTreeMap::new() }).collect();
+    let mut rows: Vec<Row> =
+        screened.into_iter().map(|screened| Row { screened, decisions: BTreeMap::new() }).collect();
+    let client = cx.client()?.giving_way();
+    memory::recall(&client, &parties, &mut rows).await;
     let mut rest = rows.as_slice();
     while !rest.is_empty() {
         if job.summary.results.len() >= RESULT_PARTS_MAX {

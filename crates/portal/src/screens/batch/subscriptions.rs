@@ -56,7 +56,7 @@ async fn subscribe(cx: &Cx) -> Result<String, Error> {
     Ok(cx.client()?.subscribe(v1::CreateSubscriptionRequest { request_id, name, until, rows: 0 }, rows).await?.id)
 }
 
-fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
+pub fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
     v1::ScreenRequest::decode(&*STANDARD.decode(text).map_err(Error::internal)?).map_err(Error::internal)
 }
 

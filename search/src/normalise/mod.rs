@@ -4,6 +4,7 @@ pub(crate) mod common;
 pub(crate) mod compounds;
 pub(crate) mod firms;
 pub(crate) mod forms;
+pub(crate) mod joiners;
 pub(crate) mod placeholders;
 pub(crate) mod repair;
 pub(crate) mod rewrite;

@@ -4,15 +4,15 @@
 use model::base::limits::NAME_CHARS_MAX;
 
 use crate::normalise::common::is_alphabetic;
-use crate::normalise::repair;
 use crate::normalise::script::{self, Script};
 use crate::normalise::text::cut;
+use crate::normalise::{joiners, repair};
 use crate::tables::frozen::Tables;
 
 /// The most names taken from one text.
 const PARTS_MAX: usize = 8;
-/// Words that separate two names of one person.
-const BETWEEN_NAMES: [&str; 10] = ["aka", "a.k.a", "a/k/a", "fka", "f.k.a", "f/k/a", "alias", "or", "/", "@"];
+/// Words that separate the names of a list.
+const BETWEEN_NAMES: [&str; 3] = ["or", "/", "@"];
 /// Latin letters, and those of two other scripts that they are typed for.
 const CYRILLIC: [&str; 2] = ["abcehijkmopstxyïë", "авсеніјкморѕтхуїё"];
 const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυνχυζάέίό"];
@@ -21,11 +21,16 @@ const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυ�
 pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
     let name = cut(name, NAME_CHARS_MAX);
     if name.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b' ') && count(name, b' ') < 3 {
-        return Vec::new();
+        return joiners::names(name);
     }
     let repaired = repair::repaired(name).or_else(|| repair::guessed(name));
     let meant = repaired.as_deref().unwrap_or(name);
-    let mut all = parts(meant);
+    let joined = joiners::names(meant);
+    let mut all = if joined.is_empty() { parts(meant) } else { Vec::new() };
+    for name in joined {
+        all.extend(Some(parts(&name)).filter(|parts| !parts.is_empty()).unwrap_or_else(|| vec![name]));
+    }
+    all.truncate(PARTS_MAX);
     if !meant.is_ascii() {
         all.extend(in_one_script(meant));
         if meant.chars().any(|c| tables.simplified(c) != c) {
@@ -40,7 +45,7 @@ fn count(text: &str, sign: u8) -> usize {
     text.bytes().filter(|byte| *byte == sign).count()
 }
 
-/// The names in `A / B`, `A aka B` or `A, B, C`. A single word is taken for a part of one name.
+/// The names in `A / B` or `A, B, C`. A single word is taken for a part of one name.
 fn parts(text: &str) -> Vec<String> {
     // A single comma or slash separates family and given names.
     let [by_comma, by_slash] = [b',', b'/'].map(|sign| count(text, sign) > 1 && !text.contains("/k/"));
@@ -104,6 +109,8 @@ mod tests {
         for (text, expected) in [
             ("Ali Omar / Ali Umar / Said Nur", "Ali Omar|Ali Umar|Said Nur"),
             ("Ann Lee a.k.a. Ann Roe (Annie)", "Ann Lee|Ann Roe"),
+            ("Kowalski vel Nowak", "Kowalski|Nowak"),
+            ("Jose Maria Alias Garcia", ""),
             ("Mark Dunn, Paul Reed, Ian Shaw", "Mark Dunn|Paul Reed|Ian Shaw"),
             ("GARCIA LOPEZ, Maria Jose", ""),
             ("GARCIA LOPEZ/MARIA JOSE", ""),

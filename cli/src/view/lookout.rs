@@ -3,6 +3,8 @@
 use std::fmt::Write;
 
 use client::v1;
+use model::identity::wallet;
+use model::records::addresses;
 use serde::{Deserialize, Serialize};
 
 /// A lookout's content, as the public API has it.
@@ -143,7 +145,8 @@ impl Lookout {
         countries_text(&mut text, &self.countries);
         numbers_text(&mut text, &self.documents, &self.plates, &self.registrations);
         line(&mut text, "Programs", &self.programs.join(", "));
-        line(&mut text, "Remarks", &self.remarks);
+        addresses::in_remarks(&self.remarks).for_each(|address| line(&mut text, "Address", address));
+        line(&mut text, "Remarks", &addresses::other_remarks(&self.remarks));
         text
     }
 }
@@ -186,7 +189,8 @@ pub(super) fn numbers_text(
         let reported = if document.state.is_empty() { String::new() } else { "REPORTED ".to_string() };
         let reported = format!("{reported}{}", document.state.to_uppercase());
         let parts = [&document.number, &document.country, &reported].map(String::as_str);
-        line(text, &document.kind, parts.join(" ").trim_end());
+        let is_wallet = document.kind == "other" && wallet::is_address(&document.number);
+        line(text, if is_wallet { "Wallet" } else { document.kind.as_str() }, parts.join(" ").trim_end());
     }
     for plate in plates {
         line(text, "Plate", &format!("{} {}", plate.number, plate.jurisdiction));

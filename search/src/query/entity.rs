@@ -9,6 +9,7 @@ use model::base::date::BirthDate;
 use model::base::error::{Invalid, Warning};
 use model::base::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
 use model::base::time::UnixMillis;
+use model::identity::wallet;
 use model::records::lookout::bounded;
 use model::screening::primary::{Checklist, LANE_HITS};
 use model::screening::screen::Query;
@@ -126,7 +127,8 @@ impl Reader<'_> {
 /// The values that are neither blank nor repeated, numbered from 1.
 fn distinct(texts: &[String]) -> impl Iterator<Item = (usize, &str)> {
     let (numbered, mut seen) = ((1..).zip(texts.iter().map(|text| text.trim())), BTreeSet::new());
-    numbered.filter(move |(_, text)| !text.is_empty() && seen.insert(text.to_lowercase()))
+    let key = |text: &str| if wallet::is_address(text) { text.to_string() } else { text.to_lowercase() };
+    numbered.filter(move |(_, text)| !text.is_empty() && seen.insert(key(text)))
 }
 
 /// The words of a text that may be numbers, as far as an audit event keeps the text.

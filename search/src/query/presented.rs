@@ -14,7 +14,7 @@ use model::identity::licence::{self, Licence, LicenceKind};
 use model::identity::mrz::{self, CheckResult, DocumentCheck, Scan};
 use model::identity::number::{normalise_number, plate_with_state};
 use model::identity::written;
-use model::identity::{birth_date, number_readings, reader};
+use model::identity::{birth_date, number_readings, reader, wallet};
 use model::records::crossing::is_enhanced;
 use model::records::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
@@ -120,7 +120,7 @@ impl Presented {
             ("name", name, NAME_CHARS_MAX, Self::name),
             ("birth_date", birth_date, NUMBER_CHARS_MAX, Self::birth_date),
             ("nationality", nationality, NUMBER_CHARS_MAX, Self::nationality),
-            ("document", document, NUMBER_CHARS_MAX, Self::document),
+            ("document", document, wallet::chars_max(document.trim()), Self::document),
             ("document_kind", document_kind, NUMBER_CHARS_MAX, Self::document_kind),
             ("document_country", document_country, NUMBER_CHARS_MAX, Self::document_country),
             ("plate", plate, NUMBER_CHARS_MAX, Self::plate),

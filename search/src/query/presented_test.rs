@@ -43,6 +43,15 @@ fn read(input: Input<'_>) -> Presented {
     Presented::read(input, NOW, Tables::shared()).expect("within the limits")
 }
 
+#[test]
+fn a_wallet_is_a_hit_only_as_it_is_written() {
+    for wallet in ["1Qui11ExampLeWa77etAddressXy9zKmT4".to_string(), "4Ax".repeat(32)] {
+        let holder = person("Ilse Marquardt", "", &format!("wallet:{wallet}"));
+        assert_eq!(grade_at(10_000, &holder, typed("", "", &wallet)), Grade::Hit);
+        assert_eq!(grade_at(10_000, &holder, typed("", "", &wallet.to_lowercase())), Grade::Nothing);
+    }
+}
+
 fn grade_at(lookouts: u64, lookout: &Lookout, input: Input<'_>) -> Grade {
     let (tables, list_size) = (Tables::shared(), ListSize::of(lookouts));
     let record = PreparedRecord::new(lookout, tables);

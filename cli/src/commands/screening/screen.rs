@@ -22,8 +22,8 @@ pub struct Args {
     /// Country by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]
     pub nationality: Option<String>,
-    /// Travel or identity document, as [KIND:]NUMBER[:COUNTRY].
-    #[arg(long, value_name = "NO")]
+    /// Travel or identity document, as [KIND:]NUMBER[:COUNTRY], or the address of a cryptocurrency wallet.
+    #[arg(long, visible_alias = "wallet", value_name = "NO")]
     pub document: Option<String>,
     /// Plate of a vehicle: ABC1234, TX:ABC1234 or ABC1234:TX.
     #[arg(long, value_name = "P")]

@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::base::error::Invalid;
-use crate::base::limits::*;
 use crate::base::text::text;
 use crate::identity::number::{Number, NumberKind, normalise_number};
-use crate::identity::number_readings;
 use crate::identity::ssn::{self, Ssn};
+use crate::identity::{number_readings, wallet};
 
 crate::coded! {
     /// How far a name is the subject's own.
@@ -209,7 +208,7 @@ impl Registration {
 
 /// Checks a number: a text that is more than signs.
 pub fn number(field: &str, value: &str) -> Result<(), Invalid> {
-    text(field, value, NUMBER_CHARS_MAX, true)?;
+    text(field, value, wallet::chars_max(value), true)?;
     if normalise_number(value).is_empty() {
         return Err(Invalid::new(field, "holds no letter or digit".into()));
     }

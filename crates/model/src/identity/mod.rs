@@ -14,4 +14,6 @@ pub mod number_readings;
 pub(crate) mod plate_state;
 pub mod reader;
 pub mod ssn;
+#[doc(hidden)]
+pub mod wallet;
 pub mod written;

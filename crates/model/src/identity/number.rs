@@ -9,7 +9,7 @@
 use unicode_normalization::UnicodeNormalization;
 
 use crate::identity::plate_state::PlateState;
-use crate::identity::written;
+use crate::identity::{wallet, written};
 
 crate::coded! {
     /// The kinds of numbers that are found by exact key.
@@ -56,6 +56,8 @@ pub struct Number {
     bare: Option<String>,
     /// The state or country that issued a plate, where writing or record say so.
     state: Option<PlateState>,
+    /// The text of a document number that is long enough for a wallet's address, in which case may count.
+    verbatim: Option<Box<str>>,
 }
 
 /// How a number of a record lies beside the one that is asked for.
@@ -82,11 +84,14 @@ impl Number {
     pub fn new(kind: NumberKind, text: &str) -> Self {
         match kind {
             NumberKind::Plate => Self::plate(text, None),
-            NumberKind::Document => Self { kind, written: normalise_number(text), bare: None, state: None },
+            NumberKind::Document => {
+                let verbatim = (text.len() >= wallet::CHARS_MIN).then(|| text.trim().into());
+                Self { kind, written: normalise_number(text), bare: None, state: None, verbatim }
+            }
             NumberKind::Registration => {
                 let written = normalise_number(text);
                 let bare = written.strip_prefix("IMO").filter(|rest| is_seven_digits(rest)).map(str::to_string);
-                Self { kind, written, bare, state: None }
+                Self { kind, written, bare, state: None, verbatim: None }
             }
         }
     }
@@ -107,7 +112,7 @@ impl Number {
             }
             (None, None) => (None, None),
         };
-        Self { kind: NumberKind::Plate, written, bare, state }
+        Self { kind: NumberKind::Plate, written, bare, state, verbatim: None }
     }
 
     /// What kind of number it is.
@@ -163,10 +168,14 @@ impl Number {
     }
 
     /// How a number of a record lies beside this one; `None` where they have no key in common, or a part of one of two states
-    /// only by what reads alike.
+    /// only by what reads alike. A wallet's address is the same or nothing.
     pub fn likeness(&self, held: &Self) -> Option<Likeness> {
         if self.kind != held.kind || self.written.is_empty() {
             return None;
+        }
+        if let Some(listed) = held.verbatim.as_deref().filter(|text| wallet::is_address(text)) {
+            let asked = self.verbatim.as_deref().filter(|_| self.written == held.written)?;
+            return wallet::matches(asked, listed).then_some(Likeness::Same);
         }
         if self.written == held.written {
             return Some(Likeness::Same);

@@ -4,8 +4,8 @@
 
 use unicode_normalization::UnicodeNormalization;
 
-use crate::identity::country;
 use crate::identity::number::normalise_number;
+use crate::identity::{country, wallet};
 
 /// Further readings of one number.
 pub const READINGS_MAX: usize = 3;
@@ -57,6 +57,9 @@ pub fn of_mark(text: &str) -> Option<String> {
 
 /// The further readings of a document number, the likeliest first.
 pub fn of_document(text: &str) -> Vec<String> {
+    if let Some(digits) = wallet::hex_digits(text).filter(|digits| *digits != text) {
+        return vec![normalise_number(digits)];
+    }
     let unlabelled = after_joined_label(text);
     if !unlabelled.is_empty() {
         return unlabelled;

@@ -1,10 +1,10 @@
 //! Documents, plates and registrations as people write them. Every command, file reader and API field parses them here.
 
 use crate::base::error::Invalid;
-use crate::identity::country;
 use crate::identity::fields::{Document, DocumentKind, DocumentState, Plate, RegistrationKind};
 use crate::identity::number::{NumberForm, NumberKey, NumberKind, normalise_number};
 use crate::identity::plate_state::{self, PlateState};
+use crate::identity::{country, wallet};
 
 const COLONS: [char; 2] = [':', '\u{ff1a}'];
 
@@ -34,8 +34,11 @@ fn unknown_kind<'a>(field: &str, form: &str, kinds: impl Iterator<Item = &'a str
     Invalid::new(field, format!("expected {form}, where KIND is one of {}", kinds.collect::<Vec<_>>().join(", ")))
 }
 
-/// Parses `[KIND:]NUMBER[:COUNTRY][:STATE]`. The country may also come before the number.
+/// Parses `[KIND:]NUMBER[:COUNTRY][:STATE]` or `wallet:ADDRESS`. The country may also come before the number.
 pub fn document(text: &str) -> Result<WrittenDocument<'_>, Invalid> {
+    if let Some(number) = wallet::after_scheme(text) {
+        return Ok(WrittenDocument { kind: Some(DocumentKind::Other), number, country: None, state: None });
+    }
     let mut parts: Vec<&str> = text.split(COLONS).map(str::trim).collect();
     let state = parts.last().filter(|_| parts.len() > 1).and_then(|last| DocumentState::from_code(&code(last)));
     parts.truncate(parts.len() - usize::from(state.is_some()));

@@ -1,5 +1,7 @@
 //! The stored record, and the body of each kind.
 
+#[doc(hidden)]
+pub mod addresses;
 pub mod admission;
 pub mod biometric;
 pub mod case;

@@ -6,8 +6,9 @@ use std::sync::LazyLock;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use client::Client;
-use client::v1::{GetEntityRequest, Lookout, LookoutRecord, Name};
-use model::identity::country;
+use client::v1::{Document, GetEntityRequest, Lookout, LookoutRecord, Name};
+use model::identity::{country, wallet};
+use model::records::addresses;
 use model::records::lookout::DocumentState;
 use serde_json::{Value, json};
 
@@ -55,9 +56,19 @@ pub fn reported_document(state: &str) -> Value {
     })
 }
 
+fn is_wallet(document: &Document) -> bool {
+    document.kind == "other" && wallet::is_address(&document.number)
+}
+
+/// Whether a lookout stands for wallets whose holder is not known.
+fn is_wallet_alone(lookout: &Lookout) -> bool {
+    lookout.names.is_empty() && !lookout.documents.is_empty() && lookout.documents.iter().all(is_wallet)
+}
+
 pub fn schema_of(lookout: &Lookout) -> &'static str {
     match lookout.subject.as_str() {
         "person" => "Person",
+        "business" if is_wallet_alone(lookout) => "CryptoWallet",
         "business" => "Organization",
         "vessel" => "Vessel",
         "aircraft" => "Airplane",
@@ -69,7 +80,8 @@ pub fn schema_of(lookout: &Lookout) -> &'static str {
 pub fn of(record: &LookoutRecord, lookout: &Lookout, with_source_id: bool) -> Value {
     let mut properties = Properties { schema: schema_of(lookout), values: BTreeMap::new() };
     properties.add("notes", &format!("Action: {}", lookout.action));
-    properties.add("notes", &lookout.remarks);
+    properties.add("notes", &addresses::other_remarks(&lookout.remarks));
+    addresses::in_remarks(&lookout.remarks).for_each(|address| properties.add("address", address));
     properties.add("summary", &lookout.reason);
     lookout.programs.iter().for_each(|program| properties.add("program", program));
     source::topics(record, lookout).into_iter().for_each(|topic| properties.add("topics", topic));
@@ -77,7 +89,7 @@ pub fn of(record: &LookoutRecord, lookout: &Lookout, with_source_id: bool) -> Va
     properties.details(lookout);
     properties.numbers(lookout);
     let Properties { schema, values } = properties;
-    let captions = ["name", "alias", "registrationNumber", "imoNumber", "passportNumber", "idNumber"];
+    let captions = ["name", "alias", "registrationNumber", "imoNumber", "passportNumber", "idNumber", "publicKey"];
     let caption = captions.iter().find_map(|name| values.get(name)?.first()).map_or(schema, String::as_str);
     // yente writes UTC to the second, without a zone.
     let [created, updated] = [&record.created_at, &record.updated_at].map(|at| at.get(.."YYYY-MM-DDThh:mm:ss".len()));
@@ -157,6 +169,7 @@ impl Properties {
         let is_vehicle = ["Vehicle", "Vessel", "Airplane"].contains(&self.schema);
         for document in &lookout.documents {
             let property = match (self.schema, document.kind.as_str()) {
+                _ if is_wallet(document) => "publicKey",
                 ("Person", "passport") => "passportNumber",
                 ("Person", "social-security") => "socialSecurityNumber",
                 (_, "tax-id") => "taxNumber",
@@ -165,7 +178,8 @@ impl Properties {
                 (_, "lei") => "leiCode",
                 _ => "idNumber",
             };
-            self.add_if(is_party, property, &document.number);
+            let fits = if is_wallet(document) { self.schema == "CryptoWallet" } else { is_party };
+            self.add_if(fits, property, &document.number);
             if !document.state.is_empty() {
                 self.add("notes", &format!("Document {} is reported {}", document.number, document.state));
             }

@@ -17,7 +17,7 @@ const NAMES: [&str; 4] = ["name", "alias", "previousName", "pastNames"];
 const NAME_PARTS: [&str; 6] = ["firstName", "secondName", "middleName", "fatherName", "motherName", "lastName"];
 const COUNTRIES: [&str; 6] = ["nationality", "citizenship", "country", "mainCountry", "jurisdiction", "flag"];
 const REGISTRATIONS: [&str; 4] = ["imoNumber", "mmsi", "callSign", "serialNumber"];
-const DOCUMENTS: [&str; 13] = [
+const DOCUMENTS: [&str; 14] = [
     "passportNumber",
     "idNumber",
     "socialSecurityNumber",
@@ -31,6 +31,7 @@ const DOCUMENTS: [&str; 13] = [
     "dunsCode",
     "leiCode",
     "swiftBic",
+    "publicKey",
 ];
 
 /// An entity as the caller sent it.
@@ -93,19 +94,21 @@ impl Properties {
         Ok(all)
     }
 
-    /// The numbers of nested passports and other documents.
-    fn nested_numbers(&mut self) -> Result<Vec<String>, Problem> {
-        let is_document = |it: &&Value| it["schema"] == "Passport" || it["schema"] == "Identification";
-        let nested = self.unread.get("identification").and_then(Value::as_array).into_iter().flatten();
-        let numbers =
-            nested.filter(is_document).flat_map(|it| ["number", "passportNumber"].map(|key| &it["properties"][key]));
+    /// The numbers of the passports, other documents or wallets that are nested in a property.
+    fn nested_numbers(&mut self, property: &'static str) -> Result<Vec<String>, Problem> {
+        let has_number =
+            |it: &&Value| ["Passport", "Identification", "CryptoWallet"].iter().any(|schema| it["schema"] == *schema);
+        let nested = self.unread.get(property).and_then(Value::as_array).into_iter().flatten();
+        let numbers = nested
+            .filter(has_number)
+            .flat_map(|it| ["number", "passportNumber", "publicKey"].map(|key| &it["properties"][key]));
         let numbers = numbers.flat_map(|it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice));
         let numbers = Value::from_iter(numbers.cloned());
         if is_blank(&numbers) {
             return Ok(Vec::new());
         }
-        self.unread.insert("identification".into(), numbers);
-        self.take(&["identification"])
+        self.unread.insert(property.into(), numbers);
+        self.take(&[property])
     }
 
     /// Beside whole names, one first and one last name count if no whole name has both. Several are too many to pair.
@@ -169,7 +172,13 @@ impl Properties {
             false => Vec::new(),
         };
         Ok(ScreenEntityRequest {
-            documents: [self.take(&DOCUMENTS)?, self.nested_numbers()?, of(&["person", "business"])].concat(),
+            documents: [
+                self.take(&DOCUMENTS)?,
+                self.nested_numbers("identification")?,
+                self.nested_numbers("cryptoWallets")?,
+                of(&["person", "business"]),
+            ]
+            .concat(),
             registrations: [self.take(&REGISTRATIONS)?, of(&["vehicle", "vessel", "aircraft"])].concat(),
             plates: of(&["vehicle"]),
             ..Default::default()

@@ -26,13 +26,13 @@ pub fn subjects_of(schema: &str) -> Result<Subjects, Problem> {
     Ok(match schema {
         "Person" => &["person"],
         "Company" | "Organization" | "PublicBody" => &["business"],
-        "LegalEntity" => &["person", "business"],
+        "LegalEntity" | "CryptoWallet" => &["person", "business"],
         "Vessel" => &["vessel"],
         "Airplane" => &["aircraft"],
         "Vehicle" => &["vehicle", "vessel", "aircraft"],
         "Thing" => &["person", "business", "vehicle", "vessel", "aircraft", "cargo"],
         _ => {
-            let known = "Person, Company, Organization, PublicBody, LegalEntity, Vessel, Airplane, Vehicle or Thing";
+            let known = "Person, Company, Organization, PublicBody, LegalEntity, Vessel, Airplane, Vehicle, CryptoWallet or Thing";
             return Err(Problem::invalid(format!("schema: expected {known}")));
         }
     })

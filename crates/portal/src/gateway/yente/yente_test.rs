@@ -26,6 +26,23 @@ fn request(properties: Value) -> Result<ScreenEntityRequest, Problem> {
 }
 
 #[test]
+fn wallets_are_screened_and_returned() {
+    let key = "1Qui11ExampLeWa77etAddressXy9zKmT4";
+    let wallet = json!({ "schema": "CryptoWallet", "properties": { "publicKey": [key] } });
+    let body = json!({ "queries": { "q": wallet } }).to_string();
+    assert_eq!(read_queries(body.as_bytes()).expect("a wallet")[0].1.request.documents, [key]);
+    let holder = request(json!({ "name": ["Ilo Varnek"], "cryptoWallets": [wallet] }));
+    assert_eq!(holder.expect("a holder").documents, [key]);
+
+    let documents = vec![client::v1::Document { kind: "other".into(), number: key.into(), ..Default::default() }];
+    let remarks = "Address: 1 Quill Road".into();
+    let lookout = Lookout { subject: "business".into(), documents, remarks, ..Default::default() };
+    let entity = entity::of(&LookoutRecord::default(), &lookout, false);
+    assert_eq!([&entity["schema"], &entity["caption"]], [&json!("CryptoWallet"), &json!(key)]);
+    assert_eq!(entity["properties"]["address"], json!(["1 Quill Road"]));
+}
+
+#[test]
 fn a_partial_answer_is_an_error_even_with_hits() {
     for hits in [vec![], vec![hit("a", 0.9)]] {
         let whole = ScreenResponse { hits, ..Default::default() };

@@ -45,6 +45,8 @@ type Alias = (NameKind, String);
 struct Details {
     aliases: Vec<Alias>,
     countries: BTreeSet<String>,
+    /// Each with its country.
+    addresses: Vec<(String, String)>,
     /// A file in which a row of the entry cannot be read.
     broken: Option<String>,
 }
@@ -108,8 +110,11 @@ impl Ofac {
             sides.details.entry(entry).or_default().aliases.push((kind, name));
         })?;
         side(add, ["ent_num", "add_num", "address", "city", "country", "add_remarks"], &mut sides, |sides, cells| {
-            let [entry, _, _, _, country, _] = cells;
-            sides.details.entry(entry).or_default().countries.extend(ofac_remarks::country(&country));
+            let [entry, _, street, city, country, _] = cells;
+            let details = sides.details.entry(entry).or_default();
+            details.countries.extend(ofac_remarks::country(&country));
+            let parts = Vec::from_iter([street, city].into_iter().filter(|part| !part.is_empty()));
+            details.addresses.push((parts.join(", "), country));
         })?;
         if let Some(comments) = comments {
             side(comments, ["ent_num", "remarks"], &mut sides, |sides, [entry, text]| {
@@ -291,6 +296,9 @@ fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut:
     lookout.countries.sort();
     lookout.countries.dedup();
     party.note("", &rest.join("; "));
+    details.addresses.iter().for_each(|(text, country)| party.address(text, country));
+    // The last piece of cut remarks may be half a wallet's address.
+    party.wallets_in(if cut { remarks.rsplit_once(';').map_or("", |(whole, _)| whole) } else { remarks.as_str() });
     Ok(party)
 }
 

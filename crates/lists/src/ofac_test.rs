@@ -72,7 +72,8 @@ fn remarks_become_fields_and_the_rest_stays() {
             (DocumentKind::SocialSecurity, "123-45-6789"),
         ]
     );
-    let rest = "Title: Minister; Secondary sanctions risk: x; DOB 31 Feb 1970; Linked To: SOMETHING";
+    let rest = "Title: Minister; Secondary sanctions risk: x; DOB 31 Feb 1970; Linked To: SOMETHING; \
+        Address: Street 1, City, Côte d'Ivoire";
     assert_eq!(person.remarks.as_deref(), Some(rest));
     assert_eq!(all[1].registrations.len(), 3);
     let rest = "Vessel type: Tug; Tonnage: 300; Gross registered tonnage: 99; Former Vessel Flag Malta; \
@@ -82,6 +83,18 @@ fn remarks_become_fields_and_the_rest_stays() {
     assert_eq!(all[1].countries, flags);
     assert_eq!(all[2].registrations[0], Registration { kind: RegistrationKind::TailNumber, number: "XX-ABC".into() });
     assert_eq!(all[3].subject, SubjectKind::Business);
+}
+
+#[test]
+fn wallets_become_numbers_and_stay_in_the_remarks() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let wallets = ["1Qui11ExampLeWa77etAddressXy9zKmT4".to_string(), "4Ab".repeat(32)];
+    let remarks =
+        format!("Digital Currency Address - XBT {}; alt. Digital Currency Address - XMR {}", wallets[0], wallets[1]);
+    write(dir.path(), &format!("7,\"A\",-0- ,\"X\",-0- ,{NULLS},\"{remarks}.\"\r\n"), "", "");
+    let lookout = lookouts(items(Format::OfacSdn, dir.path()).0).remove(0);
+    assert_eq!(Vec::from_iter(lookout.documents.into_iter().map(|document| document.number)), wallets);
+    assert_eq!(lookout.remarks, Some(remarks));
 }
 
 #[test]

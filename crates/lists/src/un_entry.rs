@@ -40,6 +40,8 @@ pub(super) fn party(node: &Node) -> Result<Party, Fault> {
     values(node, "NATIONALITY").for_each(|country| party.country(CountryRole::Nationality, &country));
     for address in node.all(&format!("{}_ADDRESS", node.name)) {
         party.country(CountryRole::Address, &text(address, "COUNTRY"));
+        let parts = ["STREET", "CITY", "STATE_PROVINCE", "ZIP_CODE"].into_iter().filter_map(|part| address.value(part));
+        party.address(&Vec::from_iter(parts).join(", "), &text(address, "COUNTRY"));
     }
     // Comments keep their line breaks.
     node.all("COMMENTS1").for_each(|comments| party.prose(comments.text.trim()));

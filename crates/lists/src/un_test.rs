@@ -27,7 +27,8 @@ fn the_sample_reads_and_a_bad_date_costs_no_entry() {
     assert_eq!(lookout.birth_places, ["Samplitown, Fixture, Yemen"]);
     assert_eq!((lookout.documents.len(), lookout.documents[0].country.as_deref()), (2, Some("YEM")));
     assert!(lookout.countries.contains(&Country { role: CountryRole::Address, code: "IRN".into() }));
-    assert_eq!(lookout.remarks.as_deref(), Some("Head of fixtures; Invented for tests & nothing else."));
+    let remarks = "Head of fixtures; Invented for tests & nothing else.; Address: Nowhere, Iran";
+    assert_eq!(lookout.remarks.as_deref(), Some(remarks));
     let Item::Entry(company) = &items[2] else { panic!("{:?}", items[2]) };
     assert_eq!(company.content.display_name(), "FIXTURE TRADING & SAMPLES COMPANY");
     assert_eq!(company.content.names.len(), 4);

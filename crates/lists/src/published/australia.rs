@@ -35,6 +35,7 @@ const SCHEMA: Schema = Schema {
         Field::new("Date of Birth", Kind::BirthDate, ""),
         column("Place of Birth"),
         column("Citizenship"),
+        column("Address"),
         column("IMO Number"),
         column("Additional Information"),
         column("Listing Information"),
@@ -108,6 +109,7 @@ fn read(party: &mut Party, row: &Row) {
     row.values("Date of Birth").iter().for_each(|text| party.born_in_prose(text));
     prose::items(first(row, "Place of Birth")).iter().for_each(|place| party.birth_place(place));
     prose::items(first(row, "Citizenship")).iter().for_each(|country| party.country(CountryRole::Citizenship, country));
+    prose::items(first(row, "Address")).iter().for_each(|address| party.address(address, ""));
     party.registration(RegistrationKind::Imo, first(row, "IMO Number"));
     party.program(first(row, "Committees"));
     party.prose(first(row, "Additional Information"));

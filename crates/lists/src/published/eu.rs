@@ -55,7 +55,11 @@ fn read(party: &mut Party, group: &str, record: &Record) {
         "birthdate" => birth(party, record),
         "identification" => document(party, record),
         "citizenship" => party.country(CountryRole::Citizenship, country(record)),
-        "address" => party.country(CountryRole::Address, country(record)),
+        "address" => {
+            party.country(CountryRole::Address, country(record));
+            let parts = ["street", "pobox", "place", "city", "region", "zipcode"];
+            party.address(&record.join(&parts, ", "), country(record));
+        }
         _ => {}
     }
     record.iter().filter(|(key, _)| *key == "remark").for_each(|(_, remark)| party.prose(remark));

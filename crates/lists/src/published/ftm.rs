@@ -1,13 +1,13 @@
-//! FollowTheMoney files. Passports, sanctions and addresses are entities of their own and may be anywhere in the file,
-//! so a first pass collects them and a second streams the parties.
+//! FollowTheMoney files. Passports, sanctions, wallets and addresses are entities of their own and may be anywhere in
+//! the file, so a first pass collects them and a second streams the parties.
 
 use std::io;
 
 use client::source_ids::reference_of;
-use model::records::lookout::CountryRole;
+use model::records::lookout::SubjectKind;
 use serde_json::{Value, json};
 
-use super::ftm_entity::{self, subject};
+use super::ftm_entity::{self, WALLET, subject};
 use super::joined::too_large;
 use super::json_lines::{JsonLines, text, texts};
 use super::list::Parties;
@@ -44,7 +44,7 @@ struct Index {
     parties: Spill<u64>,
     /// The row and the JSON of the documents, sanctions and further fragments of each party.
     related: Spill<(u64, Value)>,
-    address_countries: Spill<String>,
+    addresses: Spill<Value>,
     /// The first row and the number of the entities that are not imported.
     skipped: Option<(u64, u64)>,
 }
@@ -52,6 +52,9 @@ struct Index {
 impl Index {
     fn add(&mut self, row: u64, entity: &Value) -> io::Result<()> {
         let (id, schema, properties) = (text(&entity["id"]), text(&entity["schema"]), &entity["properties"]);
+        if schema == WALLET {
+            self.relate(row, &properties["holder"], &schema, properties)?;
+        }
         match schema.as_str() {
             "Passport" | "Identification" if !text(&properties["holder"]).is_empty() => {
                 self.relate(row, &properties["holder"], &schema, properties)
@@ -60,8 +63,8 @@ impl Index {
                 let programs = json!({"programId": properties["programId"], "program": properties["program"]});
                 self.relate(row, &properties["entity"], &schema, &programs)
             }
-            "Address" => self.address_countries.add(id.as_str(), &text(&properties["country"])),
-            _ if subject(&schema).is_none() => {
+            "Address" => self.addresses.add(id.as_str(), &json!({"schema": schema, "properties": properties})),
+            _ if subject(&schema).is_none() && schema != WALLET => {
                 self.skipped.get_or_insert((row, 0)).1 += 1;
                 Ok(())
             }
@@ -93,6 +96,21 @@ impl Index {
         Ok(orphans.into_iter().chain(skipped).collect())
     }
 
+    /// Whether all that the file says of a wallet goes to its holder. Otherwise it is a party of its own.
+    fn is_with_holder(&self, wallet: &Value) -> io::Result<bool> {
+        for related in self.related.all(&text(&wallet["id"]))? {
+            if related?.1["schema"] == WALLET {
+                return Ok(false);
+            }
+        }
+        for holder in texts(&wallet["properties"]["holder"]) {
+            if self.parties.contains(holder.as_str())? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// The party of a line; none if the line is something else, or a further fragment.
     fn party(&self, row: u64, entity: &Value) -> io::Result<Option<Result<Party, Fault>>> {
         let (id, schema) = (text(&entity["id"]), text(&entity["schema"]));
@@ -103,7 +121,12 @@ impl Index {
             let fault = Fault::new("schema", "must name a FollowTheMoney schema, such as Person");
             return Ok(Some(Err(fault.of(&reference_of(&id)))));
         }
-        let Some(subject) = subject(&schema) else { return Ok(None) };
+        let subject = match subject(&schema) {
+            Some(subject) => subject,
+            // A wallet must not be taken for a traveller.
+            None if schema == WALLET && !self.is_with_holder(entity)? => SubjectKind::Business,
+            None => return Ok(None),
+        };
         if self.parties.last(&id)? != Some(row) && !id.is_empty() {
             return Ok(None);
         }
@@ -111,7 +134,7 @@ impl Index {
         let mut read = |entity: &Value| -> io::Result<()> {
             ftm_entity::read(&mut party, entity);
             for address in texts(&entity["properties"]["addressEntity"]) {
-                party.country(CountryRole::Address, &self.address_countries.last(&address)?.unwrap_or_default());
+                ftm_entity::read(&mut party, &self.addresses.last(&address)?.unwrap_or_default());
             }
             Ok(())
         };

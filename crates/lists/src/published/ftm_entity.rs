@@ -7,6 +7,8 @@ use super::json_lines::{elements, text, texts};
 use super::party::Party;
 use crate::prose;
 
+pub const WALLET: &str = "CryptoWallet";
+
 /// The kind of party of a schema; none if it describes something else.
 pub fn subject(schema: &str) -> Option<SubjectKind> {
     match schema {
@@ -20,7 +22,7 @@ pub fn subject(schema: &str) -> Option<SubjectKind> {
     }
 }
 
-/// Adds the party's own entity, or a document, sanction or address of the party.
+/// Adds the party's own entity, or a document, sanction, wallet or address of the party.
 pub fn read(party: &mut Party, entity: &Value) {
     let properties = &entity["properties"];
     match text(&entity["schema"]).as_str() {
@@ -32,7 +34,19 @@ pub fn read(party: &mut Party, entity: &Value) {
             let field = if properties["programId"].is_null() { "program" } else { "programId" };
             texts(&properties[field]).for_each(|program| party.program(&program));
         }
-        "Address" => party.country(CountryRole::Address, &text(&properties["country"])),
+        "Address" => {
+            let country = text(&properties["country"]);
+            party.country(CountryRole::Address, &country);
+            match text(&properties["full"]) {
+                full if full.is_empty() => {
+                    let parts = ["street", "street2", "postOfficeBox", "city", "region", "state", "postalCode"];
+                    let parts = parts.into_iter().flat_map(|part| texts(&properties[part]));
+                    party.address(&Vec::from_iter(parts).join(", "), &country);
+                }
+                full => party.address(&full, ""),
+            }
+        }
+        WALLET => texts(&properties["publicKey"]).for_each(|number| party.wallet(&number)),
         schema if subject(schema).is_some() => {
             names(party, entity);
             if entity["target"] == false {
@@ -112,6 +126,7 @@ fn property(party: &mut Party, name: &str, value: &str) {
         "nationality" => party.country(CountryRole::Nationality, value),
         "citizenship" => party.country(CountryRole::Citizenship, value),
         "country" | "mainCountry" | "jurisdiction" => party.country(CountryRole::Address, value),
+        "address" => party.address(value, ""),
         "flag" | "pastFlags" => party.country(CountryRole::Flag, value),
         "program" | "programId" => party.program(value),
         "position" => party.note("Position", value),

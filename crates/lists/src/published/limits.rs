@@ -6,6 +6,7 @@ use std::slice::from_ref;
 use model::base::limits::*;
 use model::identity::identifiers::Identifiers;
 use model::identity::ssn::{self, Ssn};
+use model::records::addresses;
 use model::records::lookout::*;
 
 use super::party::Party;
@@ -41,6 +42,25 @@ pub fn describe(party: &mut Party, remarks: &str) {
         party.warn(format!("remarks: shortened to {REMARKS_CHARS_MAX} characters; see the list for the rest"));
     }
     party.lookout.remarks = (!remarks.trim().is_empty()).then(|| shortened(remarks, REMARKS_CHARS_MAX));
+}
+
+/// Appends to the remarks the addresses that fit.
+pub fn add_addresses(party: &mut Party, all: &[String]) {
+    let mut left_out = 0;
+    let mut chars = party.lookout.remarks.as_ref().map_or(0, |remarks| remarks.chars().count());
+    for address in all {
+        let separator = if chars == 0 { "" } else { "; " };
+        let note = format!("{separator}{}", ssn::guarded_text(&addresses::note(address)));
+        if chars + note.chars().count() > REMARKS_CHARS_MAX {
+            left_out += 1;
+        } else {
+            chars += note.chars().count();
+            party.lookout.remarks.get_or_insert_default().push_str(&note);
+        }
+    }
+    if left_out > 0 {
+        party.warn(format!("addresses: {left_out} do not fit into the remarks and cannot be found; see the list"));
+    }
 }
 
 /// A text of at most `max` characters, which says so if it was cut.

@@ -27,6 +27,7 @@ mod switzerland;
 pub(super) mod tabular;
 mod uk;
 mod us_csl;
+mod wallets;
 
 #[cfg(test)]
 mod formats_test;
@@ -34,6 +35,8 @@ mod formats_test;
 mod further_test;
 #[cfg(test)]
 mod fuzz_test;
+#[cfg(test)]
+mod places_test;
 #[cfg(test)]
 mod samples_test;
 #[cfg(test)]

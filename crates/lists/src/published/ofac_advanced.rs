@@ -232,7 +232,10 @@ impl Tables {
         }
         for node in version.all("VersionLocation") {
             match &self.locations.last(node.attribute("LocationID"))? {
-                Some(location) if label == "Location" => party.country(CountryRole::Address, &location.country),
+                Some(location) if label == "Location" => {
+                    party.country(CountryRole::Address, &location.country);
+                    party.address(&location.text, &location.country);
+                }
                 Some(Location { country, text }) => {
                     ofac_details::detail(party, label, if text.is_empty() { country } else { text }, "");
                 }

@@ -63,7 +63,11 @@ fn party(node: &Node, non_sdn: bool) -> Party {
                 party.name_parts(kind, item.get("firstname"), item.get("lastname"));
             }
             "id" => detail(&mut party, item.get("idtype"), item.get("idnumber"), item.get("idcountry")),
-            "address" => party.country(CountryRole::Address, item.get("country")),
+            "address" => {
+                party.country(CountryRole::Address, item.get("country"));
+                let parts = ["address1", "address2", "address3", "city", "stateorprovince", "postalcode"];
+                party.address(&item.join(&parts, ", "), item.get("country"));
+            }
             "nationality" => party.country(CountryRole::Nationality, item.get("country")),
             "citizenship" => party.country(CountryRole::Citizenship, item.get("country")),
             "dateOfBirthItem" => party.born(item.get("dateofbirth")),

@@ -3,6 +3,7 @@
 use model::records::lookout::*;
 
 use super::party::{self, Party};
+use super::wallets;
 use crate::ofac_remarks::Taken;
 use crate::{ofac_numbers, prose};
 
@@ -27,6 +28,11 @@ pub fn detail(party: &mut Party, label: &str, value: &str, issuer: &str) {
             party.country(CountryRole::Flag, value);
         }
         "Vessel Call Sign" | "Other Vessel Call Sign" => party.registration(RegistrationKind::CallSign, value),
+        _ if label.starts_with(wallets::OFAC_LABEL) => {
+            party.wallet(value);
+            // The note names the currency.
+            party.note(label.trim_end_matches([':', '-', ' ']), value);
+        }
         _ if !issuer.is_empty() || label == VESSEL_NUMBER => document(party, label, value, issuer, None),
         _ => {
             if !known_number(party, label, value, issuer, None) {

@@ -7,16 +7,19 @@ use std::collections::{BTreeSet, VecDeque};
 use client::source_ids;
 use model::base::date::BirthDate;
 use model::base::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX, REMARKS_CHARS_MAX};
-use model::identity::country::code_of;
+use model::identity::country::{code_of, name_of};
+use model::identity::wallet;
 use model::records::lookout::*;
 use sha2::{Digest, Sha256};
 
-use super::{dates, limits, numbers, spellings};
+use super::{dates, limits, numbers, spellings, wallets};
 use crate::prose::{self, one_line};
 use crate::{Entry, Fault, Format, checked, fields, name, shown};
 
 /// Values of one kind that are collected before the limits of a lookout choose among them.
 pub const COLLECTED_MAX: usize = 2_048;
+/// A shorter wallet number is a fragment, which could match somebody's document.
+const WALLET_CHARS_MIN: usize = 10;
 
 /// A lookout that is being filled.
 pub struct Party {
@@ -24,6 +27,9 @@ pub struct Party {
     pub lookout: Lookout,
     notes: Vec<String>,
     note_chars: usize,
+    /// Addresses follow all notes, and wallets all documents, so that they only add to a lookout stored without them.
+    addresses: Vec<String>,
+    wallets: Vec<String>,
     /// These never hold a name or a number.
     warnings: BTreeSet<String>,
 }
@@ -32,7 +38,15 @@ impl Party {
     /// The reason of the lookout will be the name of the list, followed by the programmes.
     pub fn new(reference: &str, subject: SubjectKind, list: &str) -> Self {
         let lookout = Lookout::new(subject, Action::Refer, list);
-        Self { reference: reference.into(), lookout, notes: Vec::new(), note_chars: 0, warnings: BTreeSet::new() }
+        Self {
+            reference: reference.into(),
+            lookout,
+            notes: Vec::new(),
+            note_chars: 0,
+            addresses: Vec::new(),
+            wallets: Vec::new(),
+            warnings: BTreeSet::new(),
+        }
     }
 
     /// A party with an id that may not fit a reference. The remarks then keep it.
@@ -211,6 +225,39 @@ impl Party {
         self.put("countries", |lookout| &mut lookout.countries, Country { role, code });
     }
 
+    /// Adds an address, which gets the name of its country. A country alone is no address. The lookout's countries are
+    /// not changed.
+    pub fn address(&mut self, text: &str, country: &str) {
+        let text = one_line(text);
+        if is_placeholder(&text) {
+            return;
+        }
+        let name = code_of(country).and_then(name_of).unwrap_or(country);
+        let is_said = is_placeholder(country) || text.rsplit(',').next().is_some_and(|last| last.trim() == name);
+        let address = if is_said { text } else { format!("{text}, {name}") };
+        if !collect(&mut self.addresses, address) {
+            self.warn(format!("addresses: only the first {COLLECTED_MAX} were read; see the list for the others"));
+        }
+    }
+
+    /// Adds the address of a cryptocurrency wallet.
+    pub fn wallet(&mut self, text: &str) {
+        let number = wallet::after_scheme(text).unwrap_or(text.trim());
+        if is_placeholder(number) {
+            return;
+        }
+        if number.len() < WALLET_CHARS_MIN {
+            self.set_aside("Wallet", number, "is too short");
+        } else if !collect(&mut self.wallets, number.to_string()) {
+            self.warn(format!("wallets: only the first {COLLECTED_MAX} were read; see the list for the others"));
+        }
+    }
+
+    /// Adds the wallets that free text mentions.
+    pub fn wallets_in(&mut self, text: &str) {
+        wallets::mentioned(text).into_iter().for_each(|number| self.wallet(number));
+    }
+
     /// Adds a document. Mentions of one number merge unless they name different issuers.
     pub fn add_document(&mut self, document: Document) {
         let same = |known: &&mut Document| {
@@ -259,11 +306,12 @@ impl Party {
         }
     }
 
-    /// Adds free text to the remarks, and takes the numbers that it mentions.
+    /// Adds free text to the remarks, and takes the numbers and wallets that it mentions.
     pub fn prose(&mut self, text: &str) {
         // Tables repeat the text on each row of a party.
         if !self.notes.iter().any(|note| note == text) {
             self.numbers_in(text);
+            self.wallets_in(text);
             self.note("", text);
         }
     }
@@ -291,6 +339,11 @@ impl Party {
 
     /// The entry. It is rejected only if it has no reference, or nothing by which it could be found.
     pub fn finish(mut self, format: Format, file: &str, row: u64, pending: &mut Pending) -> Result<Entry, Fault> {
+        for number in std::mem::take(&mut self.wallets) {
+            if self.lookout.documents.iter().all(|known| known.number != number) {
+                self.lookout.documents.push(Document { kind: DocumentKind::Other, number, country: None, state: None });
+            }
+        }
         let mut rest = limits::fit(&mut self);
         if self.is_person() && self.lookout.names.is_empty() {
             self.warn("the person has no usable name; check the entry in the list");
@@ -319,6 +372,8 @@ impl Party {
     fn entry(&mut self, format: Format) -> Result<Entry, Fault> {
         let remarks = self.notes.join("; ");
         limits::describe(self, &remarks);
+        let addresses = std::mem::take(&mut self.addresses);
+        limits::add_addresses(self, &addresses);
         let empty = Lookout::new(self.lookout.subject, Action::Refer, "");
         checked(&self.reference, std::mem::replace(&mut self.lookout, empty), format.reference_column())
     }
@@ -330,6 +385,16 @@ pub struct Pending {
     pub warnings: Vec<String>,
     /// Further lookouts of parties that are too large for one.
     pub entries: VecDeque<Entry>,
+}
+
+/// Adds a value unless it is known. False if there is no room for it.
+fn collect(list: &mut Vec<String>, value: String) -> bool {
+    if list.contains(&value) {
+        return true;
+    }
+    let has_room = list.len() < COLLECTED_MAX;
+    list.extend(has_room.then_some(value));
+    has_room
 }
 
 /// 32 hexadecimal digits that stand for a text.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use client::source_ids::reference_of;
+use model::identity::wallet;
 use model::records::lookout::*;
 use serde_json::Value;
 
@@ -11,6 +12,7 @@ use super::json_lines::{JsonLines, elements, texts};
 use super::list::Parties;
 use super::party::{Party, digest};
 use super::record::Record;
+use super::wallets;
 use crate::prose;
 use crate::source::Source;
 
@@ -19,7 +21,8 @@ const ATTRIBUTES: &str = "DATA_SOURCE RECORD_ID RECORD_TYPE NAME_TYPE NAME_FULL 
     NAME_MIDDLE NAME_SUFFIX GENDER DATE_OF_BIRTH DATE_OF_DEATH PLACE_OF_BIRTH NATIONALITY CITIZENSHIP \
     REGISTRATION_COUNTRY ADDR_COUNTRY PASSPORT_NUMBER PASSPORT_COUNTRY NATIONAL_ID_NUMBER NATIONAL_ID_COUNTRY \
     TAX_ID_NUMBER TAX_ID_COUNTRY DRIVERS_LICENSE_NUMBER SSN_NUMBER SSN_LAST4 SSN OTHER_ID_NUMBER OTHER_ID_TYPE \
-    OTHER_ID_COUNTRY DUNS_NUMBER LEI_NUMBER IMO_NUMBER MMSI CALL_SIGN TAIL_NUMBER TAIL_NUM TOPIC";
+    OTHER_ID_COUNTRY DUNS_NUMBER LEI_NUMBER IMO_NUMBER MMSI CALL_SIGN TAIL_NUMBER TAIL_NUM TOPIC ADDR_FULL ADDR_LINE1 \
+    ADDR_LINE2 ADDR_LINE3 ADDR_CITY ADDR_STATE ADDR_POSTAL_CODE ACCOUNT_NUMBER";
 
 pub fn open(source: Source) -> Parties {
     let lines = JsonLines::new(source.name, source.input);
@@ -77,6 +80,10 @@ fn read(party: &mut Party, label: &str, feature: &Record) {
     let [passport, national, tax, other, other_type] =
         ["PASSPORT_COUNTRY", "NATIONAL_ID_COUNTRY", "TAX_ID_COUNTRY", "OTHER_ID_COUNTRY", "OTHER_ID_TYPE"]
             .map(|name| feature.get(name));
+    let parts = ["ADDR_LINE1", "ADDR_LINE2", "ADDR_LINE3", "ADDR_CITY", "ADDR_STATE", "ADDR_POSTAL_CODE"];
+    if feature.get("ADDR_FULL").is_empty() {
+        party.address(&feature.join(&parts, ", "), feature.get("ADDR_COUNTRY"));
+    }
     for (name, value) in feature.iter() {
         let subject = party.lookout.subject;
         let mut document = |kind, issuer| party.documents(kind, value, issuer, None);
@@ -104,6 +111,13 @@ fn read(party: &mut Party, label: &str, feature: &Record) {
             "NATIONALITY" => party.country(CountryRole::Nationality, value),
             "CITIZENSHIP" => party.country(CountryRole::Citizenship, value),
             "REGISTRATION_COUNTRY" | "ADDR_COUNTRY" => party.country(CountryRole::Address, value),
+            "ADDR_FULL" => party.address(value, feature.get("ADDR_COUNTRY")),
+            // Bank accounts are not imported. An IBAN has at most 34 characters, all in upper case.
+            "ACCOUNT_NUMBER"
+                if wallet::is_address(value) && (value.len() > 34 || value.contains(char::is_lowercase)) =>
+            {
+                party.wallet(value)
+            }
             "TOPIC" => party.note("Topic", value),
             _ => {}
         }
@@ -120,6 +134,7 @@ fn other_id(party: &mut Party, kind: &str, number: &str, issuer: &str) {
         "socialsecuritynumber" => party.documents(DocumentKind::SocialSecurity, number, issuer, None),
         // Database keys and tax office codes, which would match unrelated passports.
         "opensanctions" | "wikidataid" | "kppcode" => party.note(kind, number),
+        _ if wallets::is_about_wallets(kind) => party.wallet(number),
         _ => party.documents(prose::kind_of(kind).unwrap_or(DocumentKind::Other), number, issuer, None),
     }
 }

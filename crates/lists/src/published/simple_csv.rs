@@ -32,7 +32,7 @@ fn values(cell: &str) -> Vec<String> {
 
 fn read(party: &mut Party, row: &Record) {
     party.name(NameKind::Primary, row.get("name"));
-    for key in ["aliases", "birthdate", "countries", "identifiers", "programids"] {
+    for key in ["aliases", "birthdate", "countries", "addresses", "identifiers", "programids"] {
         let cell = row.get(key);
         let plain = || cell.split_terminator(';').map(str::to_string).collect();
         for value in if cell.contains('"') { values(cell) } else { plain() } {
@@ -41,6 +41,8 @@ fn read(party: &mut Party, row: &Record) {
                 "birthdate" => party.born(&value),
                 // The file does not say which country is a nationality, or which number is a passport's.
                 "countries" => party.country(CountryRole::Address, &value),
+                "addresses" => party.address(&value, ""),
+                "identifiers" if row.get("schema") == "CryptoWallet" => party.wallet(&value),
                 "identifiers" if party.lookout.subject == SubjectKind::Vessel && value.starts_with("IMO") => {
                     party.registration(RegistrationKind::Imo, &value);
                 }

@@ -6,6 +6,7 @@ use std::io::BufRead;
 use cli_base::system::SystemClock;
 use model::base::date::BirthDate;
 use model::base::time::Clock;
+use model::identity::country::code_of;
 use model::records::lookout::{CountryRole, DocumentKind, NameKind, SubjectKind};
 
 use super::dates;
@@ -125,7 +126,13 @@ impl Tables {
                 party.birth_date(&format!("{year}-{month}-{day}"), date);
             }
             "place-of-birth" => party.birth_place(&place),
-            "address" => party.country(CountryRole::Address, &place_country),
+            "address" => {
+                party.country(CountryRole::Address, &place_country);
+                let parts =
+                    ["c-o", "address-details", "p-o-box", "zip-code"].into_iter().filter_map(|it| node.value(it));
+                let place = Some(place).filter(|place| !place.is_empty() && code_of(place).is_none());
+                party.address(&Vec::from_iter(parts.chain(place)).join(", "), "");
+            }
             "identification-document" => {
                 let kind = match node.attribute("document-type") {
                     "id-card" => DocumentKind::NationalId,

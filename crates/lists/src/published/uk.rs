@@ -13,6 +13,24 @@ use crate::{Format, prose};
 
 pub const ROOT: &str = "Designations";
 
+/// The parts of an address in the UK Sanctions List, and in OFSI's.
+const ADDRESS: [&str; 14] = [
+    "addressline1",
+    "addressline2",
+    "addressline3",
+    "addressline4",
+    "addressline5",
+    "addressline6",
+    "addresspostalcode",
+    "address1",
+    "address2",
+    "address3",
+    "address4",
+    "address5",
+    "address6",
+    "postzipcode",
+];
+
 pub const SANCTIONS_LIST: Layout = Layout {
     format: Format::UkSanctionsListCsv,
     signature: &["Unique ID", "Name 6", "Name 1"],
@@ -65,6 +83,7 @@ fn read(party: &mut Party, record: &Record) {
     ] {
         party.documents(kind, record.any(fields), "", None);
     }
+    party.address(&record.join(&ADDRESS, ", "), record.any(&["addresscountry", "country"]));
     record.iter().for_each(|(key, value)| field(party, key, value));
 }
 
@@ -100,7 +119,10 @@ fn field(party: &mut Party, key: &str, value: &str) {
             party.prose(value);
         }
         "regime" | "regimename" => party.program(value),
-        "ukstatementofreasons" => party.note("Reasons", value),
+        "ukstatementofreasons" => {
+            party.note("Reasons", value);
+            party.wallets_in(value);
+        }
         "sanctionsimposed" => party.note("Sanctions", value),
         "unreferencenumber" => party.note("UN reference", value),
         "title" => party.note("Title", value),

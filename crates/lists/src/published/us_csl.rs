@@ -7,7 +7,7 @@ use model::records::lookout::*;
 use super::party::{Party, digest};
 use super::record::{Record, key};
 use super::tabular::Layout;
-use super::{ofac_details, spellings};
+use super::{ofac_details, spellings, wallets};
 use crate::{Format, name, ofac_terms, prose};
 
 pub const LAYOUT: Layout = Layout {
@@ -60,6 +60,11 @@ fn read(party: &mut Party, row: &Record) {
     for country in each("addresses").filter_map(|address| code_of(address.rsplit(',').next()?.trim())) {
         party.country(CountryRole::Address, country);
     }
+    for address in each("addresses").filter(|address| code_of(address).is_none()) {
+        let parts = address.rsplit_once(',').filter(|(_, last)| code_of(last.trim()).is_some());
+        let (text, country) = parts.unwrap_or((address, ""));
+        party.address(text, country.trim());
+    }
     party.country(CountryRole::Flag, row.get("vesselflag"));
     party.registration(RegistrationKind::CallSign, row.get("callsign"));
     for (label, column) in [
@@ -110,6 +115,7 @@ fn label_rank(part: &str) -> u8 {
         || ["Gender", "MMSI", "Website", "Email Address", "Nationality of Registration"].contains(&part)
         || part.contains("Vessel ")
         || part.starts_with("Aircraft ")
+        || part.starts_with(wallets::OFAC_LABEL)
         || part.ends_with([':', '-']);
     if known { 2 } else { u8::from(part.len() > 2 && !prose::has_digit(part) && code_of(part).is_none()) }
 }

@@ -25,6 +25,7 @@ const NAME_WORDS: &str = "name_words";
 /// ID of the positional file of `batch` and `subscription create`.
 const INPUT_FILE: &str = "input_file";
 
+const ADDRESS: &str = "address";
 const DOB: &str = "dob";
 const USER: &str = "user";
 const STRICT: &str = "strict";
@@ -57,6 +58,8 @@ pub(crate) struct AddedFlags {
     pub user: Option<String>,
     /// Of `query list` and `query report`.
     pub dob: Option<BirthDate>,
+    /// Of `find`.
+    pub address: Option<String>,
     /// Of `primary inspect`.
     pub scans: ScanFlags,
 }
@@ -81,6 +84,12 @@ fn with_additions(command: clap::Command) -> clap::Command {
             sub.arg(
                 Arg::new(USER).long(USER).value_name("NAME").conflicts_with_all(["data_dir", "list_days"]).help(help),
             )
+        }
+        "find" => {
+            let help = "Find instead the lookouts and subject records with these words in one address, in any order";
+            let fields = ["name", "dob", "nationality", "document", "plate", "registration", "mrz", "threshold"];
+            let address = Arg::new(ADDRESS).long(ADDRESS).value_name("WORDS").conflicts_with_all(fields).help(help);
+            sub.arg(address.conflicts_with_all(["kind", "save", "saved", "list_saved", "forget"]))
         }
         "query" => sub.mut_subcommands(|verb| {
             let help = "Date of birth of a traveller, or its year or month; shortens pages, and needs --name";
@@ -167,6 +176,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
             source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
             user: leaf(&matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
+            address: leaf(&matches, &["find"]).and_then(|find| find.get_one(ADDRESS).cloned()),
             scans: leaf(&matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
         };
         Action::Released(Box::new(cli_from(&matches)?.command), flags)

@@ -60,7 +60,10 @@ async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> 
         Command::Manifest(command) => screening::manifest::run(&globals, *command).await,
         Command::Lane(args) => screening::lane::run_with(&globals, args, flags.strict).await,
         Command::Case(command) => cases::run(&globals, command).await,
-        Command::Find(args) => screening::find::run(&globals, *args).await,
+        Command::Find(args) => match flags.address {
+            Some(address) => screening::find::by_address(&globals, *args, address).await,
+            None => screening::find::run(&globals, *args).await,
+        },
         Command::Crossing(command) => records::crossing::run(&globals, command).await,
         Command::Query(command) => screening::query::run_with(&globals, command, flags.dob).await,
         Command::Report(args) => records::report::run(&globals, args).await,

@@ -28,6 +28,13 @@ impl Phrase {
         self.0.iter().map(|word| Word(vec![(key(word, keyed), 1)])).collect()
     }
 
+    /// Whether a text has all the words, in any order.
+    #[doc(hidden)]
+    pub fn is_among(&self, text: &str) -> bool {
+        let all = words(text);
+        self.0.iter().all(|wanted| all.iter().any(|(_, word)| word == wanted))
+    }
+
     /// The first passage of a text that has the phrase, on one line.
     pub fn passage(&self, text: &str) -> Option<String> {
         let all = words(text);
@@ -98,6 +105,12 @@ mod tests {
         for phrase in ["tyre spare", "spar", "found spare", "圳深", "label found", "", " - "] {
             assert_eq!(passage(phrase, text), None, "{phrase}");
         }
+    }
+
+    #[test]
+    fn the_words_of_an_address_may_have_any_order() {
+        let is_among = |words| Phrase::new(words).is_some_and(|it| it.is_among("Quillstraße 35, Zürich"));
+        assert!(is_among("zurich 35 Quillstrasse") && !is_among("Quillstrasse 3"));
     }
 
     #[test]

@@ -54,6 +54,7 @@ const HELP: &str = r#"Examples:
   portcullis find --name "Iwan Petrow" --dob 1970-01-02
   portcullis find --plate "TX ABC1234" --kind crossing,subject --from 2026-11-01 --save the-van
   portcullis find --saved the-van --from 2026-12-01
+  portcullis find --address "12 Quill Road, Colon"
 Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Other
 records are found by a similar name, a number or the date of birth; past queries need the exact name, a number or the
 date of birth. `find-text` searches narratives.
@@ -110,6 +111,19 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
     globals.output.show(&page, Page::to_text)?;
     // Save only a query that was accepted.
     to_keep.map_or(Ok(()), |(name, question)| kept()?.put(&name, question))
+}
+
+/// Runs `find --address`.
+pub(crate) async fn by_address(globals: &Globals, args: Args, address: String) -> Result<(), CliError> {
+    let message = v1::FindPhraseRequest {
+        phrase: address,
+        kinds: vec!["address".into()],
+        from: args.from.unwrap_or_default(),
+        page_size: args.question.limit,
+        page_token: args.page_token,
+    };
+    let page = Page::from(globals.client_for(Function::SubjectQuery)?.find_phrase(message).await?);
+    globals.output.show(&page, Page::to_text)
 }
 
 fn saved_text(all: &BTreeMap<String, Question>) -> String {

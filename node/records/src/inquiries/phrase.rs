@@ -1,4 +1,5 @@
-//! Finds a phrase in the narratives of subject records and cases. The index finds the records that have all its words.
+//! Finds a phrase in the narratives of subject records and cases, or an address of a lookout or subject record. The
+//! index finds the records that have all its words.
 
 use access::Object;
 use model::access::admit::Hidden;
@@ -9,6 +10,7 @@ use model::base::text::text;
 use model::base::time::UnixMillis;
 use model::identity::ssn;
 use model::records::case::CaseState;
+use model::records::lookout::Lookout;
 use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::records::subject::SubjectRecord;
 use model::screening::screen::Score;
@@ -27,10 +29,14 @@ use tokio::time::Instant;
 
 use crate::inquiries::indexed::scope;
 use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
-use crate::record_index::entry::{case_texts, key, subject_texts};
+use crate::record_index::entry::{address_key, case_texts, key, lookout_addresses, subject_addresses, subject_texts};
 
 const CHARS_MAX: usize = 200;
 const WORDS_MAX: usize = 16;
+const ADDRESS_CHARS_MAX: usize = 500;
+const ADDRESS_WORDS_MAX: usize = 64;
+/// As the only kind of a request, it selects addresses instead of narratives.
+const ADDRESS: &str = "address";
 /// The newest records of each scope that are read.
 const CANDIDATES_MAX: usize = 1_000;
 /// Records that are read at a time.
@@ -42,7 +48,7 @@ rpcs! { narratives_server::Narratives for InquiryService, |service, admitted, ca
     find as FIND_PHRASE: Call::new("narrative_query", EventKind::SubjectQuery, Function::SubjectQuery),
         audit [
             "name" = ssn::guarded_text(it.phrase.trim()),
-            "searched" = "narratives".to_string(),
+            "searched" = searched(&it.kinds).to_string(),
             "kinds" = it.kinds.join(", "),
             "from" = it.from.clone(),
             "page_token" = it.page_token.clone(),
@@ -50,7 +56,18 @@ rpcs! { narratives_server::Narratives for InquiryService, |service, admitted, ca
         => service.find_phrase(admitted, it).await;
 } }
 
+fn asks_for_address(kinds: &[String]) -> bool {
+    matches!(kinds, [only] if only == ADDRESS)
+}
+
+fn searched(kinds: &[String]) -> &'static str {
+    if asks_for_address(kinds) { "addresses" } else { "narratives" }
+}
+
 fn kinds_of(asked: &[String]) -> Result<Vec<RecordKind>, Invalid> {
+    if asks_for_address(asked) {
+        return Ok(vec![RecordKind::Lookout, RecordKind::Subject]);
+    }
     let all = Vec::from_iter([RecordKind::Subject].into_iter().chain(RecordKind::CASES));
     let known = |code: &String| {
         let kind = all.iter().copied().find(|kind| kind.code() == code);
@@ -65,13 +82,16 @@ impl InquiryService {
         admitted: &Admitted,
         request: message::FindPhraseRequest,
     ) -> Result<Released<message::FindResponse>, ApiError> {
-        text("phrase", request.phrase.trim(), CHARS_MAX, true)?;
+        let (is_address, what) = (asks_for_address(&request.kinds), searched(&request.kinds));
+        let (chars_max, words_max) =
+            if is_address { (ADDRESS_CHARS_MAX, ADDRESS_WORDS_MAX) } else { (CHARS_MAX, WORDS_MAX) };
+        text("phrase", request.phrase.trim(), chars_max, true)?;
         let phrase = Phrase::new(&ssn::guarded_text(&request.phrase))
             .ok_or_else(|| Invalid::new("phrase", "has neither letters nor digits".into()))?;
         let ring = self.records.keys().ring();
-        let words = phrase.words(&|text| key(&ring, text));
-        if words.len() > WORDS_MAX {
-            let reason = format!("has {} words, at most {WORDS_MAX} are allowed", words.len());
+        let words = phrase.words(&|text| if is_address { address_key(&ring, text) } else { key(&ring, text) });
+        if words.len() > words_max {
+            let reason = format!("has {} words, at most {words_max} are allowed", words.len());
             return Err(Invalid::new("phrase", reason).into());
         }
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
@@ -80,19 +100,22 @@ impl InquiryService {
         let viewer = self.gate.also_as(admitted, Function::RecordView);
         let viewer = viewer.ok_or_else(|| admitted.also_needs(Function::RecordView))?;
         let mut findings = Findings::default();
-        findings.unless_missing("the newest narratives", self.shards.current(admitted).await)?;
+        let newest = if is_address { "the newest addresses" } else { "the newest narratives" };
+        findings.unless_missing(newest, self.shards.current(admitted).await)?;
         let scopes = self.text_scopes(&viewer, &kinds, from);
         let (search, begun) = (Search { required: words.len(), words, scopes, ..Search::default() }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {
             let rights = Rights::default();
-            for list in service.search_indexes(&admitted, search, ("narratives", &mut findings.unchecked_input)).await?
-            {
+            for list in service.search_indexes(&admitted, search, (what, &mut findings.unchecked_input)).await? {
                 findings.unchecked.extend(list.is_cut.then_some(OLDER_TEXTS));
                 for chunk in list.ranked.chunks(CHUNK) {
                     for record in service.read_candidates(&admitted, chunk).await? {
                         // Disclosures are accounted for by the call's own visibility, so that must admit the record too.
                         let Ok(record) = admitted.visibility.admit(Hidden::new(record)) else { continue };
-                        findings.rows.extend(service.passage_row(&viewer, &rights, &phrase, record.into_inner())?);
+                        findings.rows.extend(match is_address {
+                            true => service.address_row(&viewer, &phrase, record.into_inner())?,
+                            false => service.passage_row(&viewer, &rights, &phrase, record.into_inner())?,
+                        });
                     }
                 }
             }
@@ -115,6 +138,25 @@ impl InquiryService {
         });
         let owner = Some(viewer.caller.agency.clone());
         vec![scope(viewer, shared, from, CANDIDATES_MAX), Scope { owner, ..scope(viewer, own, from, CANDIDATES_MAX) }]
+    }
+
+    /// A row that quotes the first address with all the words.
+    fn address_row(&self, viewer: &Admitted, words: &Phrase, record: StoredRecord) -> Result<Option<Row>, ApiError> {
+        let header = record.header.clone();
+        if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
+            return Ok(None);
+        }
+        let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
+        let (name, addresses) = if header.kind == RecordKind::Lookout {
+            let lookout: Lookout = self.records.open_as(seen.get())?;
+            (lookout.display_name().to_string(), lookout_addresses(&lookout))
+        } else {
+            let subject: SubjectRecord = self.records.open_as(seen.get())?;
+            (subject.display_name().to_string(), subject_addresses(&subject))
+        };
+        let Some(sentence) = addresses.into_iter().find(|address| words.is_among(address)) else { return Ok(None) };
+        let alike = Alike { name, score: Score::MAX, sentence };
+        Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, alike, stood: None }))
     }
 
     fn passage_row(

@@ -4,6 +4,7 @@ use model::access::labels::Labels;
 use model::base::date::BirthDate;
 use model::identity::ssn;
 use model::keys::seal::Keyring;
+use model::records::addresses;
 use model::records::case::{Case, CaseState, Details, Person};
 use model::records::crossing::Crossing;
 use model::records::lookout::Lookout;
@@ -16,9 +17,9 @@ use node_core::runtime::error::ApiError;
 use search::Tables;
 use search::records::{Entry, Key, names, words};
 
-/// Lookouts have an index of their own.
+/// Of lookouts only the addresses are indexed here. Their names have an index of their own.
 pub fn is_indexed(kind: RecordKind) -> bool {
-    kind.is_searchable() && kind != RecordKind::Lookout
+    kind.is_searchable()
 }
 
 /// The keyed token of a text. The prefix keeps it apart from the blocking keys that are stored with records.
@@ -27,19 +28,31 @@ pub fn key(ring: &Keyring, text: &str) -> Key {
     Key::from_be_bytes(std::array::from_fn(|at| token[at]))
 }
 
+/// The token of a word of an address, which is kept apart from those of narratives.
+pub fn address_key(ring: &Keyring, text: &str) -> Key {
+    key(ring, &format!("address {text}"))
+}
+
 /// None if nothing finds the record.
 pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<Option<Entry>, ApiError> {
     let header = &record.header;
     let content = match header.kind {
         _ if header.state != RecordState::Active => return Ok(None),
+        RecordKind::Lookout => {
+            Content { addresses: lookout_addresses(&records.open_as::<Lookout>(record)?), ..Content::default() }
+        }
         RecordKind::Subject => {
             let subject: SubjectRecord = records.open_as(record)?;
-            Content { texts: subject_texts(&subject), ..Content::of(subject.likeness()) }
+            Content {
+                texts: subject_texts(&subject),
+                addresses: subject_addresses(&subject),
+                ..Content::of(subject.likeness())
+            }
         }
         RecordKind::TravelDocument => Content::of(records.open_as::<TravelDocument>(record)?.likeness()),
         RecordKind::Crossing => {
             let Crossing { name, birth_date, .. } = records.open_as(record)?;
-            Content { names: Vec::from_iter(name), birth_dates: Vec::from_iter(birth_date), texts: Vec::new() }
+            Content { names: Vec::from_iter(name), birth_dates: Vec::from_iter(birth_date), ..Content::default() }
         }
         RecordKind::Manifest => Content::of_people(records.open_as::<Passenger>(record)?.traveller().people()),
         kind if kind.is_case() => match records.open_as::<Case>(record)? {
@@ -52,6 +65,7 @@ pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<O
     let keyed = |text: &str| key(&ring, text);
     content.names.iter().for_each(|name| names::keys(name, tables, &keyed, &mut keys));
     content.texts.iter().for_each(|text| words::keys(text, &keyed, &mut keys));
+    content.addresses.iter().for_each(|text| words::keys(text, &|word| address_key(&ring, word), &mut keys));
     if keys.is_empty() {
         return Ok(None);
     }
@@ -61,22 +75,34 @@ pub fn of(record: &StoredRecord, records: &Records, tables: &Tables) -> Result<O
     Ok(Some(Entry { id: header.id, kind: header.kind, labels: Labels::of(header), created: header.created.at, keys }))
 }
 
+#[derive(Default)]
 struct Content {
     names: Vec<String>,
     birth_dates: Vec<BirthDate>,
     texts: Vec<String>,
+    addresses: Vec<String>,
 }
 
 impl Content {
     fn of(Lookout { names, birth_dates, .. }: Lookout) -> Self {
         let names = names.into_iter().flat_map(|name| std::iter::once(name.full).chain(name.original)).collect();
-        Self { names, birth_dates, texts: Vec::new() }
+        Self { names, birth_dates, ..Self::default() }
     }
 
     fn of_people(people: Vec<Person>) -> Self {
         let birth_dates = people.iter().filter_map(|person| person.birth_date).collect();
-        Self { names: people.into_iter().map(|person| person.name).collect(), birth_dates, texts: Vec::new() }
+        Self { names: people.into_iter().map(|person| person.name).collect(), birth_dates, ..Self::default() }
     }
+}
+
+/// The addresses of a lookout, as they are searched.
+pub fn lookout_addresses(lookout: &Lookout) -> Vec<String> {
+    addresses::in_remarks(lookout.remarks.as_deref().unwrap_or_default()).map(ssn::guarded_text).collect()
+}
+
+/// The same of a subject record.
+pub fn subject_addresses(subject: &SubjectRecord) -> Vec<String> {
+    masked(addresses::of_subject(subject).iter())
 }
 
 /// The prose of a subject record.

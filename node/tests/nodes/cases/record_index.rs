@@ -97,6 +97,27 @@ fn a_name_or_a_phrase_finds_only_what_the_caller_may_read() {
 }
 
 #[test]
+fn an_address_finds_the_lookouts_and_subjects_that_the_caller_may_read() {
+    let cluster = port();
+    let [ann, bob] = ["ann", "bob"].map(|user| User::signed_on(&cluster, user));
+    let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
+    let remarks = "Sells tyres; Address: 12 Quill Road, Colón, Panama; Address: 7 Heron Lane, Mombasa";
+    let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "r", "remarks": remarks});
+    let lookout = ann.call("Lookouts/Create", json!({"lookout": lookout, "level": "4"}))["id"].take();
+    let subject =
+        json!({"subject": "person", "names": names, "addresses": [{"street": "Quill Road 12", "city": "Colon"}]});
+    let subject = ann.call("Subjects/Create", json!({"subject": subject}))["id"].take();
+
+    let at = |user: &User, words: &str| {
+        user.call("Narratives/Find", json!({"phrase": words, "kinds": ["address"]}))["found"].take()
+    };
+    assert_eq!(each(&at(&ann, "colon, quill road 12"), "id"), json!([lookout, subject]));
+    assert_eq!(each(&at(&bob, "colon, quill road 12"), "id"), json!([subject]));
+    assert_eq!(each(&at(&ann, "Heron Lane"), "sentence"), json!(["7 Heron Lane, Mombasa"]));
+    assert_eq!([at(&ann, "Quill Road Mombasa"), at(&ann, "tyres")], [json!([]), json!([])]);
+}
+
+#[test]
 fn hidden_records_neither_crowd_out_a_visible_one_nor_shorten_the_list() {
     let cluster = Cluster::cut_by_agency();
     let (smith, brown) = (User::of(&cluster, "smith", "CBP"), User::of(&cluster, "brown", "IRS"));

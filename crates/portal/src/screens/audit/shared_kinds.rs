@@ -31,6 +31,7 @@ pub fn deed_of(kind: Kind, event: &Value) -> Deed {
         Kind::LinkCreate if says("kind", "same-person") => ("mark two records as the same person", None),
         Kind::LinkCreate if says("kind", "different-people") => ("mark two records as different people", None),
         Kind::SubjectQuery if says("searched", "narratives") => ("search narratives", Some("for")),
+        Kind::SubjectQuery if says("searched", "addresses") => ("search addresses", Some("for")),
         Kind::SubjectQuery if has("lookout_level") => ("check for duplicate lookouts", Some("of")),
         Kind::QueryHistory | Kind::LookBack if has("lookout_level") => ("run a trial of a lookout", Some("for")),
         Kind::LookBack if event["function"] == "record-view" => ("view a lookout’s encounters", None),

@@ -103,7 +103,10 @@ async fn search(cx: &Cx, terms: &Form, is_grouped: bool) -> Result<Value, Error>
     let (kinds, from, page) = (terms.all("kinds"), terms.get("from"), cx.form().get("page"));
     let mut request = json!({ "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
     let mut results = if let Some(phrase) = &reading.phrase {
-        phrase::find(cx, phrase, request).await?
+        match reading.is_address {
+            true => phrase::find_address(cx, phrase, request).await?,
+            false => phrase::find(cx, phrase, request).await?,
+        }
     } else if reading.terms.is_empty() {
         json!({ "found": [], "unchecked": [] })
     } else {

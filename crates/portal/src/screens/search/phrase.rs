@@ -1,4 +1,4 @@
-//! Searches the text of narratives and cases for a phrase in quotation marks.
+//! Searches the text of narratives and cases for a phrase in quotation marks, and addresses.
 
 use client::rpc;
 use model::access::function::Function;
@@ -25,7 +25,7 @@ fn split<'a>(passage: &'a str, phrase: &str) -> [&'a str; 3] {
 }
 
 /// A `FindResponse` whose rows also have their `passage`. `request` has the filters and the page.
-pub async fn find(cx: &Cx, phrase: &str, mut request: Value) -> Result<Value, Error> {
+pub async fn find(cx: &Cx, phrase: &str, request: Value) -> Result<Value, Error> {
     if !cx.may(Function::RecordView) {
         return Err(Error::invalid(BOX, "your account may not read narratives; leave out the quotation marks"));
     }
@@ -34,6 +34,25 @@ pub async fn find(cx: &Cx, phrase: &str, mut request: Value) -> Result<Value, Er
     if !items(&request["kinds"]).iter().all(has_text) {
         return Err(Error::invalid(BOX, "only subject records and cases have narratives; untick the other kinds"));
     }
+    ask(cx, phrase, request).await
+}
+
+/// The same for an address.
+pub async fn find_address(cx: &Cx, address: &str, mut request: Value) -> Result<Value, Error> {
+    if !cx.may(Function::RecordView) {
+        return Err(Error::invalid(BOX, "your account may not read addresses"));
+    }
+    if !items(&request["kinds"]).is_empty() {
+        return Err(Error::invalid(
+            BOX,
+            "an address is searched in all lookouts and subject records; untick the kinds",
+        ));
+    }
+    request["kinds"] = json!(["address"]);
+    ask(cx, address, request).await
+}
+
+async fn ask(cx: &Cx, phrase: &str, mut request: Value) -> Result<Value, Error> {
     request["phrase"] = json!(phrase);
     let mut results = match cx.call(rpc::narratives::FIND, request).await {
         Err(Error::Api(error)) if error.is_unknown_call() => {

@@ -25,6 +25,7 @@ const NUMBER_CHARS_MIN: usize = 4;
 const WHOLE_NUMBER_CHARS: usize = 7;
 const ONLY_NARRATIVES: &str =
     "Only narratives were searched; leave out the quotation marks to search names and lookouts.";
+const ONLY_ADDRESSES: &str = "Only addresses were searched, and each word must be spelt as in the record.";
 
 /// How a search was understood.
 #[derive(Default, Serialize)]
@@ -33,6 +34,8 @@ pub struct Reading {
     pub terms: BTreeMap<&'static str, String>,
     pub record: Option<String>,
     pub phrase: Option<String>,
+    /// Whether the phrase is an address.
+    pub is_address: bool,
     /// The text, if it could be one. The same goes for a flight's number.
     pub case_number: Option<String>,
     pub flight: Option<String>,
@@ -102,7 +105,7 @@ impl Reading {
         }
     }
 
-    /// A phrase in quotation marks, or a number that is announced as that of a case or a flight.
+    /// A phrase in quotation marks, or what is announced as an address or as the number of a case or a flight.
     fn alone(text: &str) -> Option<Self> {
         if let Some(phrase) = phrase::quoted(text) {
             return Some(Self { phrase: Some(phrase.into()), doubts: vec![ONLY_NARRATIVES.into()], ..Self::default() });
@@ -112,6 +115,12 @@ impl Reading {
             "case" if references::is_case_number(&number.replace(' ', "")) => {
                 Some(Self { case_number: Some(number.into()), ..Self::default() })
             }
+            "address" if word.ends_with(':') => Some(Self {
+                phrase: Some(number.into()),
+                is_address: true,
+                doubts: vec![ONLY_ADDRESSES.into()],
+                ..Self::default()
+            }),
             "flight" if has_digit(number) => Some(Self { flight: Some(number.into()), ..Self::default() }),
             _ => None,
         }
@@ -346,5 +355,7 @@ mod tests {
             assert!(!read(text).expect(text).doubts.is_empty(), "{text}");
         }
         assert_eq!(read("\"Ana Silva\"").expect("a phrase").doubts, [ONLY_NARRATIVES]);
+        let address = read("Address: 12 Quill Road").expect("an address");
+        assert_eq!((address.phrase.as_deref(), address.is_address), (Some("12 Quill Road"), true));
     }
 }

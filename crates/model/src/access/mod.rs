@@ -22,6 +22,8 @@ pub mod proposal;
 pub mod reference;
 #[doc(hidden)]
 pub mod reset;
+#[doc(hidden)]
+pub mod screening_profile;
 pub mod session;
 #[doc(hidden)]
 pub mod single_sign_on;

@@ -9,6 +9,7 @@ use sha2::{Digest, Sha256};
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::principal::{Category, Principal};
+use crate::access::screening_profile;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::ids::{AgencyId, PortId, UserId};
 use crate::base::known_bugs::{KnownBug, planted};
@@ -177,7 +178,9 @@ pub fn displaced(mut held: Vec<Session>, category: Category, now: UnixMillis) ->
 
 /// Whether a session may begin at a station (R08, R14).
 pub fn may_begin(principal: &Principal, station: &PortId, banner: Option<Hash>, current: Hash) -> Result<(), Denial> {
-    if banner != Some(current) {
+    let of_profile = screening_profile::applies_at(station.as_str())
+        && banner == Some(screening_profile::banner_digest_at(station.as_str()));
+    if banner != Some(current) && !of_profile {
         return Err(Denial::Consent);
     }
     if principal.stations.contains(station) { Ok(()) } else { Err(Denial::Station) }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::access::function::Function;
 use model::access::principal::Category;
 use model::access::proposal::{Account, When};
+use model::access::screening_profile::{self, needs_no_attestation};
 use model::access::team::BuiltInRole;
 use model::access::two_person::approves;
 use model::base::ids::{RoleId, UserId};
@@ -126,7 +127,7 @@ impl<'a> NewAccounts<'a> {
         let is_attested = |Account { eligibility: it, .. }: &Account| {
             [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
         };
-        if self.accounts.iter().any(is_attested) {
+        if self.accounts.iter().any(|account| is_attested(account) && !needs_no_attestation(account)) {
             let text = "The signer who records standing attests investigation, course and nationality as of that day.";
             sentences.push(text.into());
         }
@@ -135,7 +136,8 @@ impl<'a> NewAccounts<'a> {
 
     fn of_account(&self, account: &Account) -> String {
         let Account { user, agency, category, control_officer, stations, datasets, certificates, .. } = account;
-        let at = if stations.is_empty() { String::new() } else { format!(" at {}", joined(stations, ", ")) };
+        let has_no_port = stations.is_empty() || screening_profile::applies_to(stations);
+        let at = if has_no_port { String::new() } else { format!(" at {}", joined(stations, ", ")) };
         let mut sentences = vec![format!(
             "Create the account {user} of {agency}{}{at}, under {control_officer}, with the category {category} and the \
              datasets {}.",

@@ -10,7 +10,8 @@ use model::access::function::Function;
 use model::access::id_token::TokenVerifier;
 use model::access::people::founding::proof;
 use model::access::people::{LogOnFault, Proven};
-use model::access::session::{BANNER, Handle, IDLE_MAX_MS, LogOnPath, Session, TOTAL_MAX_MS, banner_digest, digest_of};
+use model::access::screening_profile::{banner_at, banner_digest_at};
+use model::access::session::{Handle, IDLE_MAX_MS, LogOnPath, Session, TOTAL_MAX_MS, digest_of};
 use model::access::team::CLOSED;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::event::{EventKind, EventPayload, Verdict};
@@ -86,7 +87,7 @@ rpcs! { sessions_server::Sessions for SessionService, |service, admitted, call, 
         => service.list_sessions(admitted, it).await;
     banner: Call { name: "session_banner", kind: EventKind::LogOn, need: Need::Identity },
         audit []
-        => Ok(Released::without_record_data(banner_text()));
+        => Ok(Released::without_record_data(banner_text(admitted.caller.port.as_str())));
     who_am_i as WHO_AM_I: Call { name: "session_who_am_i", kind: EventKind::WhoAmI, need: Need::Session },
         audit []
         => service.who_am_i(admitted).await;
@@ -420,6 +421,6 @@ fn row(session: &Session, now: UnixMillis) -> message::SessionRow {
     }
 }
 
-fn banner_text() -> message::BannerResponse {
-    message::BannerResponse { text: BANNER.to_string(), sha256: to_hex(&banner_digest()) }
+fn banner_text(station: &str) -> message::BannerResponse {
+    message::BannerResponse { text: banner_at(station).to_string(), sha256: to_hex(&banner_digest_at(station)) }
 }

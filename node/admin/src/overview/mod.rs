@@ -5,15 +5,17 @@ mod observe;
 
 use std::sync::Arc;
 
+use model::access::screening_profile;
 use model::audit::event::EventKind;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::overview::{Backup, GroupOverview, Observed, ObservedNode, Overview, Problem};
+use model::records::source::coverage::ListGap;
 use model::records::source::limit::Trouble;
 use model::storage::tables::REPAIR;
 use node_core::audit::Released;
 use node_core::audit::island::Island;
 use node_core::backup::can_be_approved;
-use node_core::gate::Need;
+use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::monitoring::Metrics;
@@ -42,11 +44,11 @@ pub struct OverviewService {
 rpcs! { overview_server::Overview for OverviewService, |service, admitted, call, it| {
     get: Call { name: "overview_get", kind: EventKind::Administration, need: Need::Status },
         audit []
-        => service.overview().await;
+        => service.overview(admitted).await;
 } }
 
 impl OverviewService {
-    async fn overview(&self) -> Result<Released<message::OverviewResponse>, ApiError> {
+    async fn overview(&self, admitted: &Admitted) -> Result<Released<message::OverviewResponse>, ApiError> {
         let router = self.groups.router();
         if router.was_removed() || !self.groups.members()?.contains_key(&router.me()) {
             let reason = "this node is not a member of the cluster; try another node".to_string();
@@ -70,6 +72,11 @@ impl OverviewService {
             let troubles = Trouble::ALL.into_iter().filter(|trouble| source.has(*trouble, now));
             observed.sources.extend(troubles.map(|trouble| (trouble, source.state.source.clone())));
         }
+        let mut overview = Overview::of(&observed);
+        if screening_profile::applies_at(admitted.caller.port.as_str()) {
+            let sources = directory.read(|state| state.sources())?;
+            overview = overview.under_screening_profile(ListGap::find(&sources, &admitted.caller.agency, now).as_ref());
+        }
         let (repair, applied) =
             directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;
         let repair = message::OverviewRepair {
@@ -81,13 +88,12 @@ impl OverviewService {
             repair: Some(repair),
             node: router.me().0,
             connected: is_connected(&self.groups),
-            ..response(&observed)
+            ..response(&observed, &overview)
         }))
     }
 }
 
-fn response(observed: &Observed) -> message::OverviewResponse {
-    let overview = Overview::of(observed);
+fn response(observed: &Observed, overview: &Overview) -> message::OverviewResponse {
     let oldest = overview.oldest_backup();
     let backup = message::OverviewBackup {
         oldest_group: oldest.map(|(group, _)| group.to_string()).unwrap_or_default(),

@@ -6,6 +6,7 @@ mod conditions;
 mod overview_test;
 mod problems;
 mod reports;
+mod screening_profile;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -111,6 +111,20 @@ fn a_running_node_counts_only_if_it_can_vote() {
 }
 
 #[test]
+fn the_screening_profile_accepts_one_node_and_needs_its_lists() {
+    let alone = after(|it| {
+        it.nodes.retain(|id, _| *id == NodeId(5));
+        for group in it.groups.values_mut() {
+            *group = ObservedGroup { voters: [NodeId(5)].into(), planned: 1, leader: Some(NodeId(5)) };
+        }
+    });
+    assert_eq!(codes(&alone), ["too-few-voters"]);
+    assert_eq!(alone.clone().under_screening_profile(None).state(), State::Healthy);
+    let unready = alone.under_screening_profile(Some(&crate::records::source::coverage::ListGap::NoList));
+    assert_eq!((codes(&unready), unready.state()), (vec!["lists-not-ready"], State::Degraded));
+}
+
+#[test]
 fn two_voters_are_too_few_and_under_replicated_if_three_are_planned() {
     for (planned, code) in [(3, "under-replicated"), (0, "too-few-voters")] {
         let overview = after(|it| {

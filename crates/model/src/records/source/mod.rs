@@ -2,7 +2,11 @@
 
 mod change;
 #[doc(hidden)]
+pub mod coverage;
+#[doc(hidden)]
 pub mod limit;
+#[doc(hidden)]
+pub mod official;
 #[doc(hidden)]
 pub mod review;
 

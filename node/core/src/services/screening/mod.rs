@@ -12,11 +12,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::function::Function;
+use model::access::screening_profile;
 use model::audit::beside::{Beside, Inspected};
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::GroupId;
 use model::base::known_bugs::{KnownBug, planted};
 use model::identity::mrz::DocumentCheck;
+use model::records::source::coverage::ListGap;
 use model::screening::overrides::{Mark, MarkTold};
 use model::screening::primary::{of_document, of_hits};
 use model::screening::screen::{Evidence, Hit, Score, WordMet};
@@ -133,6 +137,17 @@ impl ScreeningService {
         self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), as_it_is).await
     }
 
+    /// Under the screening profile the lists are all that is checked, so a missing or stale one would clear anybody.
+    fn require_current_lists(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        if !screening_profile::applies_at(admitted.caller.port.as_str()) {
+            return Ok(());
+        }
+        let sources = self.groups.get(GroupId::Directory)?.read(|state| state.sources())?;
+        let Some(gap) = ListGap::find(&sources, &admitted.caller.agency, admitted.at) else { return Ok(()) };
+        let text = format!("not screened, because {}. {}", gap.cause(), gap.next_step());
+        Err(Refusal::new(RefusalCode::WrongState, text).into())
+    }
+
     /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
     /// partners, they count as unchecked. `wrap` makes the response, and adds what else that shows to the event.
     async fn answer_screen<T: Answer>(
@@ -143,6 +158,7 @@ impl ScreeningService {
         for_partners: Option<message::AskPartnersRequest>,
         wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
     ) -> Result<Released<T>, ApiError> {
+        self.require_current_lists(admitted)?;
         let policy_version = rules.policies.version;
         let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;

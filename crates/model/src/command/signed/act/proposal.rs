@@ -6,6 +6,7 @@ use std::fmt::Display;
 use super::Act;
 use crate::access::governance::Item;
 use crate::access::proposal::{Account, Bundle, Eligibility, Partner, When, fingerprint};
+use crate::access::screening_profile::needs_no_attestation;
 use crate::access::team::BuiltInRole;
 use crate::access::trust_roots::Root;
 use crate::access::waiting::{self, Power};
@@ -18,6 +19,7 @@ use crate::storage::proposals::Proposal;
 // Like all statements, these texts can never change: entries are verified again whenever they are applied again.
 const ATTESTED: &str = "the signer who records standing vouches for each investigation, course and nationality below, \
                         and attests those without a date as of the day of their signature";
+const VOUCHED: &str = "the signers vouch for each person below";
 const ADMINISTRATOR: &str = "administrator and national control officer, who may assign every function";
 const COMPARED: &str = "the approver has compared the fingerprint with its holder, in person or by telephone";
 const HANDED_OVER: &str = "the successor becomes the control officer of the leaving administrator's accounts, with their \
@@ -25,6 +27,12 @@ const HANDED_OVER: &str = "the successor becomes the control officer of the leav
 const MADE: &str = "the proposer has made the successor's signing key, certificate and invitation; the approver has \
                     checked that the successor alone holds them";
 const AUTHENTIC: &str = "each signer has compared these SHA-256 fingerprints with an independent source";
+
+/// What the signers state about the holders of new accounts.
+fn standing_of<'a>(accounts: impl IntoIterator<Item = &'a Account>) -> &'static str {
+    let mut accounts = accounts.into_iter().peekable();
+    if accounts.peek().is_some() && accounts.all(needs_no_attestation) { VOUCHED } else { ATTESTED }
+}
 
 impl Act {
     /// Proposes a bundle. A new signing key is proposed without a signature, since its holder may have no other key.
@@ -54,13 +62,13 @@ impl Act {
         match bundle {
             Bundle::Accounts(accounts) => {
                 let act = self.with("change", "create accounts").with("accounts", accounts.len());
-                accounts.iter().fold(act.with("standing", ATTESTED), Self::account)
+                accounts.iter().fold(act.with("standing", standing_of(accounts.iter())), Self::account)
             }
             Bundle::Replacement(it) => self
                 .with("change", "replace an administrator")
                 .with("leaving", &it.leaving)
                 .with("effect", HANDED_OVER)
-                .with("standing", ATTESTED)
+                .with("standing", standing_of([&it.successor]))
                 .account(&it.successor)
                 .with("  key", to_hex(&it.key))
                 .with("  fingerprint", fingerprint(&it.key))
@@ -166,7 +174,8 @@ impl Act {
             When::Attested(()) => "attested".to_string(),
             When::At(at) => at.to_string(),
         };
-        self.with("account", user)
+        let mut act = self
+            .with("account", user)
             .with("  agency", agency)
             .with("  category", category)
             .each("  built-in role", built_in_role)
@@ -176,14 +185,16 @@ impl Act {
             .any("  datasets", datasets)
             .with("  control officer", control_officer)
             .any("  supervisors", supervisors)
-            .each("  certificate", certificates)
-            .with("  investigation", format!("{investigation}, adjudicated favourably"))
-            .with("  investigation completed", when(*completed))
-            .each("  course passed", course.map(when))
-            .each("  ncic test passed", ncic.map(when))
-            .with("  nationality", if *foreign_service_national { "foreign service national" } else { "national" })
-            .each("  need to know", justification)
-            .each("  invitation digest", invitation.map(|digest| to_hex(&digest)))
+            .each("  certificate", certificates);
+        if !needs_no_attestation(account) {
+            act = act
+                .with("  investigation", format!("{investigation}, adjudicated favourably"))
+                .with("  investigation completed", when(*completed))
+                .each("  course passed", course.map(when))
+                .each("  ncic test passed", ncic.map(when))
+                .with("  nationality", if *foreign_service_national { "foreign service national" } else { "national" });
+        }
+        act.each("  need to know", justification).each("  invitation digest", invitation.map(|digest| to_hex(&digest)))
     }
 
     /// Each part reads as it does when it is signed alone.

@@ -1,6 +1,7 @@
 //! The roles and administrators of a new installation.
 
 use model::access::function::Function;
+use model::access::screening_profile;
 use model::access::team::BuiltInRole;
 use model::cluster::level::Level;
 
@@ -14,6 +15,14 @@ fn available(functions: impl IntoIterator<Item = Function>, level: Level) -> Vec
 pub fn roles(level: Level) -> Vec<Role> {
     let role = |job: &BuiltInRole| Role { id: job.to_string(), functions: available(job.functions(), level) };
     BuiltInRole::ALL.iter().map(role).collect()
+}
+
+/// The roles of the screening profile. Any other built-in role is created when it is first granted.
+pub(crate) fn screening_roles(level: Level) -> Vec<Role> {
+    let mut all = roles(level);
+    all.retain(|role| matches!(BuiltInRole::of_id(&role.id), Some(BuiltInRole::Auditor | BuiltInRole::Administrator)));
+    all.extend(screening_profile::ROLES.map(|role| Role { id: role.id.into(), functions: role.functions.to_vec() }));
+    all
 }
 
 /// A founder who holds and may assign everything. The caller adds their name, stations, credentials and eligibility, and

@@ -26,6 +26,7 @@ pub(super) fn all() -> Vec<Addition> {
         under("document", "check", commands::trust::verify::run),
         under("user", "", commands::accounts::invite::run),
         under("role", "list", commands::accounts::built_in_roles::run),
+        under("source", "list", commands::records::source::official::run),
         under("partner", "", commands::partners::connect::run),
         under("crossing", "get", commands::records::crossing::correct::run),
         under("generate", "border", commands::tools::passports::run),

@@ -8,6 +8,7 @@ use cli_base::error::CliError;
 use cli_base::files::{directory_of, read_json};
 use cli_base::output::note;
 use cli_base::system::SystemClock;
+use model::access::screening_profile::{self, NO_PORT};
 use model::base::limits::RECORDS_GROUPS_MAX;
 use model::base::time::Clock;
 use model::cluster::level::Level;
@@ -33,11 +34,12 @@ pub(crate) enum Command {
 const INIT_HELP: &str = r#"It overwrites nothing, and a run that failed can be repeated. Afterwards, commands in the folder act as the first
 administrator, or as another with --as NAME.
 
-JSON: {"config","cluster_id","node","portal","portal_sha256","root_key","backups","authority","small_team","controls",
-"administrators":[{"user","context","signing_key","link"}],"founders":[...]}.
+JSON: {"config","cluster_id","node","portal","portal_sha256","root_key","backups","authority","screening","small_team",
+"controls","administrators":[{"user","context","signing_key","link"}],"founders":[...]}.
 
 Examples:
   portcullis init --admin ann --admin bob
+  portcullis init --profile screening --agency ACME --admin ann --admin bob
   portcullis init --admin "ann=Ann Lee" --admin "bob=Bob Ray" --host node-1.example.gov --backup /var/backups/portcullis \
     --investigation-completed ann=2025-03-01 --investigation-completed bob=2024-11-12 --course-passed 2026-05-04 \
     --controls on --set node.zone=east-a"#;
@@ -57,8 +59,19 @@ enum Switch {
     Off,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Profile {
+    /// Inspect travellers at ports of entry.
+    Border,
+    /// Only screen names against lists, without ports, lanes or attestations.
+    Screening,
+}
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct InitArgs {
+    /// What the installation is for.
+    #[arg(long, value_enum, default_value = "border")]
+    profile: Profile,
     /// An administrator's account name, and optionally full name; give at least two.
     #[arg(long = "admin", value_name = "USER[=NAME]", required = true)]
     admins: Vec<String>,
@@ -68,17 +81,18 @@ pub(crate) struct InitArgs {
     /// When they passed the yearly security and privacy course (repeatable) [default: today].
     #[arg(long, value_name = "[USER=]DATE")]
     course_passed: Vec<String>,
-    /// Whether to switch on all privacy controls; see `portcullis register controls` [default: ask].
+    /// Whether to switch on all privacy controls; see `portcullis register controls` [default: ask; off for screening].
     #[arg(long, value_enum)]
     controls: Option<Switch>,
     /// Keep the standard separation of duties, under which two administrators cannot add an account by themselves.
     #[arg(long)]
     no_small_team: bool,
-    /// The agency that operates the cluster.
-    #[arg(long, value_name = "ID[=NAME]", default_value = "CBP")]
+    /// The agency or firm that operates the cluster; OFFICE by default for screening.
+    #[arg(long, value_name = "ID[=NAME]", default_value = "CBP", default_value_if("profile", "screening", "OFFICE"))]
     agency: String,
     /// A port of entry at which the administrators work (repeatable).
     #[arg(long = "port", value_name = "CODE", default_value = "2404")]
+    #[arg(default_value_if("profile", "screening", NO_PORT))]
     stations: Vec<String>,
     /// The name or address at which others reach this machine; further ones are added to its certificates.
     #[arg(long = "host", value_name = "HOST", default_value = "127.0.0.1")]
@@ -155,10 +169,12 @@ pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliEr
         Command::Serve(args) => return serve::run(&args.config, &args.only, globals.output).await,
         Command::Init(args) => *args,
     };
-    let asks = args.controls.is_none();
+    let asks = args.controls.is_none() && args.profile == Profile::Border;
     let mut options = args.options()?;
     init::check(&options)?;
-    note(attestation(&options));
+    if !options.is_screening() {
+        note(attestation(&options));
+    }
     if asks {
         options.controls = ask_for_controls()?;
     }
@@ -188,7 +204,27 @@ fn date_of(flag: &str, given: &[String], users: &[String], user: &str) -> Result
 }
 
 impl InitArgs {
+    /// Refuses flags that contradict the profile.
+    fn check_profile(&self) -> Result<(), CliError> {
+        if self.profile == Profile::Border {
+            return match self.stations.iter().any(|station| screening_profile::applies_at(station)) {
+                true => Err(CliError::flag("--port", format!("`{NO_PORT}` is reserved for `--profile screening`"))),
+                false => Ok(()),
+            };
+        }
+        let of_border = [
+            ("--port", self.stations != [NO_PORT]),
+            ("--investigation-completed", !self.investigation_completed.is_empty()),
+            ("--course-passed", !self.course_passed.is_empty()),
+        ];
+        match of_border.into_iter().find(|(_, is_given)| *is_given) {
+            Some((flag, _)) => Err(CliError::flag(flag, "does not apply to `--profile screening`")),
+            None => Ok(()),
+        }
+    }
+
     fn options(self) -> Result<Options, CliError> {
+        self.check_profile()?;
         let (users, names): (Vec<String>, Vec<String>) = self.admins.iter().map(|text| named(text)).unzip();
         let mut administrators = Vec::new();
         for (user, name) in users.iter().zip(names) {
@@ -298,12 +334,17 @@ fn to_text(founded: &Founded) -> String {
         ));
     }
     lines.push("\nNext, in that folder:\n  portcullis serve".to_string());
-    lines.extend(founded.authority.then(|| "  portcullis node add".to_string()));
+    if founded.screening {
+        lines.push("  portcullis source official\n  portcullis source enable NAME".to_string());
+    } else if founded.authority {
+        lines.push("  portcullis node add".to_string());
+    }
     lines.push("  portcullis import LIST".to_string());
     if founded.small_team
         && let Some(second) = founded.administrators.get(1)
     {
-        lines.push("  portcullis user add NAME --role officer --port CODE".to_string());
+        let role = if founded.screening { "screener" } else { "officer --port CODE" };
+        lines.push(format!("  portcullis user add NAME --role {role}"));
         lines.push(format!("  portcullis --as {} approve", second.user));
     }
     lines.join("\n")
@@ -311,7 +352,28 @@ fn to_text(founded: &Founded) -> String {
 
 #[cfg(test)]
 mod tests {
+    use clap::{Args, FromArgMatches};
+
     use super::*;
+
+    fn options_of(flags: &str) -> Result<Options, CliError> {
+        let line = format!("init --admin ann --admin bob {flags}");
+        let matches = InitArgs::augment_args(clap::Command::new("init")).try_get_matches_from(line.split_whitespace());
+        InitArgs::from_arg_matches(&matches.expect("parses")).expect("parses").options()
+    }
+
+    #[test]
+    fn the_screening_profile_takes_no_port_and_no_attestation() {
+        let screening = options_of("--profile screening").expect("valid");
+        assert!(screening.is_screening() && screening.small_team);
+        assert_eq!(screening.agency, "OFFICE");
+        assert!(!options_of("").expect("valid").is_screening());
+        for wrong in
+            ["--profile screening --port 2404", "--profile screening --course-passed 2026-05-04", "--port no-port"]
+        {
+            assert!(options_of(wrong).is_err(), "{wrong}");
+        }
+    }
 
     #[test]
     fn a_date_is_for_one_administrator_or_for_the_rest() {

@@ -8,7 +8,7 @@ use cli_base::files::{read_json, write_atomically};
 use cli_base::output::note;
 use client::{Client, v1};
 use model::access::governance::UserNotice;
-use model::access::session::{BANNER, banner_digest};
+use model::access::screening_profile::{banner_at, banner_digest_at};
 use model::base::ids::to_hex;
 
 use crate::context::Context;
@@ -36,15 +36,15 @@ pub(crate) fn banner(context: &Context, file: &Path) -> Result<Option<String>, C
     if context.acknowledges.as_deref() != Some(ASK) {
         return Ok(context.acknowledges.clone());
     }
-    let (user, digest) = (&context.user, to_hex(&banner_digest()));
+    let (user, text, digest) = (&context.user, banner_at(&context.port), to_hex(&banner_digest_at(&context.port)));
     if !has_terminal() {
         return Err(CliError::Usage(format!(
-            "{user} has not accepted the banner, and there is no terminal to ask on:\n\n{BANNER}\n\
+            "{user} has not accepted the banner, and there is no terminal to ask on:\n\n{text}\n\
              To accept it, {user} runs: portcullis --context {} login --acknowledge {digest}",
             file.display()
         )));
     }
-    if answer(&format!("{BANNER}\n{user}: type `yes` to acknowledge this banner and to consent:"))? != "yes" {
+    if answer(&format!("{text}\n{user}: type `yes` to acknowledge this banner and to consent:"))? != "yes" {
         return Err(CliError::Failed("the banner was not acknowledged, so nothing was done".into()));
     }
     remember(file, &digest)?;

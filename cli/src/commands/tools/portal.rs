@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use cli_base::error::CliError;
 use client::{Network, Tcp};
+use model::base::ids::check_code;
 use portal::Portal;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -80,6 +81,9 @@ pub struct Args {
     /// The trusted signers of the audit log, against which checkpoints are verified.
     #[arg(long, value_name = "FILE")]
     audit_policy: Option<PathBuf>,
+    /// Show the pages of the screening profile, and sign users in to this agency.
+    #[arg(long, value_name = "ID", conflicts_with = "playground")]
+    screening_agency: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -150,7 +154,11 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let url = args.public_url.unwrap_or_else(|| format!("{scheme}://{address}"));
     let mut settings = setup.settings(&url, args.oidc_providers.as_deref())?;
     (settings.behind_proxy, settings.idle_lock) = (args.behind_proxy, Duration::from_secs(args.idle_lock));
-    let portal = Portal::new(settings)?;
+    let mut portal = Portal::new(settings)?;
+    if let Some(agency) = args.screening_agency {
+        check_code("--screening-agency", &agency)?;
+        portal = portal.with_screening_profile(agency);
+    }
 
     let on = |kind| signal(kind).map_err(|error| CliError::io("signals", error));
     let (mut interrupt, mut terminate) = (on(SignalKind::interrupt())?, on(SignalKind::terminate())?);

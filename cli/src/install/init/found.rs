@@ -86,7 +86,8 @@ fn founding(plan: &Plan, cluster: ClusterId) -> Result<Founding, CliError> {
         let key = signing_key::read(&plan.folder.admin(&founder.user).join(SIGNING_KEY))?;
         founder.signing_key = key.verifier().to_string();
     }
-    let mut roles = founders::roles(plan.level);
+    let mut roles =
+        if options.is_screening() { founders::screening_roles(plan.level) } else { founders::roles(plan.level) };
     roles.extend(options.roles.iter().cloned());
     if plan.has(Kind::Refresh) {
         // Without `document-feed`, a feed with a URL would get the account suspended.

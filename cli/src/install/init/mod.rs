@@ -44,6 +44,8 @@ pub(crate) struct Founded {
     pub(crate) backups: Option<PathBuf>,
     /// Whether nodes can join with a token.
     pub(crate) authority: bool,
+    /// Whether it has the screening profile.
+    pub(crate) screening: bool,
     pub(crate) small_team: bool,
     pub(crate) controls: bool,
     pub(crate) administrators: Vec<Person>,
@@ -158,6 +160,7 @@ async fn create(plan: Plan) -> Result<Founded, CliError> {
         root_key: plan.path(Kind::Node, "key-file"),
         backups: config.path(Kind::Node, "backup-dir"),
         authority: config.section(Kind::Authority).is_some(),
+        screening: options.is_screening(),
         small_team: plan.small_team(),
         controls: options.controls,
         administrators,

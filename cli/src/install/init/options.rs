@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use cli_base::error::CliError;
 use model::access::people::validity::{COURSE_YEARS, FULL_YEARS};
+use model::access::screening_profile;
 use model::base::ids::check_code;
 use model::base::limits::SUPERIORS_MAX;
 use model::base::time::UnixMillis;
@@ -94,6 +95,11 @@ impl Options {
             return Err(CliError::flag("--without", "a new cluster needs its node"));
         }
         Ok(())
+    }
+
+    /// Whether the installation has the screening profile.
+    pub(crate) fn is_screening(&self) -> bool {
+        screening_profile::applies_at(self.station())
     }
 
     pub(super) fn host(&self) -> &str {

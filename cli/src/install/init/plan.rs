@@ -37,11 +37,14 @@ impl Plan {
         if options.controls && level < Level::REPAIR {
             return Err(CliError::flag("--controls", format!("`on` needs feature level {}", Level::REPAIR.0)));
         }
+        if options.is_screening() && level < Level::NEWEST {
+            return Err(CliError::flag("--profile", format!("`screening` needs feature level {}", Level::NEWEST.0)));
+        }
         let is_wanted = |kind: Kind| {
             let is_possible = match kind {
                 Kind::Authority => options.certificates.is_none() && level >= Level::REPAIR,
                 Kind::Portal => level >= Level::PORTAL,
-                Kind::Gateway => level >= Level::INTERFACES,
+                Kind::Gateway => level >= Level::INTERFACES && !options.is_screening(),
                 Kind::Refresh => level >= Level::SOURCES,
                 Kind::Node => true,
             };
@@ -54,7 +57,11 @@ impl Plan {
         let authority = authority(options, &node, &ports)?;
         let renew_from = authority.text("listen").filter(|_| is_wanted(Kind::Authority));
         let has_crl = options.certificates.as_ref().is_none_or(|dir| dir.join(REVOKED).exists());
-        let others = [sections::portal(&listen, host, &ports), sections::gateway(&listen, &ports), sections::refresh()];
+        let mut portal = sections::portal(&listen, host, &ports);
+        if options.is_screening() {
+            portal.set("screening-agency", options.agency.as_str());
+        }
+        let others = [portal, sections::gateway(&listen, &ports), sections::refresh()];
         let mut all = Vec::new();
         for mut section in [node, authority].into_iter().chain(others).filter(|section| is_wanted(section.kind)) {
             section.settings.retain(|setting| has_crl || setting.key != "tls-crl");

@@ -1,5 +1,6 @@
 //! `source`: lists the agency's sources, sets their URLs and limits, reviews held imports and undoes imports.
 
+pub(crate) mod official;
 mod refresh;
 
 use cli_base::error::CliError;
@@ -26,7 +27,8 @@ const HELP: &str = "\
 Without a command it lists the sources. A feed of travel documents is called documents:NAME.
 
 Examples:
-  portcullis source set un-sc --url https://scsanctions.un.org/resources/xml/en/consolidated.xml
+  portcullis source enable un-sc
+  portcullis source set partner --url https://lists.example.org/partner.csv
   portcullis source refresh
   portcullis source limit un-sc 5
   portcullis source undo un-sc";

@@ -19,6 +19,7 @@ use crate::commands::records::import::{self, Guards, Summary};
 use crate::context::Globals;
 
 const TOKEN_BYTES_MAX: u64 = 16 << 10;
+const SYSTEM_AUTHORITIES: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// Flags of `source refresh`.
 #[derive(Debug, clap::Args)]
@@ -33,7 +34,7 @@ pub struct Args {
     #[arg(long)]
     pub remove_missing: bool,
     /// Trusted CA certificates, in PEM.
-    #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
+    #[arg(long, value_name = "FILE", default_value = SYSTEM_AUTHORITIES)]
     pub authorities: PathBuf,
     /// Send the token in a file to this host only, as `Authorization: Token ...`. Repeatable.
     #[arg(long = "token", value_name = "HOST=FILE")]
@@ -42,6 +43,21 @@ pub struct Args {
     pub guards: Guards,
     #[command(flatten)]
     pub options: ReadOptions,
+}
+
+impl Args {
+    /// These sources, without flags.
+    pub(super) fn of(sources: Vec<String>) -> Self {
+        Self {
+            sources,
+            force: false,
+            remove_missing: false,
+            authorities: SYSTEM_AUTHORITIES.into(),
+            tokens: Vec::new(),
+            guards: Guards::default(),
+            options: ReadOptions::default(),
+        }
+    }
 }
 
 /// One line of the output.

@@ -11,6 +11,7 @@ use cli_base::error::CliError;
 use futures_util::TryFutureExt;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use model::access::passkey::Site;
+use model::access::screening_profile::NO_PORT;
 use proto::transport::Listener;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -72,6 +73,8 @@ pub(crate) struct Peer(pub IpAddr);
 pub struct Portal {
     pub(crate) settings: Settings,
     pub(crate) https: bool,
+    /// The agency of all users, under the screening profile.
+    pub(crate) screening_agency: Option<String>,
     /// None if passkeys cannot work at its address.
     pub(crate) passkey_site: Option<Site>,
     pub(crate) sealer: Sealer,
@@ -100,6 +103,7 @@ impl Portal {
         }
         Ok(Self {
             https,
+            screening_agency: None,
             passkey_site: sign_in::passkey::site_of(&settings.public_url),
             sealer: Sealer::new(settings.cookie_key, settings.entropy.clone()),
             methods: Methods::new()?,
@@ -112,6 +116,17 @@ impl Portal {
             streams: Default::default(),
             settings,
         })
+    }
+
+    /// Leaves out ports, lanes and attestations, and signs users in to one agency.
+    #[doc(hidden)]
+    pub fn with_screening_profile(self, agency: String) -> Self {
+        Self { screening_agency: Some(agency), ..self }
+    }
+
+    /// The station of all users, or nothing if each names their own.
+    pub(crate) fn common_station(&self) -> &'static str {
+        if self.screening_agency.is_some() { NO_PORT } else { "" }
     }
 
     /// Serves until `stop` completes, then lets requests finish.

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use client::rpc::{proposals, sessions};
 use model::access::people::Ceremony;
-use model::access::session::BANNER;
+use model::access::screening_profile::banner_at;
 use model::base::time::UnixMillis;
 use model::crypto::totp::{CodeDigest, CodeSecret};
 use serde::{Deserialize, Serialize};
@@ -81,8 +81,9 @@ fn purpose(cx: &Cx) -> String {
 }
 
 fn last_step(cx: &Cx, enrolled: &Enrolled) -> Result<Value, Error> {
+    let banner = banner_at(cx.portal.common_station());
     Ok(json!({
-        "me": null, "banner": BANNER, "user": enrolled.user, "agency": enrolled.agency, "port": enrolled.port,
+        "me": null, "banner": banner, "user": enrolled.user, "agency": enrolled.agency, "port": enrolled.port,
         "authenticator": enrolled.authenticator, "enrolled": cx.portal.sealer.seal(&purpose(cx), enrolled)?,
     }))
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use axum::routing::MethodFilter;
 use client::rpc::sessions;
-use model::access::session::{BANNER, banner_digest};
+use model::access::screening_profile::{banner_at, banner_digest_at};
 use model::base::ids::{PortId, to_hex};
 use serde_json::{Value, json};
 
@@ -47,7 +47,8 @@ fn choices(cx: &Cx, next: &str) -> Value {
     let settings = &cx.portal.settings;
     let samples: Vec<_> = settings.samples.iter().map(|it| (&it.client.config().user, &it.description)).collect();
     let providers: Vec<_> = settings.providers.all().iter().map(|it| &it.name).collect();
-    json!({ "me": null, "banner": BANNER, "samples": samples, "providers": providers, "next": next })
+    let banner = banner_at(cx.portal.common_station());
+    json!({ "me": null, "banner": banner, "samples": samples, "providers": providers, "next": next })
 }
 
 /// A user who has no session yet.
@@ -104,7 +105,7 @@ async fn sign_in(cx: Cx) -> Reply {
 
 /// Starts a session. A node whose banner differs from the one shown refuses it.
 async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value) -> Result<(), Error> {
-    request["banner_sha256"] = to_hex(&banner_digest()).into();
+    request["banner_sha256"] = to_hex(&banner_digest_at(cx.portal.common_station())).into();
     let begun = cx.call_as(Ok(session.clone()), call, request).await?;
     let handle = begun["session"].as_str().unwrap_or_default().into();
     let mut session = Session { handle, ..session };

@@ -155,6 +155,9 @@ impl Cx {
         let new_resets =
             if self.head.method.is_safe() { std::mem::take(&mut self.visitor().resets) } else { Vec::new() };
         let settings = &self.portal.settings;
+        let station = self.portal.common_station();
+        let screening =
+            self.portal.screening_agency.as_ref().map(|agency| json!({ "agency": agency, "station": station }));
         let mut all = json!({
             "port_zone": port_zone, "display_zone": self.display_zone(),
             "me": user, "csrf": csrf, "flash": flash, "form": form, "form_lists": lists,
@@ -162,6 +165,7 @@ impl Cx {
             "request_id": settings.client.new_request_id(), "idle_seconds": settings.idle_lock.as_secs(),
             "back": if self.head.method.is_safe() { self.url() } else { "/" },
             "playground": !settings.samples.is_empty(),
+            "screening": screening,
             "drafts": self.drafts(), "new_resets": new_resets,
             "passkey_origin": self.portal.passkey_site.as_ref().map(|site| &site.origin),
         });

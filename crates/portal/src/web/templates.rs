@@ -107,6 +107,25 @@ mod tests {
     }
 
     #[test]
+    fn the_screening_profile_shows_no_port_lane_or_attestation() {
+        let page = |name: &str, screening: Value| {
+            let functions = Vec::from_iter(model::access::function::Function::ALL.iter().map(|it| it.code()));
+            let me = serde_json::json!({ "name": "ann", "station": "2404", "functions": functions });
+            let values =
+                serde_json::json!({ "me": me, "screening": screening, "jobs": [], "form": {}, "form_lists": {} });
+            Templates::new(None).render(name, &values).expect("renders")
+        };
+        let profile = serde_json::json!({ "agency": "ACME", "station": "no-port" });
+        let (border, screening) = (page("accounts/add.html", Value::Null), page("accounts/add.html", profile.clone()));
+        for part in [r#"href="/lane""#, r#"href="/flights""#, "port 2404", r#"name="port""#, "Investigation", "attest"]
+        {
+            assert!(border.contains(part) && !screening.contains(part), "{part}");
+        }
+        assert!(screening.contains(r#"href="/batch""#) && screening.contains(r#"href="/lists""#));
+        assert!(page("sign_in/enrol.html", profile).contains(r#"type="hidden" name="port" value="no-port""#));
+    }
+
+    #[test]
     fn every_template_compiles_and_has_no_inline_script_or_style() {
         let (templates, mut folders) = (Templates::new(None), vec![&EMBEDDED]);
         while let Some(folder) = folders.pop() {

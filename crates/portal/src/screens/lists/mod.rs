@@ -1,6 +1,7 @@
 //! The agency's watchlists and document feeds: their state, imports, and undoing one.
 
 mod import;
+mod official;
 
 use client::v1;
 use model::access::function::Function::{self, DocumentFeed, ListImport, LookoutApprove};
@@ -19,6 +20,8 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/lists", &[ListImport, DocumentFeed, LookoutApprove], index)
         .get("/lists/import", IMPORTERS, import::form)
         .upload("/lists/import", IMPORTERS, import::submit)
+        .get("/lists/official", &[ListImport], official::show)
+        .post("/lists/official", &[ListImport], official::switch)
         .get("/lists/undo", IMPORTERS, preview_undo)
         .post("/lists/undo", IMPORTERS, undo)
 }

@@ -1,5 +1,6 @@
 //! The form that adds one person.
 
+use model::access::screening_profile;
 use model::access::team::BuiltInRole;
 use serde_json::{Value, json};
 
@@ -11,16 +12,23 @@ use crate::web::{Cx, Error, Reply};
 const TEMPLATE: &str = "accounts/add.html";
 const SEED: &str = "invitation seed";
 
-fn values(seed: &str) -> Value {
-    json!({ "seed": seed, "jobs": Vec::from_iter(BuiltInRole::ALL.iter().map(|job| (job.code(), job.description()))) })
+fn values(cx: &Cx, seed: &str) -> Value {
+    let built_in = |job: &BuiltInRole| (job.code(), job.description());
+    let jobs: Vec<_> = if cx.portal.screening_agency.is_some() {
+        let own = screening_profile::ROLES.into_iter().map(|role| (role.id, role.description));
+        own.chain([BuiltInRole::Auditor, BuiltInRole::Administrator].iter().map(built_in)).collect()
+    } else {
+        BuiltInRole::ALL.iter().map(built_in).collect()
+    };
+    json!({ "seed": seed, "jobs": jobs })
 }
 
 pub async fn form(cx: Cx) -> Reply {
-    cx.page(TEMPLATE, values(&cx.seal(SEED, &cx.portal.random())?))
+    cx.page(TEMPLATE, values(&cx, &cx.seal(SEED, &cx.portal.random())?))
 }
 
 pub async fn submit(cx: Cx) -> Reply {
-    add(&cx).await.or_else(|error| cx.page_with_error(TEMPLATE, values(cx.form().get("seed")), in_form(error)))
+    add(&cx).await.or_else(|error| cx.page_with_error(TEMPLATE, values(&cx, cx.form().get("seed")), in_form(error)))
 }
 
 async fn add(cx: &Cx) -> Reply {

@@ -55,6 +55,11 @@ impl Installation {
         self.temp.path().join("folder")
     }
 
+    /// The value of `PORTCULLIS_PORTS` for commands in the folder.
+    pub fn port_range(&self) -> String {
+        self.ports.range()
+    }
+
     /// Runs a command in the folder, without naming a context.
     pub fn run(&self, arguments: &[&str]) -> Ran {
         self.run_in(&self.dir(), arguments)

@@ -1,10 +1,13 @@
 //! Runs the commands of the tutorials and the quick start on a new playground, and compares the output that they show.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use portcullis_tests::{Playground, PlaygroundOptions, binary, wait_for, workspace_root};
+use model::access::screening_profile::{NO_PORT, banner_digest_at};
+use model::base::ids::to_hex;
+use portcullis_tests::{Installation, Playground, PlaygroundOptions, binary, wait_for, workspace_root};
 
 use crate::inspector::blocks;
 
@@ -83,10 +86,22 @@ fn follow(playground: &Playground, page: &str) {
     assert!(commands >= COMMANDS_MIN, "{page} has {commands} commands");
 }
 
-/// Runs the commands in a text and compares their output. Returns how many there were.
+/// Runs the commands in a text on a playground, and compares their output. Returns how many there were.
 fn run(playground: &Playground, page: &str, text: &str) -> usize {
     let dir = playground.path("reader");
     std::fs::create_dir(&dir).unwrap();
+    let shell = || {
+        // Whoever reads a page is slower than a node that hears of a change.
+        playground.caught_up();
+        let mut bash = playground.on_its_clock(Command::new("bash"));
+        bash.env("PORTCULLIS_CONTEXT", playground.data_dir().join("context.json"));
+        bash
+    };
+    run_in(&dir, &shell, page, text)
+}
+
+/// The same in a directory. `shell` prepares a `bash` for each command.
+fn run_in(dir: &Path, shell: &dyn Fn() -> Command, page: &str, text: &str) -> usize {
     let programs = binary("portcullis").parent().unwrap().display().to_string();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
     let (mut names, mut commands) = (Names::new(), 0);
@@ -100,16 +115,16 @@ fn run(playground: &Playground, page: &str, text: &str) -> usize {
             "console fails" => (Duration::ZERO, false),
             // What others hear a moment later. Such commands are repeated, so they change nothing.
             "console soon" => (SOON, true),
+            // Commands that keep running or reach the internet.
+            "sh" => continue,
             info => panic!("who runs `{info}` of {page}?"),
         };
         for Step { command, shown } in steps(&block.text) {
-            // Whoever reads a page is slower than a node that hears of a change.
-            playground.caught_up();
             let begun = Instant::now();
             let (told, said) = wait_for(&command, SOON * 2, || {
-                let mut bash = playground.on_its_clock(Command::new("bash"));
-                bash.args(["-u", "-o", "pipefail", "-c", &format!("exec 2>&1\n{command}")]).current_dir(&dir);
-                bash.env("PATH", &path).env("PORTCULLIS_CONTEXT", playground.data_dir().join("context.json"));
+                let mut bash = shell();
+                bash.args(["-u", "-o", "pipefail", "-c", &format!("exec 2>&1\n{command}")]).current_dir(dir);
+                bash.env("PATH", &path);
                 bash.env("PYTHONPATH", workspace_root().join("clients/python")).env("PYTHONDONTWRITEBYTECODE", "1");
                 let output = bash.envs(&names).stdin(Stdio::null()).output().unwrap();
                 let said = String::from_utf8_lossy(&output.stdout).into_owned();
@@ -129,6 +144,26 @@ fn the_quick_start_screens_a_traveller() {
     let text = read("quick-start.md");
     let section = text.split("\n## ").find(|section| section.starts_with("Screen a traveller")).unwrap();
     assert_eq!(run(&Playground::start(), "quick-start.md", section), 4);
+}
+
+#[test]
+fn a_screening_team_gets_from_an_empty_folder_to_a_report() {
+    let (mut site, text) = (Installation::empty(), read("tutorials/screening.md"));
+    let (dir, ports) = (site.dir(), site.port_range());
+    let shell = || {
+        let mut bash = Command::new("bash");
+        bash.env_remove("PORTCULLIS_CONTEXT").env("PORTCULLIS_PORTS", &ports);
+        bash
+    };
+    let (install, rest) = text.split_once("\n## Load a list").unwrap();
+    assert_eq!(run_in(&dir, &shell, "screening.md", install), 1);
+    site.start();
+    let ready = site.ready();
+    for user in ["ann", "bob"] {
+        site.cli_as(user).run(&["login", "--acknowledge", &to_hex(&banner_digest_at(NO_PORT))]).ok();
+    }
+    assert!(run_in(&dir, &shell, "screening.md", rest) >= COMMANDS_MIN, "{ready}");
+    site.stop();
 }
 
 #[test]

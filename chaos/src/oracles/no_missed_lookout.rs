@@ -56,7 +56,7 @@ struct Version<'a> {
 /// What versions score for a question by what of it is weighed, each at its place. Many ask the same.
 type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Scored>>>;
 /// A score, what is reported of the document that matched, and whether the default policy makes it a hit and it is exact.
-type Scored = (Score, Option<DocumentState>, bool, bool);
+type Scored = (Score, Option<DocumentState>, bool, bool, Score);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
@@ -173,7 +173,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
                 let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
-                let (score, reported, by_default, is_exact) = known[version.at].unwrap_or_default();
+                let (score, reported, by_default, is_exact, rank) = known[version.at].unwrap_or_default();
                 let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
                 let is_hit = match message.threshold {
                     None if policies.is_default(version.list.as_ref(), &purpose) => by_default,
@@ -184,7 +184,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                         Some(_) => Vec::new(),
                         None => reported.map(DocumentState::code).into_iter().chain([lookout.action.code()]).collect(),
                     };
-                    Match { id, version: version.number, score: score.parts(), causes }
+                    Match { id, version: version.number, score: score.parts(), rank: rank.parts(), causes }
                 });
                 if meant || hit.is_some() {
                     all.insert(
@@ -259,7 +259,8 @@ fn score<'a>(
         known[version.at] = version.content.as_ref().map(|(lookout, record)| {
             let scored = scorer.score(lookout, record);
             let by_default = is_default_hit(&prepared, (lookout, record), &scored, tables);
-            (scored.score, scored.document_state, by_default, is_exact(asked, lookout, &scored.evidence))
+            let rank = model::screening::primary::rank_score(scored.score, &scored.evidence);
+            (scored.score, scored.document_state, by_default, is_exact(asked, lookout, &scored.evidence), rank)
         });
     }
 }

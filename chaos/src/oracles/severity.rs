@@ -25,6 +25,8 @@ pub(super) struct Match {
     pub id: RecordId,
     pub version: u64,
     pub score: u32,
+    /// The score, but lower for a weak alias.
+    pub rank: u32,
     /// Its action and what it reports of the document; empty if an override applies.
     pub causes: Vec<&'static str>,
 }
@@ -32,7 +34,7 @@ pub(super) struct Match {
 /// Id, version and score of the hits to show, in order.
 pub(super) fn expected(mut matches: Vec<&Match>, limit: usize) -> Vec<(RecordId, u64, u32)> {
     let causes = || REFERRING.into_iter().chain(["information-only"]);
-    matches.sort_by_key(|it| (Reverse(it.score), it.id));
+    matches.sort_by_key(|it| (Reverse(it.rank), it.id));
     let best: Vec<&Match> =
         causes().filter_map(|cause| matches.iter().copied().find(|it| it.causes.contains(&cause))).collect();
     matches.sort_by_key(|it| causes().position(|cause| it.causes.contains(&cause)).unwrap_or(usize::MAX));

@@ -124,8 +124,10 @@ fn merge_hits(hits: &mut Vec<Hit>, others: Vec<Hit>) {
         let is = |action| hit.action == action;
         (hit.overridden.is_some(), !is("armed-and-dangerous"), hit.document_state.is_none(), is("information-only"))
     };
+    let is_weak =
+        |hit: &Hit| hit.explanation.iter().any(|it| it.note.contains(model::screening::screen::ONLY_WEAK_ALIAS));
     hits.extend(others);
-    hits.sort_by(|a, b| mildness(a).cmp(&mildness(b)).then(b.score.total_cmp(&a.score)));
+    hits.sort_by(|a, b| (mildness(a), is_weak(a)).cmp(&(mildness(b), is_weak(b))).then(b.score.total_cmp(&a.score)));
     let mut seen = std::collections::HashSet::new();
     hits.retain(|hit| seen.insert(hit.id.clone()));
 }

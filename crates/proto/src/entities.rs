@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use model::base::ids::{check_code, to_hex};
+use model::screening::screen::ONLY_WEAK_ALIAS;
 use prost::Message;
 use sha2::{Digest, Sha256};
 
@@ -17,10 +18,12 @@ pub fn is_long(entity: &ScreenEntityRequest) -> bool {
     entity.names.len() > SHORT_ENTITY_NAMES || entity.encoded_len() > SHORT_ENTITY_BYTES
 }
 
-/// The order of an entity's results: those marked as matches first, each group by score.
+/// The order of an entity's results: those marked as matches first, then real names before weak aliases, then by score.
 #[doc(hidden)]
 pub fn rank((is_match, hit): (bool, &Hit), (other_is_match, other): (bool, &Hit)) -> Ordering {
-    other_is_match.cmp(&is_match).then(other.score.total_cmp(&hit.score)).then_with(|| hit.id.cmp(&other.id))
+    let is_weak = |hit: &Hit| hit.explanation.iter().any(|it| it.note.contains(ONLY_WEAK_ALIAS));
+    let by_group = other_is_match.cmp(&is_match).then_with(|| is_weak(hit).cmp(&is_weak(other)));
+    by_group.then(other.score.total_cmp(&hit.score)).then_with(|| hit.id.cmp(&other.id))
 }
 
 /// Whether a hit agrees with the query in a number. A car's plate may be on the lookout for its driver.

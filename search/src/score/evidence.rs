@@ -3,7 +3,7 @@
 
 use std::fmt::Display;
 
-use model::screening::screen::{Evidence, Score};
+use model::screening::screen::{Evidence, ONLY_WEAK_ALIAS, Score, THRESHOLD_DEFAULT};
 
 use crate::compare::align::Alignment;
 use crate::compare::copy::Slip;
@@ -87,8 +87,8 @@ impl Tally {
     }
 }
 
-/// Describes a name match in plain words.
-pub fn name_note(found: &NameFound) -> String {
+/// Describes a name match in plain words. `by_number` is whether a number of the record matches too.
+pub fn name_note(found: &NameFound, by_number: bool) -> String {
     let mut notes = match found.copy.filter(|_| found.explained_as_copy) {
         Some(Copied { slip, turned, .. }) => {
             let how = match slip {
@@ -100,7 +100,11 @@ pub fn name_note(found: &NameFound) -> String {
         }
         None => of_words(&found.alignment),
     };
-    notes.extend(found.weak.then_some("weak alias"));
+    if found.weak {
+        let is_supported = by_number || scaled(found.bits_of_real_name) >= THRESHOLD_DEFAULT;
+        notes.retain(|note| *note != "same name");
+        notes.push(if is_supported { "weak alias" } else { ONLY_WEAK_ALIAS });
+    }
     if notes.is_empty() { "same name".to_string() } else { notes.join(", ") }
 }
 

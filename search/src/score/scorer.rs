@@ -142,6 +142,8 @@ pub struct NameFound {
     pub(crate) kinship: Option<Kinship>,
     /// The weight of the record's best name that has no kinship.
     pub(crate) bits_without_kinship: i32,
+    /// The weight of the record's best name that is no weak alias.
+    pub(crate) bits_of_real_name: i32,
 }
 
 /// How a query is a copy of a listed name (`compare::copy`).
@@ -401,6 +403,7 @@ impl<'a> Scorer<'a> {
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
         let (mut best, mut bits_without_kinship) = (None::<NameFound>, NOTHING);
+        let mut bits_of_real_name = NOTHING;
         let counts = |name: &ListedName<'_, T>| !(self.query.without_weak_aliases && name.is_weak);
         let in_common = |name: &ListedName<'_, T>| Some(self.prepared.originals.as_ref()?.in_common(name.letters?.row));
         let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
@@ -425,6 +428,9 @@ impl<'a> Scorer<'a> {
                 if kinship.is_none() {
                     bits_without_kinship = bits_without_kinship.max(bits);
                 }
+                if !weak {
+                    bits_of_real_name = bits_of_real_name.max(bits);
+                }
                 // On a tie, the record's first name wins.
                 if best.as_ref().is_none_or(|best| bits > best.bits) {
                     let name = name.name.into();
@@ -440,13 +446,14 @@ impl<'a> Scorer<'a> {
                         bits,
                         kinship,
                         bits_without_kinship,
+                        bits_of_real_name,
                     });
                 } else {
                     known.reuse(alignment);
                 }
             }
         }
-        best.map(|best| NameFound { bits_without_kinship, ..best })
+        best.map(|best| NameFound { bits_without_kinship, bits_of_real_name, ..best })
     }
 
     /// The name of a record that agrees best, and its text.
@@ -468,7 +475,7 @@ impl<'a> Scorer<'a> {
 /// Adds the evidence from a name, given the texts of the query's and of the listed one.
 fn add_name(name: &NameFound, (asked, found): (&str, &str), tally: &mut Tally) {
     let (bits, by_number) = (name.bits, tally.bits() > 0);
-    let mut note = name_note(name);
+    let mut note = name_note(name, by_number);
     let counted = match by_number {
         true if bits < NAME_AGREES => {
             note = format!("same number under another name: {note}");

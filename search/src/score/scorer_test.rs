@@ -438,7 +438,21 @@ fn the_best_name_counts_and_a_weak_alias_less() {
     held.names[1].kind = NameKind::WeakAlias;
     let weak = judge(&asks("Ayman al-Zawahiri"), &held);
     assert!(weak.score < strong.score && weak.score >= THRESHOLD_DEFAULT);
-    assert!(weak.evidence[0].note.contains("weak alias"));
+    assert_eq!(weak.evidence[0].note, "only a weak alias");
+}
+
+#[test]
+fn a_weak_alias_ranks_after_real_names_unless_one_of_the_record_matches_too() {
+    let rank = |names: &[&str]| {
+        let mut held = record(names);
+        held.names.iter_mut().skip(1).for_each(|name| name.kind = NameKind::WeakAlias);
+        let scored = judge(&asks("Mohammed Ali"), &held);
+        assert!(scored.score >= THRESHOLD_DEFAULT, "{names:?}");
+        model::screening::primary::rank_score(scored.score, &scored.evidence)
+    };
+    let real = rank(&["Muhammad 'Ali"]);
+    assert!(rank(&["Somebody Else", "Mohammed Ali"]) < real);
+    assert!(rank(&["Muhammad 'Ali", "Mohammed Ali"]) >= real);
 }
 
 #[test]

@@ -213,6 +213,10 @@ pub struct Hit {
 /// The field of the evidence that says why a match is only possible.
 pub const DOUBT: &str = "doubt";
 
+/// Part of the note on a name if neither a real name nor a number matches.
+#[doc(hidden)]
+pub const ONLY_WEAK_ALIAS: &str = "only a weak alias";
+
 impl Hit {
     /// Whether this is a possible match, which is shown but refers nobody.
     pub fn is_possible(&self) -> bool {
@@ -308,9 +312,8 @@ mod tests {
         }
     }
 
-    #[test]
-    fn what_nothing_speaks_for_is_no_hit() {
-        let hit = |n, score| Hit {
+    fn hit(n: u8, score: u32) -> Hit {
+        Hit {
             id: RecordId([n; 16]),
             version: 1,
             source: None,
@@ -327,7 +330,27 @@ mod tests {
             overdue: false,
             off_primary: false,
             wishes: Wishes::default(),
+        }
+    }
+
+    #[test]
+    fn a_limit_drops_weak_aliases_before_real_names_and_keeps_their_scores() {
+        let by_alias = |n, score| {
+            let (asked, found, agreement, words) = Default::default();
+            let (field, note) = ("name".to_string(), ONLY_WEAK_ALIAS.to_string());
+            Hit { evidence: vec![Evidence { field, asked, found, agreement, weight: 0, note, words }], ..hit(n, score) }
         };
+        let scores = |limit| {
+            let mut hits = vec![by_alias(1, 970_000), by_alias(2, 980_000), hit(3, 50_000), hit(4, 920_000)];
+            crate::screening::primary::shorten(&mut hits, limit);
+            Vec::from_iter(hits.iter().map(|hit| hit.score.parts()))
+        };
+        assert_eq!(scores(4), [920_000, 50_000, 980_000, 970_000]);
+        assert_eq!(scores(1), [920_000]);
+    }
+
+    #[test]
+    fn what_nothing_speaks_for_is_no_hit() {
         let mut hits = vec![hit(1, 0), hit(2, 1), hit(3, 7_000)];
         rank(&mut hits, 10);
         assert_eq!(hits.iter().map(|hit| hit.score.parts()).collect::<Vec<_>>(), [7_000, 1]);

@@ -6,17 +6,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ground::{Cause, causes};
 use crate::base::ids::RecordId;
 use crate::base::known_bugs::{KnownBug, planted};
-use crate::screening::screen::{Hit, Score, rank};
+use crate::screening::screen::{Evidence, Hit, ONLY_WEAK_ALIAS, Score, rank};
 
 /// Hits shown per traveller or vehicle at a lane: at least one for each cause of referral that a hit can have.
 pub const LANE_HITS: usize = 10;
 
-/// The sort key of a hit: most severe cause first, then highest score, then id, so that replicas agree.
+/// Puts every weak alias below the lowest score of a complete answer, also that of a possible match.
+const WEAK_ALIAS_DIVISOR: u32 = 32;
+
+/// The sort key of a hit: most severe cause first, then real names before weak aliases, then highest score, then id, so
+/// that replicas agree.
 pub type Priority = (Cause, Reverse<Score>, RecordId);
 
 /// The position of a hit in an answer.
 pub fn priority(hit: &Hit) -> Priority {
-    (causes(hit).min().unwrap_or(Cause::Overridden), Reverse(hit.score), hit.id)
+    (causes(hit).min().unwrap_or(Cause::Overridden), Reverse(rank_score(hit.score, &hit.evidence)), hit.id)
+}
+
+/// The score by which a match is ordered. It is never shown, and never above the match's own score.
+#[doc(hidden)]
+pub fn rank_score(score: Score, evidence: &[Evidence]) -> Score {
+    let is_weak = evidence.iter().any(|part| part.field == "name" && part.note.contains(ONLY_WEAK_ALIAS));
+    if is_weak { Score::from_parts(score.parts() / WEAK_ALIAS_DIVISOR) } else { score }
 }
 
 /// Sorts hits by [`priority`] and keeps at most `limit`. Returns whether any was left out.
@@ -78,11 +89,11 @@ fn sort(hits: &mut Vec<Hit>) {
     hits.dedup_by_key(|hit| hit.id);
 }
 
-/// The highest-scoring hit of each cause, most severe cause first. Overridden hits claim no place.
+/// The best hit of each cause, most severe cause first. Overridden hits claim no place.
 fn best_of_each_cause(hits: &[Hit]) -> Vec<RecordId> {
     let mut best = BTreeMap::new();
     for hit in hits.iter().filter(|hit| hit.overridden.is_none()) {
-        let own = (Reverse(hit.score), hit.id);
+        let own = (Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
         for cause in causes(hit) {
             best.entry(cause).and_modify(|best| *best = own.min(*best)).or_insert(own);
         }

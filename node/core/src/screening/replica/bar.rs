@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use model::base::known_bugs::{KnownBug, planted};
-use model::screening::primary::{Cause, Priority, priority};
+use model::screening::primary::{Cause, Priority, priority, rank_score};
 use model::screening::screen::Hit;
 use search::Lead;
 use search::grade::as_possible;
@@ -56,7 +56,7 @@ impl Bar {
             band.first.pop();
         }
         if hit.overridden.is_none() {
-            let own = (Cause::of(hit.action, hit.is_possible()), Reverse(hit.score), hit.id);
+            let own = (Cause::of(hit.action, hit.is_possible()), Reverse(rank_score(hit.score, &hit.evidence)), hit.id);
             band.best.entry(own.0).and_modify(|best| *best = own.min(*best)).or_insert(own);
         }
     }

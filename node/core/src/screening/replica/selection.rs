@@ -205,7 +205,9 @@ impl<'a> Selection<'a> {
             let Some(mut judged) = judged? else { continue };
             let query = &question.searches[place].probe.query;
             judge.mark(*kept, (question, query), self.until, std::slice::from_mut(&mut judged.hit))??;
-            best = best.filter(|best| priority(&best.hit) <= priority(&judged.hit)).or(Some(judged));
+            // By score, not by rank: a caller may compare the score with a threshold of its own.
+            let strength = |hit: &Hit| (priority(hit).0, Reverse(hit.score));
+            best = best.filter(|best| strength(&best.hit) <= strength(&judged.hit)).or(Some(judged));
         }
         if let Some(judged) = best {
             self.keep(judged);

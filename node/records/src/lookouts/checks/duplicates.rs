@@ -87,7 +87,7 @@ impl LookoutService {
         let mut body =
             message::LookoutDuplicatesResponse { more: shortened.is_some(), unchecked: gaps.0, ..Default::default() };
         let (mut hits, mut shown) = (hits.concat(), Vec::new());
-        hits.sort_by_key(|hit| (Reverse(hit.score), hit.id));
+        hits.sort_by_key(|hit| (Reverse(model::screening::primary::rank_score(hit.score, &hit.evidence)), hit.id));
         for hit in hits {
             let Ok(record) = require_visible(&viewer.visibility, self.store.watched(hit.id, None)?) else { continue };
             if self.reader.readable(&viewer, &record).is_err() {

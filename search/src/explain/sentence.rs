@@ -3,6 +3,7 @@
 
 use std::borrow::Cow;
 
+use model::screening::name_label::NameLabel;
 use model::screening::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
 
 use crate::normalise::text::cut;
@@ -118,9 +119,10 @@ impl Clauses {
         let of = |how: WordHow| part.words.iter().filter(move |word| word.how == how);
         let [same, missing, extra] = [WordHow::Same, WordHow::Missing, WordHow::Extra].map(|how| of(how).count());
         let mut ways = HOWS.into_iter().filter(|(how, _)| of(*how).next().is_some()).peekable();
-        match (ways.peek().is_some(), same) {
-            (true, _) => {}
-            (false, 0) => {
+        let label = NameLabel::of(part);
+        match label {
+            _ if ways.peek().is_some() => {}
+            _ if same == 0 => {
                 if part.words.is_empty() {
                     self.add(&["name: ", &part.note])
                 } else {
@@ -128,12 +130,13 @@ impl Clauses {
                 }
                 return;
             }
-            // One shared word, or unmatched words on both sides, is not the same name.
-            (false, _) if (missing > 0 && extra > 0) || (same == 1 && missing + extra > 0) => {
+            Some(NameLabel::Same) => self.add(&["same name"]),
+            Some(NameLabel::WeakAlias) => self.add(&["matches a weak alias"]),
+            Some(NameLabel::Similar) => self.add(&["similar name"]),
+            Some(NameLabel::PartlySame | NameLabel::Different) | None => {
                 self.add(&["part of the name"]);
                 self.in_brackets(of(WordHow::Same), detail, |this, word| this.append(&[&word.asked]));
             }
-            (false, _) => self.add(&["same name"]),
         }
         for (at, (how, way)) in ways.enumerate() {
             let are_several = of(how).count() > 1 || of(how).any(|word| word.edits > 1);
@@ -156,7 +159,7 @@ impl Clauses {
             self.add(&["record adds "]);
             self.listed(of(WordHow::Extra).map(|word| word.found.as_str()), extra, detail);
         }
-        if part.note.contains("weak alias") {
+        if part.note.contains("weak alias") && label != Some(NameLabel::WeakAlias) {
             self.add(&["a weak alias"]);
         }
     }

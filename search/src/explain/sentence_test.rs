@@ -79,7 +79,8 @@ fn a_hit_is_told_in_one_sentence() {
             "Name with a typing error (Zawahibi~Zawahiri), same year of birth.",
         ),
         ("Mohammed Zawahiri", none, "Zawahiri", none, "Part of the name (Zawahiri), without Mohammed."),
-        ("Ivan Petrov", none, "Ivan Sergeevich Petrov", none, "Same name, record adds Sergeevich."),
+        ("Ivan Petrov", none, "Ivan Sergeevich Petrov", none, "Similar name, record adds Sergeevich."),
+        ("Ayman Zawahiri", none, "Ayman al-Zawahiri", none, "Similar name."),
         ("Ivan Petrov", none, "Ivan Sidorov", none, "Part of the name (Ivan), without Petrov, record adds Sidorov."),
         ("J. Escobar", none, "Ivan Escobar", none, "Part of the name (Escobar), without J, record adds Ivan."),
         ("J. Escobar", none, "Juan Escobar", none, "Name with an initial (J~Juan)."),
@@ -103,7 +104,31 @@ fn a_hit_is_told_in_one_sentence() {
         assert_eq!(text, expected, "{asked} / {held}");
     }
     let weak = told("Ivan Petrov", none, &record(NameKind::WeakAlias, "Ivan Petrov", none));
-    assert_eq!(weak, "Same name, a weak alias.");
+    assert_eq!(weak, "Matches a weak alias.");
+}
+
+#[test]
+fn names_are_labelled_as_a_reader_would() {
+    for (asked, held, kind, expected) in [
+        ("PETROV, Ivan", "Ivan Petrov", NameKind::Primary, NameLabel::Same),
+        ("Jose Garcia", "José GARCÍA", NameKind::Primary, NameLabel::Same),
+        ("Ivan Petrov", "Ivan Petrov", NameKind::WeakAlias, NameLabel::WeakAlias),
+        ("Mohammed Ali", "Muhammad 'Ali", NameKind::Primary, NameLabel::Similar),
+        ("Ivan Petrov", "Ivan Sergeevich Petrov", NameKind::Primary, NameLabel::Similar),
+        ("Ayman Zawahiri", "Ayman al-Zawahiri", NameKind::Primary, NameLabel::Similar),
+        ("Harish Gopadhara", "Harish Rajarangan", NameKind::Primary, NameLabel::PartlySame),
+        ("Mohammed Zawahiri", "Zawahiri", NameKind::Primary, NameLabel::PartlySame),
+        ("Hans Meier", "Ivan Petrov", NameKind::Primary, NameLabel::Different),
+    ] {
+        let (lookout, tables) = (record(kind, held, ("", "", "")), Tables::shared());
+        let query = Query { name: Some(asked.into()), ..Query::default() };
+        let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
+        let mut scored = score(&query, &prepared, &lookout, &record, tables);
+        WordTeller::new(&query, &prepared, tables).tell(&lookout, &record, scored.name.as_ref(), &mut scored.evidence);
+        let name = &scored.evidence[0];
+        assert_eq!(NameLabel::of(name), Some(expected), "{asked} / {held}");
+        assert_eq!(name.note.contains("same name"), expected == NameLabel::Same, "{}", name.note);
+    }
 }
 
 #[test]

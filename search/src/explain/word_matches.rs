@@ -4,6 +4,7 @@
 use std::borrow::Borrow;
 
 use model::records::lookout::{Lookout, SubjectKind};
+use model::screening::name_label::NameLabel;
 use model::screening::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
 
@@ -43,7 +44,7 @@ impl<'a> WordTeller<'a> {
     ) {
         let of_name = evidence.iter_mut().find(|part| part.field == "name");
         if let (Some(part), Some(found)) = (of_name, found) {
-            part.words = self.words(lookout, &record.names[found.prepared], found);
+            set_words(part, self.words(lookout, &record.names[found.prepared], found));
         }
     }
 
@@ -58,7 +59,7 @@ impl<'a> WordTeller<'a> {
     ) {
         let of_name = evidence.iter_mut().find(|part| part.field == "name");
         if let (Some(part), Some(found)) = (of_name, found) {
-            part.words = self.words(lookout, &name.0, found);
+            set_words(part, self.words(lookout, &name.0, found));
         }
     }
 
@@ -118,6 +119,14 @@ impl<'a> WordTeller<'a> {
             described.push((asked.len(), left_over(WordHow::Extra, &listed_words[at], bits)));
         }
         described.into_iter().map(|(_, word)| word).collect()
+    }
+}
+
+/// Adds the words to a name's evidence. Its note was made from normalised words, which may be written differently.
+fn set_words(name: &mut Evidence, words: Vec<WordMet>) {
+    name.words = words;
+    if name.note.starts_with("same name") && NameLabel::of(name).is_some_and(|label| label != NameLabel::Same) {
+        name.note.replace_range(.."same".len(), "similar");
     }
 }
 

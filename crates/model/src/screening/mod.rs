@@ -6,6 +6,8 @@ mod likeness;
 #[doc(hidden)]
 pub mod loosening;
 pub mod manifest;
+#[doc(hidden)]
+pub mod name_label;
 pub mod overrides;
 pub mod policy;
 pub mod primary;

@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use model::access::function::Function;
 use serde_json::{Value, json};
 
+use super::compare::name_label;
 use crate::screens::records::{items, text};
 use crate::web::Cx;
 
@@ -40,5 +41,6 @@ async fn agreement(cx: &Cx, request: Value) -> Option<Value> {
     let answer = tokio::time::timeout(WAIT, cx.call(screening::EXPLAIN, request)).await.ok()?.ok()?;
     // The first entry about a field is its comparison.
     let evidence = items(&answer["explanation"]).iter().rev();
-    Some(evidence.map(|it| (text(&it["field"]), it["agreement"].clone())).collect())
+    let compared = |it: &Value| name_label(it).map_or_else(|| it["agreement"].clone(), Value::from);
+    Some(evidence.map(|it| (text(&it["field"]), compared(it))).collect())
 }

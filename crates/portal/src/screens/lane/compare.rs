@@ -1,5 +1,7 @@
 //! Marks where a traveller's details differ from a lookout's.
 
+use model::screening::name_label::NameLabel;
+use model::screening::screen::{Evidence, Score, WordHow, WordMet};
 use serde_json::{Value, json};
 
 /// Adds `asked_parts` and `found_parts` to the evidence of every hit: pairs of a text and whether it differs.
@@ -23,11 +25,39 @@ pub fn mark_hits(hits: &mut Value) {
             "birth_date" => json!(by_character(text, other)),
             // The same country or number, perhaps written differently.
             _ if evidence["agreement"] == 1.0 => json!([(text, false)]),
-            "nationality" => json!([(text, text != other)]),
+            // One place has many names, so its note says what is known.
+            "birth_place" => json!([(text, false)]),
+            "nationality" | "sex" => json!([(text, text != other)]),
             _ => json!(by_character(text, other)),
         });
         [evidence["asked_parts"], evidence["found_parts"]] = marked;
+        evidence["label"] = json!(name_label(evidence));
     }
+}
+
+/// What the comparison of two names reads. None for other fields, and without word matches.
+pub(super) fn name_label(evidence: &Value) -> Option<&'static str> {
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
+    let word = |it: &Value| {
+        let how = WordHow::from_code(it["how"].as_str()?)?;
+        Some(WordMet { asked: text(&it["asked"]), found: text(&it["found"]), how, edits: 0, bits: 0, swapped: false })
+    };
+    let name = Evidence {
+        field: text(&evidence["field"]),
+        asked: text(&evidence["asked"]),
+        found: text(&evidence["found"]),
+        agreement: Score::from_fraction(evidence["agreement"].as_f64().unwrap_or_default()),
+        weight: 0,
+        note: text(&evidence["note"]),
+        words: evidence["words"].as_array()?.iter().map(word).collect::<Option<_>>()?,
+    };
+    Some(match NameLabel::of(&name)? {
+        NameLabel::Same => "= Same",
+        NameLabel::WeakAlias => "≈ Weak alias",
+        NameLabel::Similar => "≈ Similar",
+        NameLabel::PartlySame => "≠ Partly the same",
+        NameLabel::Different => "≠ Different",
+    })
 }
 
 /// Whole words, in any order. Marking single letters would break up a joined script.
@@ -63,6 +93,21 @@ mod tests {
 
     fn shown(parts: Vec<(String, bool)>) -> String {
         parts.into_iter().map(|(text, differs)| if differs { format!("[{text}]") } else { text }).collect()
+    }
+
+    #[test]
+    fn another_family_name_is_not_similar_however_high_its_score() {
+        let words = json!([
+            { "asked": "Harish", "found": "Harish", "how": "same" },
+            { "asked": "Gopadhara", "how": "missing" },
+            { "found": "Rajarangan", "how": "extra" },
+        ]);
+        let name =
+            json!({ "asked": "Harish Gopadhara", "found": "Harish Rajarangan", "agreement": 0.9, "words": words });
+        let mut hits = json!([{ "explanation": [name, { "field": "nationality", "agreement": 1.0, "words": [] }] }]);
+        mark_hits(&mut hits);
+        assert_eq!(hits[0]["explanation"][0]["label"], "≠ Partly the same");
+        assert_eq!(hits[0]["explanation"][1]["label"], Value::Null);
     }
 
     #[test]

@@ -47,5 +47,7 @@ pub use paths::*;
 pub use query::prepared::{PreparedQuery, PreparedRecord};
 pub use score::acquaintance::{Acquaintance, alike};
 pub use score::candidate::{Best, Candidate, Met, is_candidate};
+#[doc(hidden)]
+pub use score::particulars::Particulars;
 pub use score::scorer::{Copied, NameFound, Scored, Scorer, score};
 pub use tables::frozen::Tables;

@@ -7,6 +7,7 @@ use model::screening::name_label::NameLabel;
 use model::screening::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
 
 use crate::normalise::text::cut;
+use crate::score::particulars::{BIRTH_PLACE, SEX};
 
 /// The most characters in a sentence.
 pub const SENTENCE_CHARS_MAX: usize = 120;
@@ -84,6 +85,8 @@ impl Clauses {
         numbers(true).for_each(|part| self.number(part));
         of("name").for_each(|part| self.name(part, detail));
         of("birth_date").for_each(|part| self.add(&[&birth_clause(&part.note)]));
+        of(BIRTH_PLACE).filter(|part| part.agreement == Score::MAX).for_each(|_| self.add(&["same place of birth"]));
+        of(SEX).filter(|part| part.agreement < Score::MAX).for_each(|_| self.add(&["other sex"]));
         of("nationality").for_each(|part| self.nationality(part));
         numbers(false).for_each(|part| self.number(part));
     }

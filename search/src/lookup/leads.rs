@@ -23,6 +23,7 @@ use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, letter_sum};
 use crate::score::candidate::Candidate;
 use crate::score::grade::{Dates, Grade, Grader, Issued, NameFacts};
+use crate::score::particulars::grade_by_place;
 use crate::score::scorer::{NameFound, Scorer};
 use crate::tables::frozen::Tables;
 
@@ -184,7 +185,11 @@ impl<'a> Leads<'a> {
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
-            grader.by_any_date(&name, names[name.prepared].tokens, facts, || body.born())
+            // A row has no places, so any may be the same.
+            let has_place = query.particulars.as_ref().is_some_and(|it| it.has_place());
+            grade_by_place(&name, has_place, |name| {
+                grader.by_any_date(name, names[name.prepared].tokens, facts, || body.born())
+            })
         });
         let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
         (may_hit || grade != Grade::Nothing).then_some((Lead { most: score, may_hit, ..lead }, Some(name)))

@@ -4,6 +4,7 @@
 //! Everything that is compared must be prepared with the same version of the tables.
 
 use std::borrow::Borrow;
+use std::sync::Arc;
 
 use model::base::date::BirthDate;
 use model::identity::number::{Number, NumberKey};
@@ -20,6 +21,7 @@ use crate::normalise::spellings;
 use crate::normalise::tokens::{MakeToken, Plain, TOKENS_MAX, Token, readings};
 use crate::query::words::{Kind, Reading};
 use crate::score::numbers;
+use crate::score::particulars::Particulars;
 use crate::score::scorer;
 use crate::tables::frozen::{Class, Tables};
 
@@ -51,6 +53,7 @@ pub struct PreparedQuery {
     pub(crate) birth_dates: Vec<BirthDate>,
     pub(crate) numbers: Vec<Number>,
     number_keys: Vec<NumberKey>,
+    pub(crate) particulars: Option<Arc<Particulars>>,
 }
 
 impl PreparedQuery {
@@ -103,6 +106,7 @@ impl PreparedQuery {
             rarity,
             numbers,
             number_keys,
+            particulars: None,
         }
     }
 
@@ -126,6 +130,12 @@ impl PreparedQuery {
             self.countries.extend(nationalities.iter().filter(|code| **code != own).map(keyed_country));
         }
         self
+    }
+
+    /// Adds the sex and the places of birth. They change grades and evidence, but no score.
+    #[doc(hidden)]
+    pub fn with_particulars(self, particulars: Arc<Particulars>) -> Self {
+        Self { particulars: Some(particulars), ..self }
     }
 
     /// The keys of the queried numbers, at most `number::KEYS_MAX` per number. Every record with one of them is scored.

@@ -374,6 +374,7 @@ proptest! {
         (asked, name) in two_names(), alias in proptest::option::of(name()), flags in any::<[bool; 6]>(),
         birth_date in proptest::option::weighted(0.8, birth_date()), born in proptest::collection::vec(birth_date(), 0..3),
         nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22u32,
+        birth_place in proptest::option::of("Kandahar|Oslo"),
     ) {
         use crate::score::grade::{Grade, Grader, Issued};
         use model::records::lookout::{Country, CountryRole, Plate};
@@ -389,7 +390,11 @@ proptest! {
         lookout.plates.extend(has_plate.then(|| Plate { number: "KLM4471".into(), jurisdiction: None }));
         let (name, plate, threshold) = (Some(asked), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
         let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
-        let (plain, record) = (PreparedQuery::new(&query, tables).with_namesakes(), PreparedRecord::new(&lookout, tables));
+        let mut particulars = crate::Particulars::default();
+        birth_place.iter().for_each(|place| particulars.add_birth_place(place, tables).expect("a place"));
+        lookout.birth_places.push("Kandahar".into());
+        let plain = PreparedQuery::new(&query, tables).with_namesakes().with_particulars(particulars.into());
+        let record = PreparedRecord::new(&lookout, tables);
         let (prepared, list_size) = (&plain.clone().graded(), model::screening::calibration::ListSize(1u64 << doublings));
         let scored = score(&query, &plain, &lookout, &record, tables);
         let grade = Grader { prepared, issued: &Issued::default(), list_size, tables }.grade(&lookout, &record, &scored);

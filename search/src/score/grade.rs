@@ -23,6 +23,7 @@ use crate::compare::kinship::Kinship;
 use crate::lookup::row_match::RowName;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
+use crate::score::particulars;
 use crate::score::scorer::{NameFound, Scored};
 use crate::tables::frozen::{Class, Tables};
 
@@ -155,6 +156,8 @@ impl Doubt {
     /// Lowers a score and adds this doubt to its evidence.
     pub fn apply(self, scored: &mut Scored) {
         let before = scored.score.parts();
+        let is_by_sex = self == Self::WeakName && particulars::has_other_sex(&scored.evidence);
+        let note = if is_by_sex { "different sex, and only part of the name agrees" } else { self.text() };
         scored.score = as_possible(scored.score);
         scored.document_state = None;
         scored.evidence.push(Evidence {
@@ -163,7 +166,7 @@ impl Doubt {
             found: String::new(),
             agreement: Score::default(),
             weight: scored.score.parts() as i32 - before as i32,
-            note: self.text().to_string(),
+            note: note.to_string(),
             words: Vec::new(),
         });
     }
@@ -267,7 +270,8 @@ impl Grader<'_> {
             is_within: &|edits| self.is_within(edits, lookout),
         };
         let born = || lookout.birth_dates.iter().copied();
-        let by_name = scored.name.as_ref().map(|name| self.by_any_date(name, held, facts, born));
+        let grade_name = |name: &NameFound| self.by_any_date(name, held, facts, born);
+        let by_name = scored.name.as_ref().map(|name| particulars::grade(name, &scored.evidence, facts, grade_name));
         match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
             _ if scored.score == Score::default() => Grade::Nothing,
             (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,

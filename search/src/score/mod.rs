@@ -7,4 +7,6 @@ pub(crate) mod evidence;
 pub mod grade;
 pub(crate) mod numbers;
 pub(crate) mod outline;
+pub(crate) mod particulars;
+pub(crate) mod places;
 pub(crate) mod scorer;

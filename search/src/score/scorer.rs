@@ -340,6 +340,9 @@ impl<'a> Scorer<'a> {
                 );
             }
             nationality(&self.prepared.countries, lookout, &mut tally);
+            if let Some(particulars) = &self.prepared.particulars {
+                particulars.compare(lookout, self.tables, &mut tally);
+            }
             if let Some(in_common) = name.as_ref().and_then(|name| name.in_common).filter(|_| !by_number) {
                 let why = format_args!("{in_common} % of the letters in common");
                 tally.amend("name", ranked(tally.bits(), in_common), why);

@@ -28,6 +28,8 @@ pub const NAME_WORDS_MAX: usize = 1_024;
 pub const NAME_CHARS_MAX: usize = 512;
 /// Entries of any other list inside a lookout (dates, documents, plates ...).
 pub const IDENTIFIERS_MAX: usize = 128;
+/// Places of birth in a query. So many of a lookout's are compared with them.
+pub const BIRTH_PLACES_MAX: usize = 16;
 /// Characters of a document, plate or registration number.
 pub const NUMBER_CHARS_MAX: usize = 64;
 /// Characters of a machine readable zone as it is sent: the longest has 90 and two line breaks, and some are read with blanks.

@@ -26,6 +26,8 @@ const NAME_WORDS: &str = "name_words";
 const INPUT_FILE: &str = "input_file";
 
 const DOB: &str = "dob";
+const SEX: &str = "sex";
+const BIRTH_PLACE: &str = "birth-place";
 const USER: &str = "user";
 const STRICT: &str = "strict";
 const SOURCE_IDS: &str = "source-ids";
@@ -59,6 +61,8 @@ pub(crate) struct AddedFlags {
     pub dob: Option<BirthDate>,
     /// Of `primary inspect`.
     pub scans: ScanFlags,
+    /// Of `screen`.
+    pub particulars: Option<client::v1::Particulars>,
 }
 
 /// The complete command definition.
@@ -87,6 +91,12 @@ fn with_additions(command: clap::Command) -> clap::Command {
             let dob = Arg::new(DOB).long(DOB).value_name("D").requires("name").help(help);
             verb.arg(dob.value_parser(|text: &str| text.parse::<BirthDate>().map_err(|error| error.reason)))
         }),
+        "screen" => {
+            let sex = "Sex: female, male or unspecified, or F, M or X. Another sex makes a weak hit a possible match";
+            let place = "Place of birth (repeatable). The same place makes a near miss a hit";
+            sub.arg(Arg::new(SEX).long(SEX).value_name("S").help(sex))
+                .arg(Arg::new(BIRTH_PLACE).long(BIRTH_PLACE).value_name("P").action(ArgAction::Append).help(place))
+        }
         "lane" => {
             let help = "Ask for a missing class or reason even if the input is not a terminal, instead of recording \
                         with a warning";
@@ -168,6 +178,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
             user: leaf(&matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
             scans: leaf(&matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
+            particulars: leaf(&matches, &["screen"]).map(particulars).transpose()?.flatten(),
         };
         Action::Released(Box::new(cli_from(&matches)?.command), flags)
     };
@@ -177,6 +188,14 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
         output: matches.get_one("output").copied().unwrap_or_default(),
         action,
     })
+}
+
+/// None without `--sex` and `--birth-place`.
+fn particulars(screen: &ArgMatches) -> Result<Option<client::v1::Particulars>, clap::Error> {
+    check_name_comes_before(screen, &[SEX, BIRTH_PLACE])?;
+    let sex = screen.get_one::<String>(SEX).cloned().unwrap_or_default();
+    let birth_places = Vec::from_iter(screen.get_many::<String>(BIRTH_PLACE).into_iter().flatten().cloned());
+    Ok((!sex.is_empty() || !birth_places.is_empty()).then_some(client::v1::Particulars { sex, birth_places }))
 }
 
 fn leaf<'a>(matches: &'a ArgMatches, path: &[&str]) -> Option<&'a ArgMatches> {
@@ -208,16 +227,21 @@ fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
 
 fn positional_name(screen: &ArgMatches) -> Result<Option<String>, clap::Error> {
     let Some(words) = screen.get_many::<String>(NAME_WORDS) else { return Ok(None) };
-    // An unquoted `--plate TX ABC1234` must not screen the plate TX and the name ABC1234, and come back clear.
+    check_name_comes_before(screen, &["dob", "nationality", "document", "plate", "registration", "mrz"])?;
+    Ok(Some(words.map(String::as_str).collect::<Vec<_>>().join(" ")))
+}
+
+/// An unquoted `--plate TX ABC1234` must not screen the plate TX and the name ABC1234, and come back clear.
+fn check_name_comes_before(screen: &ArgMatches, flags: &[&str]) -> Result<(), clap::Error> {
     let last_word = screen.indices_of(NAME_WORDS).and_then(|indices| indices.max()).unwrap_or(0);
-    for flag in ["dob", "nationality", "document", "plate", "registration", "mrz"] {
+    for flag in flags {
         if screen.index_of(flag).is_some_and(|index| index < last_word) {
             let text =
                 format!("unexpected argument after --{flag}: quote values with spaces, and put the name first\n");
             return Err(clap::Error::raw(ErrorKind::UnknownArgument, text));
         }
     }
-    Ok(Some(words.map(String::as_str).collect::<Vec<_>>().join(" ")))
+    Ok(())
 }
 
 #[cfg(test)]
@@ -306,6 +330,15 @@ mod tests {
         for flags in ["--plate TX ABC1234", "--name Ivan Petrov", "Ivan --document P 1234567"] {
             assert_eq!(parsed(&format!("portcullis screen {flags}")).expect_err(flags).exit_code(), 2);
         }
+    }
+
+    #[test]
+    fn screen_takes_a_sex_and_places_of_birth() {
+        let line = "portcullis screen Ann Lee --sex F --birth-place Graz";
+        let Action::Released(_, flags) = invocation(line).action else { panic!("not a released command") };
+        let expected = client::v1::Particulars { sex: "F".into(), birth_places: vec!["Graz".into()] };
+        assert_eq!(flags.particulars, Some(expected));
+        assert!(parse_invocation("portcullis screen --birth-place New York".split(' ').map(OsString::from)).is_err());
     }
 
     #[test]

@@ -54,7 +54,7 @@ async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> 
         Command::Source(args) => records::source::run(&globals, args).await,
         Command::Retention(command) => records::retention::run(&globals, command).await,
         Command::Vet(args) => screening::vet::run(&globals, *args).await,
-        Command::Screen(args) => screening::screen::run(&globals, args).await,
+        Command::Screen(args) => screening::screen::run_with(&globals, args, flags.particulars).await,
         Command::Primary(command) => screening::primary::run_with(&globals, command, flags.strict, &flags.scans).await,
         Command::Partner(command) => partners::partner::run(&globals, command).await,
         Command::Manifest(command) => screening::manifest::run(&globals, *command).await,

@@ -76,7 +76,7 @@ impl Client {
     ) -> Result<Vec<u8>, ClientError> {
         let inspects = path == rpc::primary::INSPECT.path || path == rpc::primary::EXAMINE.path;
         let is_entity = path == rpc::entities::SCREEN.path;
-        let screens = is_entity || path == rpc::screening::SCREEN.path;
+        let screens = is_entity || [rpc::screening::SCREEN.path, rpc::person_screening::SCREEN.path].contains(&path);
         let plan = match write {
             Some(id) if path == rpc::federation::RECORD_VERIFICATION.path || path == rpc::faces::COMPARE.path => {
                 self.write(id).after_waiting(VERIFICATION_WAIT_MS)

@@ -35,6 +35,29 @@ impl Client {
         .await
     }
 
+    /// As [`Self::screen`], with a sex and places of birth.
+    #[doc(hidden)]
+    pub async fn screen_person(&self, message: v1::ScreenPersonRequest) -> Result<v1::ScreenResponse, ClientError> {
+        self.unary_whole(self.question(), message, rpc::person_screening::SCREEN, |answer| {
+            Worth::of(answer.partial, &answer.as_of)
+        })
+        .await
+    }
+
+    /// As [`Self::screen_with_records`], with a sex and places of birth.
+    #[doc(hidden)]
+    pub async fn screen_person_with_records(
+        &self,
+        message: v1::ScreenPersonWithRecordsRequest,
+    ) -> Result<v1::ScreenWithRecordsResponse, ClientError> {
+        let entity = message.question.as_ref().and_then(|question| question.entity.as_ref());
+        let plan = if entity.is_some_and(is_long) { self.long_question() } else { self.question() };
+        self.unary_whole(plan, message, rpc::person_screening::SCREEN_WITH_RECORDS, |answer| {
+            Worth::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
+        })
+        .await
+    }
+
     /// Reads a lookout by its own id or by that of its source list.
     pub async fn get_entity(&self, message: v1::GetEntityRequest) -> Result<v1::LookoutRecord, ClientError> {
         self.unary(self.read(), message, rpc::entities::GET).await

@@ -76,6 +76,7 @@ impl Services {
             overrides: core.overrides.overrides_server(),
             passkey_requirement: accounts.proposals.passkey_requirement_server(),
             passkeys: accounts.sessions.passkeys_server(),
+            person_screening: core.screening.person_screening_server(),
             personnel: accounts.governance.personnel_server(),
             persons: records.persons.persons_server(),
             placement: admin.placement.placement_server(),

@@ -101,11 +101,27 @@ impl Args {
 }
 
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    run_with(globals, args, None).await
+}
+
+/// As [`run`], with `--sex` and `--birth-place`.
+pub(crate) async fn run_with(
+    globals: &Globals,
+    args: Args,
+    particulars: Option<v1::Particulars>,
+) -> Result<(), CliError> {
     let redress_number = args.redress_number.clone().unwrap_or_default();
     let (question, manner) = args.parts()?;
     let message = v1::ScreenRequest { redress_number, ..question.to_lenient_message(manner)? };
     let client = globals.client_for(Function::PrimaryQuery)?;
-    let answer = match client.following_partners().screen(message).await {
+    let following = client.following_partners();
+    let answer = match particulars {
+        None => following.screen(message).await,
+        particulars => {
+            Box::pin(following.screen_person(v1::ScreenPersonRequest { question: Some(message), particulars })).await
+        }
+    };
+    let answer = match answer {
         // The node names a field; this error names the flag.
         Err(error) if error.kind == client::ErrorKind::Invalid => {
             question.to_message(manner)?;

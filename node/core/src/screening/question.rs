@@ -1,5 +1,7 @@
 //! A screening query with its match policies: the searches that they need, and each record's threshold.
 
+use std::sync::Arc;
+
 use model::base::date::BirthDate;
 use model::base::ids::{Purpose, SourceList};
 use model::base::time::UnixMillis;
@@ -12,7 +14,7 @@ use model::screening::screen::{Evidence, Outcome, Query, Score};
 use search::entity::Alternatives;
 use search::grade::{Grade, Grader};
 use search::presented::Probe;
-use search::{Explained, PreparedQuery, PreparedRecord, Scored, Tables};
+use search::{Explained, Particulars, PreparedQuery, PreparedRecord, Scored, Tables};
 
 use crate::gate::cut::Visibility;
 
@@ -60,6 +62,7 @@ pub struct ScreeningQuery {
     asked: Option<Score>,
     /// Empty unless it is about an entity.
     alternatives: Alternatives,
+    particulars: Option<Arc<Particulars>>,
 }
 
 /// One of a query's searches.
@@ -114,6 +117,7 @@ impl ScreeningQuery {
             rules,
             asked,
             alternatives: Default::default(),
+            particulars: None,
         }
     }
 
@@ -128,6 +132,17 @@ impl ScreeningQuery {
             ..search
         };
         Self { searches: self.searches.into_iter().map(wider).collect(), alternatives: alternatives.clone(), ..self }
+    }
+
+    /// The same query with the person's sex and places of birth.
+    pub(crate) fn with_particulars(self, particulars: &Particulars) -> Self {
+        if particulars.is_empty() {
+            return self;
+        }
+        let shared = Arc::new(particulars.clone());
+        let add = |search: Search| Search { prepared: search.prepared.with_particulars(shared.clone()), ..search };
+        let searches = self.searches.into_iter().map(add).collect();
+        Self { searches, particulars: Some(shared), ..self }
     }
 
     /// 0 unless it is about an entity.
@@ -283,7 +298,11 @@ impl ScreeningQuery {
         let best = graded.min_by_key(|(.., grade)| *grade != Grade::Hit);
         let (main, weighing) = self.beside(list);
         let query = best.map_or(main, |(search, threshold, _)| Query { threshold, ..search.query.clone() });
-        let mut explained = search::explain(&query, &PreparedQuery::new(&query, tables), held, weighing, tables);
+        let mut prepared = PreparedQuery::new(&query, tables);
+        if let Some(particulars) = &self.particulars {
+            prepared = prepared.with_particulars(particulars.clone());
+        }
+        let mut explained = search::explain(&query, &prepared, held, weighing, tables);
         match best.map(|(.., grade)| grade) {
             Some(Grade::Possible(doubt)) => {
                 explained.outcome = Outcome::Possible;

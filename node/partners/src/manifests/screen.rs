@@ -147,7 +147,12 @@ impl ManifestScreening {
             lookups.documents.append(&mut presented.documents);
             lookups.documents.append(&mut presented.doubtful_documents);
             if !presented.is_empty() {
-                let question = QueryInput::from(presented).question(at, rules, visibility, &self.tables);
+                let mut input = QueryInput::from(presented);
+                // An unreadable sex contradicts nothing.
+                if let Ok(sex) = search::Particulars::read_sex(&traveller.sex) {
+                    input.particulars.add_sex(sex);
+                }
+                let question = input.question(at, rules, visibility, &self.tables);
                 lookups.questions.push(question.with_possible().on_primary());
             }
         }

@@ -179,7 +179,7 @@ impl Traveller {
         fields.into_iter().filter_map(|(field, is_missing)| is_missing.then_some(field)).collect()
     }
 
-    /// A digest of everything that is screened.
+    /// A digest of everything that is screened, except the sex.
     pub fn identity(&self) -> u64 {
         let document =
             |it: &Document| format!("{} {} {} {}", it.kind, normalise_number(&it.number), it.country, it.expires);
@@ -247,7 +247,7 @@ impl Traveller {
 
 impl Overlay for Traveller {
     fn is_within(&self, other: &Self) -> bool {
-        (&self.birth_date, &self.nationality) == (&other.birth_date, &other.nationality)
+        (&self.birth_date, &self.sex, &self.nationality) == (&other.birth_date, &other.sex, &other.nationality)
             && self.other_names.iter().all(|name| other.other_names.contains(name))
             && self.documents.iter().all(|own| other.documents.iter().any(|it| own.is_within(it)))
             && self.words() == other.words()

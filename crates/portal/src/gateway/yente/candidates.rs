@@ -5,7 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::StatusCode;
 use client::Client;
-use client::v1::{Hit, LookoutRecord, ScreenEntityRequest, ScreenResponse, ScreenWithRecordsRequest, Verdict};
+use client::v1::{
+    Hit, LookoutRecord, Particulars, ScreenEntityRequest, ScreenPersonWithRecordsRequest, ScreenResponse,
+    ScreenWithRecordsRequest, Verdict,
+};
 use model::base::limits::HITS_MAX;
 use proto::entities::{rank, shares_number};
 
@@ -43,6 +46,7 @@ impl Candidates {
     pub async fn screen(
         client: &Client,
         requests: Vec<ScreenEntityRequest>,
+        particulars: &Particulars,
         wanted: ScreenWithRecordsRequest,
         scores: Option<Scores>,
     ) -> Result<Self, Problem> {
@@ -52,11 +56,11 @@ impl Candidates {
                 entity: Some(ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() }),
                 ..wanted.clone()
             };
-            let mut answer = all.ask(client, from(cutoff)).await?;
+            let mut answer = all.ask(client, from(cutoff), particulars).await?;
             // Nodes keep the most severe hits, so weak ones may have displaced a match.
             if answer.more_hits && cutoff < threshold {
                 all.add(ScreenResponse { more_hits: false, more_possible: true, ..answer }, threshold)?;
-                answer = all.ask(client, from(threshold)).await?;
+                answer = all.ask(client, from(threshold), particulars).await?;
             }
             all.verdict = answer.verdict.take();
             all.add(answer, threshold)?;
@@ -65,8 +69,25 @@ impl Candidates {
     }
 
     /// Keeps the records of an answer, and returns the rest.
-    async fn ask(&mut self, client: &Client, request: ScreenWithRecordsRequest) -> Result<ScreenResponse, Problem> {
-        let mut answer = Box::pin(client.screen_with_records(request)).await?;
+    async fn ask(
+        &mut self,
+        client: &Client,
+        request: ScreenWithRecordsRequest,
+        particulars: &Particulars,
+    ) -> Result<ScreenResponse, Problem> {
+        let mut answer = if *particulars == Particulars::default() {
+            Box::pin(client.screen_with_records(request)).await?
+        } else {
+            let person = ScreenPersonWithRecordsRequest {
+                question: Some(request.clone()),
+                particulars: Some(particulars.clone()),
+            };
+            match Box::pin(client.screen_person_with_records(person)).await {
+                // During an upgrade, an older node answers as it always did.
+                Err(error) if error.is_unknown_call() => Box::pin(client.screen_with_records(request)).await?,
+                answer => answer?,
+            }
+        };
         self.records.append(&mut answer.records);
         answer.screen.ok_or_else(|| Problem::internal("an answer has no screening"))
     }
@@ -109,7 +130,7 @@ impl Candidates {
         }
     }
 
-    /// Matches first, each group by score.
+    /// Matches first, each group in the order of [`rank`].
     pub fn ranked(&self) -> Vec<&Candidate> {
         let mut ranked: Vec<_> = self.by_id.values().collect();
         ranked.sort_by(|one, other| rank((one.is_match, &one.hit), (other.is_match, &other.hit)));

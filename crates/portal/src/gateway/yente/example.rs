@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::v1::ScreenEntityRequest;
+use client::v1::{Particulars, ScreenEntityRequest};
+use model::base::limits::{BIRTH_PLACES_MAX, NAME_CHARS_MAX};
 use model::identity::country;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -46,6 +47,7 @@ pub struct Example {
 pub struct Query {
     pub subjects: Subjects,
     pub request: ScreenEntityRequest,
+    pub particulars: Particulars,
     /// The entity as it was understood, and the names of the properties that are not compared.
     pub echo: Value,
 }
@@ -143,9 +145,7 @@ impl Properties {
         let mut joined = vec![String::new()];
         for part in NAME_PARTS {
             let words = self.take(&[part])?;
-            words.iter().try_for_each(|word| {
-                model::records::lookout::text(part, word, model::base::limits::NAME_CHARS_MAX, true)
-            })?;
+            words.iter().try_for_each(|word| model::records::lookout::text(part, word, NAME_CHARS_MAX, true))?;
             let bytes = |texts: &[String]| texts.iter().map(|text| text.len() + 1).sum::<usize>();
             if joined.len() * words.len() > JOINED_MAX
                 || bytes(&joined) * words.len() + bytes(&words) * joined.len() > JOINED_BYTES_MAX
@@ -159,6 +159,25 @@ impl Properties {
         }
         let joined = joined.iter().map(|name| name.trim().to_owned()).filter(|name| !name.is_empty());
         Ok(joined.chain(whole).collect())
+    }
+
+    /// The gender and the places of birth, and a description of each value that cannot be used.
+    fn particulars(&mut self) -> Result<(Particulars, Vec<String>), Problem> {
+        let genders = BTreeSet::from_iter(self.take(&["gender"])?.iter().map(|it| it.to_lowercase()));
+        let is_usable =
+            |it: &String| genders.len() == 1 && ["female", "male", "f", "m", "other"].contains(&it.as_str());
+        let mut ignored = Vec::from_iter(genders.iter().filter(|it| !is_usable(it)).map(|it| format!("gender {it}")));
+        let sex = genders.iter().find(|it| is_usable(it)).cloned().unwrap_or_default();
+        let mut birth_places = Vec::new();
+        for place in self.take(&["birthPlace"])? {
+            let is_valid = model::records::lookout::text("birthPlace", &place, NAME_CHARS_MAX, true).is_ok();
+            if is_valid && birth_places.len() < BIRTH_PLACES_MAX {
+                birth_places.push(place);
+            } else {
+                ignored.push(format!("birthPlace {place}"));
+            }
+        }
+        Ok((Particulars { sex, birth_places }, ignored))
     }
 
     /// A request for the numbers. What a `registrationNumber` is depends on the schema.
@@ -199,14 +218,16 @@ impl Example {
         let countries = properties.take(&COUNTRIES)?;
         let unknown = countries.iter().filter(|it| country_code(it).is_err()).map(|it| format!("country {it}"));
         request.nationalities = countries.iter().filter_map(|it| country_code(it).ok().map(String::from)).collect();
+        let (particulars, unused) = properties.particulars()?;
         let ignored: Vec<_> = properties
             .unread
             .iter()
             .filter(|(_, it)| !is_blank(it))
             .map(|(name, _)| name.clone())
             .chain(unknown)
+            .chain(unused)
             .collect();
         let echo = json!({ "id": self.id, "schema": self.schema, "properties": properties.read, "ignored": ignored });
-        Ok(Query { subjects, request, echo })
+        Ok(Query { subjects, request, particulars, echo })
     }
 }

@@ -101,7 +101,10 @@ async fn answer(system: &System, dataset: &str, body: Body) -> Answer {
 }
 
 async fn respond(finder: &Finder<'_>, key: String, query: Query) -> Result<(String, Value), Problem> {
-    let page = finder.find(vec![query.request], query.subjects).await.map_err(|problem| problem.in_query(&key))?;
+    let page = finder
+        .find(vec![query.request], &query.particulars, query.subjects)
+        .await
+        .map_err(|problem| problem.in_query(&key))?;
     // `json!` would copy the values.
     let fields = [
         ("status", Value::from(200)),

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use client::v1::{GetLookoutRequest, Hit, LookoutRecord, ScreenEntityRequest, Verdict};
+use client::v1::{GetLookoutRequest, Hit, LookoutRecord, Particulars, ScreenEntityRequest, Verdict};
 use prost::Message;
 use proto::entities::may_be;
 use serde_json::{Map, Value, json};
@@ -78,9 +78,14 @@ impl<'a> Finder<'a> {
         Self { system, filter, scores, limit, records: 0.into(), bytes: 0.into() }
     }
 
-    pub async fn find(&self, requests: Vec<ScreenEntityRequest>, subjects: Subjects) -> Result<Page, Problem> {
+    pub async fn find(
+        &self,
+        requests: Vec<ScreenEntityRequest>,
+        particulars: &Particulars,
+        subjects: Subjects,
+    ) -> Result<Page, Problem> {
         let (client, wanted) = (&self.system.client, self.filter.wanted_records(self.limit, subjects));
-        let candidates = Candidates::screen(client, requests, wanted, self.scores).await;
+        let candidates = Candidates::screen(client, requests, particulars, wanted, self.scores).await;
         if candidates.as_ref().is_err_and(|problem| problem.status == StatusCode::BAD_REQUEST) {
             Box::pin(self.filter.check_datasets(client)).await?;
         }

@@ -54,7 +54,7 @@ async fn answer(system: &System, dataset: &str) -> Answer {
     let (limit, offset) = (parameters.limit(LIMIT)?, parameters.number("offset", 0..=HITS_MAX)?.unwrap_or(0));
     // One more than the page, so that the total tells a client to ask for the next.
     let finder = Finder::new(system, Filter::read(parameters, dataset)?, Some(SCORES), offset + limit + 1);
-    let mut page = finder.find(requests, subjects).await?;
+    let mut page = finder.find(requests, &Default::default(), subjects).await?;
     // A search makes no claim that a result is the same party.
     page.results.iter_mut().filter_map(|it| it.as_object_mut()).for_each(|it| drop(it.remove("match")));
     let results: Vec<_> = page.results.iter().skip(offset).take(limit).collect();

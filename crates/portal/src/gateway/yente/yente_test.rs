@@ -26,6 +26,21 @@ fn request(properties: Value) -> Result<ScreenEntityRequest, Problem> {
 }
 
 #[test]
+fn gender_and_birthplace_are_screened_or_listed_as_ignored() {
+    let read = |gender: Value| {
+        let properties = json!({ "name": "Ann Lee", "gender": gender, "birthPlace": ["Graz", "Linz"] });
+        let body = json!({ "queries": { "q": { "schema": "Person", "properties": properties } } });
+        read_queries(body.to_string().as_bytes()).expect("valid").remove(0).1
+    };
+    let query = read(json!(["Female"]));
+    assert_eq!((query.particulars.sex.as_str(), &query.echo["ignored"]), ("female", &json!([])));
+    assert_eq!(query.particulars.birth_places, ["Graz", "Linz"]);
+    let query = read(json!(["female", "male"]));
+    assert_eq!(query.particulars.sex, "");
+    assert_eq!(query.echo["ignored"], json!(["gender female", "gender male"]));
+}
+
+#[test]
 fn a_partial_answer_is_an_error_even_with_hits() {
     for hits in [vec![], vec![hit("a", 0.9)]] {
         let whole = ScreenResponse { hits, ..Default::default() };

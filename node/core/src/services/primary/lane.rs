@@ -4,6 +4,7 @@ use model::base::error::Invalid;
 use model::base::ids::check_code;
 use model::base::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
 use model::base::time::UnixMillis;
+use model::identity::mrz;
 use model::records::crossing::{Direction, Mode};
 use model::records::lookout::{number, text};
 use model::records::travel_document::ShownDocument;
@@ -141,6 +142,10 @@ impl Party {
     pub(super) fn also_screen(&mut self, also_shown: Vec<AlsoShown>, at: UnixMillis, tables: &Tables) {
         let each = self.travellers.iter_mut().zip(&also_shown);
         self.visas = each.map(|(input, shown)| shown.add_to(&mut input.presented, at, tables)).collect();
+        for (input, shown) in self.travellers.iter_mut().zip(&also_shown) {
+            let zones = [&shown.chip_zone, &shown.visa].into_iter().filter(|text| text.contains('<'));
+            zones.filter_map(|zone| mrz::read(zone, at).ok()?.sex).for_each(|sex| input.particulars.add_sex(sex));
+        }
         self.also_shown = also_shown;
     }
 

@@ -28,10 +28,10 @@ use crate::services::writing::handlers::Reply;
 rpcs! { entities_server::Entities for ScreeningService, |service, admitted, call, it| {
     screen as SCREEN: Call { name: "screen_entity", kind: EventKind::Query, need: Need::Question },
         audit (it.terms())
-        => service.screen_entity(admitted, it, as_it_is).await;
+        => service.screen_entity(admitted, it, Default::default(), as_it_is).await;
     screen_with_records: Call { name: "screen_with_records", ..SCREEN },
         audit (it.terms())
-        => service.screen_with_records(admitted, it).await;
+        => service.screen_with_records(admitted, it, Default::default()).await;
     get as GET: Call::new("entity_get", EventKind::RecordView, Function::RecordView),
         audit ["id" = it.id.clone()]
         => service.get_entity(admitted, it).await;
@@ -43,6 +43,7 @@ impl ScreeningService {
         &self,
         admitted: &Admitted,
         request: message::ScreenEntityRequest,
+        particulars: message::Particulars,
         wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
     ) -> Reply<T> {
         if admitted.caller.purpose.as_str() == PRIMARY {
@@ -55,7 +56,7 @@ impl ScreeningService {
         let (at, own_rules, visibility, tables) =
             (admitted.at, rules.clone(), admitted.visibility.clone(), self.tables.clone());
         let prepare = move || {
-            let input = QueryInput::read_entity(&request, at, &tables)?;
+            let input = QueryInput::read_entity(&request, at, &tables)?.with_particulars(&particulars, &tables)?;
             Ok::<_, Invalid>((Arc::new(input.for_screen(at, &own_rules, &visibility, &tables)), input))
         };
         let (permit, (questions, input)) = if is_long {

@@ -36,6 +36,7 @@ impl ScreeningService {
         &self,
         admitted: &Admitted,
         request: message::ScreenWithRecordsRequest,
+        particulars: message::Particulars,
     ) -> Reply<message::ScreenWithRecordsResponse> {
         let message::ScreenWithRecordsRequest { entity, records: count, subjects, sources } = request;
         let viewer = self.gate.also_as(admitted, Function::RecordView);
@@ -56,7 +57,7 @@ impl ScreeningService {
             payload.beside = Beside::of(shown.records, shown.queries);
             Ok(message::ScreenWithRecordsResponse { screen: Some(screen), records, as_of: None, audit: None })
         };
-        self.screen_entity(admitted, entity.unwrap_or_default(), attach).await
+        self.screen_entity(admitted, entity.unwrap_or_default(), particulars, attach).await
     }
 
     /// The wanted records in order of id. One that has changed since the search, or that the caller may not read, is

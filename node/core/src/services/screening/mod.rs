@@ -7,6 +7,7 @@ pub mod explain;
 mod hit_records;
 mod known_sources;
 pub mod matching;
+pub mod particulars;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -126,7 +127,19 @@ impl ScreeningService {
         admitted: &Admitted,
         request: message::ScreenRequest,
     ) -> Result<Released<message::ScreenResponse>, ApiError> {
-        let input = QueryInput::read(&request, admitted.at, &self.tables)?;
+        self.screen_person(kind, admitted, message::ScreenPersonRequest { question: Some(request), particulars: None })
+            .await
+    }
+
+    async fn screen_person(
+        &self,
+        kind: EventKind,
+        admitted: &Admitted,
+        message::ScreenPersonRequest { question, particulars }: message::ScreenPersonRequest,
+    ) -> Result<Released<message::ScreenResponse>, ApiError> {
+        let request = question.unwrap_or_default();
+        let input = QueryInput::read(&request, admitted.at, &self.tables)?
+            .with_particulars(&particulars.unwrap_or_default(), &self.tables)?;
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
         let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
         let answered = self.searcher.search(admitted, &questions, input.freshness).await?;

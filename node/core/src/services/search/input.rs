@@ -6,13 +6,14 @@ use model::base::limits::{HITS_MAX, NUMBER_CHARS_MAX};
 use model::base::time::UnixMillis;
 use model::screening::screen::Score;
 use proto::v1 as message;
-use search::Tables;
 use search::entity::{Alternatives, Entity, Values};
 use search::presented::{Input, Presented};
+use search::{Particulars, Tables};
 
 use crate::gate::cut::Visibility;
 use crate::screening::question::{Rules, ScreeningQuery};
 use crate::services::requests::terms::entities::entity_of;
+use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
 
 /// A redress number as it is kept. It clears nobody, so none is refused: an overlong one is visibly shortened.
@@ -36,6 +37,7 @@ pub struct QueryInput {
     pub freshness: Freshness,
     /// Empty unless it is about an entity.
     pub alternatives: Alternatives,
+    pub particulars: Particulars,
     /// Of an entity: each of its documents.
     documents: Vec<Presented>,
 }
@@ -43,7 +45,8 @@ pub struct QueryInput {
 impl From<Presented> for QueryInput {
     fn from(presented: Presented) -> Self {
         let (alternatives, documents) = Default::default();
-        Self { presented, threshold: None, freshness: Freshness::Local, alternatives, documents }
+        let particulars = Particulars::of_document(&presented);
+        Self { presented, threshold: None, freshness: Freshness::Local, alternatives, particulars, documents }
     }
 }
 
@@ -103,7 +106,21 @@ impl QueryInput {
             Some(entity) => Self::read_entity(&entity, at, tables),
             None => Self::read(&query_from_terms(terms)?, at, tables),
         };
+        let read = read.and_then(|input| input.with_particulars(&particulars_of(terms), tables));
         read.map_err(|error| format!("this software version rejects the query: {error}"))
+    }
+
+    /// Adds the sex and the places of birth that were sent beside the query.
+    pub(crate) fn with_particulars(mut self, sent: &message::Particulars, tables: &Tables) -> Result<Self, Invalid> {
+        // Without `..`, so that a new field cannot go unscreened.
+        let message::Particulars { sex, birth_places } = sent;
+        if !sex.trim().is_empty() {
+            self.particulars.add_sex(Particulars::read_sex(sex)?);
+        }
+        for place in birth_places {
+            self.particulars.add_birth_place(place, tables)?;
+        }
+        Ok(self)
     }
 
     fn with_options(mut self, freshness: &str, limit: u32, threshold: Option<f64>) -> Result<Self, Invalid> {
@@ -176,5 +193,6 @@ impl QueryInput {
         let probes = (&self.presented.main, self.presented.others.as_slice());
         ScreeningQuery::new(probes, at, threshold, rules.clone(), visibility.clone(), tables)
             .with_alternatives(&self.alternatives)
+            .with_particulars(&self.particulars)
     }
 }

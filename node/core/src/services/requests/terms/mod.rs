@@ -18,6 +18,7 @@ pub mod documents;
 pub mod entities;
 pub mod federation;
 pub mod governance;
+pub mod particulars;
 pub mod people;
 pub mod primary;
 pub mod sources;
@@ -120,6 +121,8 @@ pub(crate) fn query_from_terms(terms: &[Term]) -> Result<v1::ScreenRequest, Stri
             "freshness" => question.freshness = value.clone(),
             "threshold" => question.threshold = Some(value.parse().map_err(|_| unread())?),
             "limit" => question.limit = value.parse().map_err(|_| unread())?,
+            // Read by `particulars_of`.
+            particulars::SEX | particulars::BIRTH_PLACE => {}
             // Parts of the answer.
             model::audit::event::GROUND | model::audit::event::UNCHECKED | FLAG | PARTNER_GAP => {}
             _ => return Err(format!("this software version does not know the field `{field}`")),

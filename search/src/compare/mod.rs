@@ -4,6 +4,7 @@ pub mod align;
 pub mod birth;
 pub(crate) mod copy;
 pub(crate) mod distance;
+pub(crate) mod firm;
 pub(crate) mod kinship;
 pub(crate) mod pair;
 pub(crate) mod sums;

@@ -3,7 +3,7 @@
 
 use std::borrow::Borrow;
 
-use model::records::lookout::{Lookout, SubjectKind};
+use model::records::lookout::Lookout;
 use model::screening::name_label::NameLabel;
 use model::screening::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
@@ -85,7 +85,7 @@ impl<'a> WordTeller<'a> {
         }
         let open =
             |at: usize, part: fn(&Met) -> (usize, usize)| !alignment.met.iter().any(|met| overlap(part(met), (at, 1)));
-        let (of_query, of_listed) = left_bits(alignment, lookout.subject == SubjectKind::Person);
+        let (of_query, of_listed) = left_bits(alignment, found.is_personal);
         let mut described: Vec<(usize, WordMet)> = Vec::new();
         let mut before: Option<usize> = None;
         for met in &alignment.met {

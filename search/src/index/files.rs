@@ -21,7 +21,7 @@ use crate::index::row::Row;
 use crate::tables::frozen::Tables;
 
 /// Files of another layout are emptied, and the index is rebuilt.
-const LAYOUT_VERSION: u32 = 13;
+const LAYOUT_VERSION: u32 = 14;
 const OTHER_LAYOUT: &str = "another layout";
 const ID: Field = Field::from_field_id(0);
 const ROW: Field = Field::from_field_id(1);

@@ -45,7 +45,8 @@ impl Row {
         out.list(record.fingerprints().map(|fingerprint| fingerprint.pack().to_le_bytes()));
         out.number(record.outline().pack().into());
         for name in &record.names {
-            out.number(u128::from(name.family) << 1 | u128::from(name.kind == NameKind::WeakAlias));
+            let flags = u128::from(name.is_abbreviation) << 1 | u128::from(name.kind == NameKind::WeakAlias);
+            out.number(u128::from(name.family) << 2 | flags);
             out.number(name.tokens.len() as u128);
             for token in &name.tokens {
                 let word = words.partition_point(|word| word.text.bytes().lt(token.text.bytes()));
@@ -200,7 +201,8 @@ impl<'a> Body<'a> {
         let mut names = Vec::with_capacity(4);
         for WrittenName { flags, count, letters, .. } in self.written_names() {
             let tokens = tokens.split_off(..count).unwrap_or_default();
-            names.push(ListedName { tokens, family: (flags >> 1) as u32, letters, is_weak: flags & 1 == 1, name: 0 });
+            let (is_weak, is_abbreviation) = (flags & 1 != 0, flags & 2 != 0);
+            names.push(ListedName { tokens, family: (flags >> 2) as u32, letters, is_weak, is_abbreviation, name: 0 });
         }
         names
     }

@@ -48,7 +48,7 @@ impl<'a> RowMatch<'a> {
         let scored = scorer.score_with(lookout, |_, _| Some((NameFound { name: at, ..found }, text)));
         // Only aligning needs the family name and the letters.
         let (kind, name) = (lookout.names[at].kind, at as u16);
-        let name = PreparedName { tokens, family: 0, letters: None, kind, name, original };
+        let name = PreparedName { tokens, family: 0, letters: None, kind, name, original, is_abbreviation: false };
         (scored.score == score).then_some((scored, RowName(name)))
     }
 }

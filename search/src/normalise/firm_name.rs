@@ -6,19 +6,21 @@
 
 use crate::normalise::firm_pieces::{Piece, is_unspaced, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
-use crate::normalise::tokens::{self, MakeToken, Token, Word};
+use crate::normalise::tokens::{self, MakeToken, Plain, Token, Word};
 use crate::normalise::vessels;
 use crate::tables::firm_words::{Certainty, Meaning, Role};
-use crate::tables::frozen::Tables;
+use crate::tables::frozen::{Class, Tables};
 
 /// The most words in a known phrase.
 const PHRASE_MAX: usize = 10;
 /// Legal forms that are found joined to a word, longest first, and the fewest letters of that word.
 const JOINED_FORMS: [&str; 18] = [
-    "limited", "gmbh", "ojsc", "pjsc", "cjsc", "corp", "sarl", "coltd", "llc", "jsc", "ltd", "inc", "ooo", "oao", "zao",
-    "pao", "fze", "plc",
+    "limited", "gmbh", "ojsc", "pjsc", "cjsc", "corp", "sarl", "coltd", "llc", "jsc", "ltd", "inc", "ooo", "oao",
+    "zao", "pao", "fze", "plc",
 ];
 const JOINED_REST_MIN: usize = 3;
+/// The words of a name that is also known by its first letters. Three letters would be those of many firms.
+const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
 
 /// A word or phrase, with its meaning if it is known.
 #[derive(Clone)]
@@ -32,19 +34,81 @@ impl Part {
         self.meaning.is_some_and(|meaning| meaning.role == role && meaning.certainty == certainty)
     }
 
+    /// Whether a firm's name and a person's read it differently.
+    fn is_of_firm(&self) -> bool {
+        let is_respelt = |meaning: Meaning| meaning.role == Role::Form || meaning.english().ne([&*self.piece.text]);
+        let meaning = self.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
+        self.piece.is_initials || meaning.is_some_and(is_respelt)
+    }
+
     fn is_distinctive(&self) -> bool {
         self.meaning.is_none()
     }
 }
 
+/// The ways to read a name as that of a firm or vessel.
+pub(crate) struct FirmReadings {
+    pub readings: Vec<Vec<Token>>,
+    /// Whether its readings as a person's name apply too, because nothing in it is known to be of a firm.
+    pub has_personal: bool,
+}
+
+impl FirmReadings {
+    /// `spellings` are the name's [`crate::normalise::spellings`].
+    pub fn of(name: &str, spellings: &[String], side: Side, make: MakeToken, tables: &Tables) -> Self {
+        let whole = FirmName::of(name, tables);
+        let mut readings = whole.readings(side, make);
+        let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm);
+        for spelling in spellings {
+            let other = FirmName::of(spelling, tables);
+            // `(Joint Stock Company)` is no name by itself.
+            if other.has_distinctive_word() || !name.contains(spelling.as_str()) {
+                let own = other.readings(side, make);
+                let plain =
+                    (own.is_empty() && !has_personal).then(|| Plain::of(spelling, tables).likeliest(make, tables));
+                readings.extend(own.into_iter().chain(plain));
+            }
+        }
+        Self { readings, has_personal }
+    }
+}
+
+/// A listed name is always given in Latin letters too. A query is only if it is unlikely to be a person's, because each
+/// of its readings costs a lookup.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Side {
+    Query,
+    Listed,
+}
+
+/// `irgc` for `Islamic Revolutionary Guard Corps`.
+pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
+    let mut parts = FirmName::of(name, tables).parts;
+    parts.retain(|part| !part.meaning.is_some_and(|meaning| matches!(meaning.role, Role::Form | Role::Filler)));
+    let firsts = || parts.iter().filter_map(|part| part.piece.text.chars().next());
+    if !ABBREVIATED_WORDS.contains(&parts.len()) || !firsts().all(|c| c.is_ascii_alphabetic() || is_romanised(c)) {
+        return None;
+    }
+    let mut letters = String::new();
+    firsts().for_each(|c| script::latin(c, &mut letters));
+    Some(letters).filter(|letters| !tables.is_attested(letters) && tables.class(letters) == Class::Name)
+}
+
+/// Whether a name has a legal form that is nobody's name.
+pub(crate) fn has_legal_form(name: &str, tables: &Tables) -> bool {
+    let is_form = |part: &Part| part.has(Role::Form, Certainty::Always) && !tables.is_attested(&part.piece.text);
+    let parts = FirmName::of(name, tables).parts;
+    parts.len() > 1 && parts.iter().any(is_form)
+}
+
 /// The name of a firm or vessel.
-pub(crate) struct FirmName<'a> {
+struct FirmName<'a> {
     parts: Vec<Part>,
     tables: &'a Tables,
 }
 
 impl<'a> FirmName<'a> {
-    pub fn of(name: &str, tables: &'a Tables) -> Self {
+    fn of(name: &str, tables: &'a Tables) -> Self {
         Self::from(pieces(name, tables), tables)
     }
 
@@ -73,28 +137,19 @@ impl<'a> FirmName<'a> {
         }
     }
 
-    pub fn has_distinctive_word(&self) -> bool {
+    fn has_distinctive_word(&self) -> bool {
         self.parts.iter().any(Part::is_distinctive)
     }
 
-    /// Whether it has a legal form that is nobody's name.
-    pub fn has_legal_form(&self) -> bool {
-        let is_form = |part: &Part| part.has(Role::Form, Certainty::Always) && !self.tables.is_attested(&part.piece.text);
-        self.parts.len() > 1 && self.parts.iter().any(is_form)
-    }
-
-    /// Its readings, or none if reading it as a person's name gives the same words. A listed name is always given in
-    /// Latin letters too; a query only if it is unlikely to be a person's, since each of its readings costs a lookup.
-    pub fn readings(&self, is_listed: bool, make: MakeToken) -> Vec<Vec<Token>> {
+    /// Its readings, or none if reading it as a person's name gives the same words.
+    fn readings(&self, side: Side, make: MakeToken) -> Vec<Vec<Token>> {
         let is_marked = |part: &Part| {
-            let Piece { text, is_quoted, is_initials } = &part.piece;
-            let is_respelt = part.meaning.is_some_and(|it| it.role == Role::Filler || it.english().ne([text.as_str()]));
-            let is_form = part.meaning.is_some_and(|meaning| meaning.role == Role::Form);
-            is_respelt || is_form || *is_quoted || *is_initials || text.starts_with(is_unspaced)
+            let is_guess = part.meaning.is_some_and(|meaning| meaning.certainty == Certainty::Guess);
+            part.is_of_firm() || is_guess || part.piece.is_quoted || part.piece.text.starts_with(is_unspaced)
         };
         let is_unattested = |part: &Part| !self.tables.is_attested(&part.piece.text);
         let is_foreign = self.parts.iter().any(|part| part.piece.text.starts_with(is_romanised));
-        let is_foreign = is_foreign && (is_listed || self.parts.iter().all(is_unattested));
+        let is_foreign = is_foreign && (side == Side::Listed || self.parts.iter().all(is_unattested));
         let rewritten = self.rewritten();
         if !is_foreign && rewritten.is_none() && !self.parts.iter().any(is_marked) {
             return Vec::new();
@@ -107,7 +162,9 @@ impl<'a> FirmName<'a> {
 
     fn certain_words(&self) -> Vec<Word> {
         let meaning = |part: &Part| part.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
-        self.words(self.parts.iter().map(|part| (part.piece.text.clone(), meaning(part))))
+        self.words(self.parts.iter().map(|part| {
+            (vessels::digits(&part.piece.text).map_or(part.piece.text.clone(), |it| it.to_string()), meaning(part))
+        }))
     }
 
     fn guessed_words(&self) -> Vec<Word> {

@@ -1,8 +1,8 @@
 //! A spelling of Latin words on which the usual romanisations of Cyrillic agree, and the inflections in that spelling.
 
 const ENDINGS: [&str; 22] = [
-    "", "a", "e", "i", "o", "u", "s", "oe", "oi", "ae", "ei", "ai", "ou", "es", "as", "os", "ih", "om", "ov", "ogo", "ego",
-    "ami",
+    "", "a", "e", "i", "o", "u", "s", "oe", "oi", "ae", "ei", "ai", "ou", "es", "as", "os", "ih", "om", "ov", "ogo",
+    "ego", "ami",
 ];
 
 /// `obshchestvo`, `obschestvo` and `obshestvo` are one, as are `tekhnologiya` and `technologia`.
@@ -20,6 +20,7 @@ pub(crate) fn loose(latin: &str) -> String {
             [b'c' | b'q', ..] => (b'k', 1),
             [b'y' | b'j', ..] => (b'i', 1),
             [b'w', ..] => (b'v', 1),
+            [b'h'] if !spelling.is_empty() && latin.ends_with("ah") => break,
             [other, ..] => (*other, 1),
             [] => break,
         };

@@ -1,10 +1,9 @@
-//! Alternative spellings of a name that undo the conventions of airlines, passports and shipping documents. They are
+//! Alternative spellings of a name that undo the conventions of airlines and passports. They are
 //! tried in addition to the name as written, so a wrong guess loses no match.
 
 use model::base::limits::NAME_CHARS_MAX;
 
-use crate::normalise::common::is_alphanumeric;
-use crate::normalise::text::{cut, has_pair, is_among, without_end};
+use crate::normalise::text::{cut, has_pair, without_end};
 use crate::tables::frozen::Tables;
 
 /// Titles that reservation systems join to the given name. No ordinary name ends in one of the first four.
@@ -13,12 +12,6 @@ const TITLES: [&str; 16] = [
 ];
 const UNMISTAKABLE_TITLES: usize = 4;
 const GENERATIONS: [&str; 7] = ["III", "II", "IV", "JNR", "SNR", "JR", "SR"];
-const VESSEL_PREFIXES: [&str; 19] = [
-    "mv", "mt", "my", "ms", "fv", "mfv", "rv", "ss", "sv", "sy", "lng", "lpg", "motor", "fishing", "sailing", "vessel",
-    "tanker", "yacht", "tug",
-];
-const NUMERALS: [&str; 10] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
-const NUMBER_WORDS: [&str; 10] = ["one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 /// ICAO Doc 9303 part 3, section 6 C, longest first.
 const ARABIC: [(&str, char); 42] = [
     ("XAA", 'آ'),
@@ -122,44 +115,4 @@ fn arabic(name: &str) -> Option<String> {
     // A doubled letter stands for a shadda.
     letters.dedup();
     Some(letters.into_iter().collect::<String>().replace("اله", "الله"))
-}
-
-/// Further spellings of the name of a firm or vessel: at most two.
-pub(crate) fn of_thing(name: &str, tables: &Tables) -> Vec<String> {
-    let mut name = cut(name, NAME_CHARS_MAX).to_lowercase();
-    name.retain(|c| !matches!(c, '\'' | '’'));
-    let words: Vec<&str> = name.split(|c| !is_alphanumeric(c)).filter(|word| !word.is_empty()).collect();
-    let expanded = || words.iter().map(|word| tables.expanded(word).unwrap_or(word)).collect::<Vec<_>>().join(" ");
-    let expanded = words.iter().any(|word| tables.expanded(word).is_some()).then(expanded);
-    expanded.into_iter().chain(vessel(&words)).filter(|other| *other != words.join(" ")).collect()
-}
-
-/// `M/V SALINA NO. VII` is `salina 7`. None if the name has neither a prefix nor a number.
-fn vessel(all: &[&str]) -> Option<String> {
-    let mut words = all;
-    loop {
-        words = match words {
-            [one, two, _, ..] if one.len() == 1 && is_among(&format!("{one}{two}"), &VESSEL_PREFIXES) => &words[2..],
-            [first, _, ..] if is_among(first, &VESSEL_PREFIXES) => &words[1..],
-            _ => break,
-        };
-    }
-    let (name, last) = match words {
-        [name @ .., "no" | "nr" | "nº" | "number", last] | ["no", last, name @ ..] | [name @ .., last] => {
-            (name, *last)
-        }
-        [] => return None,
-    };
-    match numeral(last).filter(|_| !name.is_empty()) {
-        Some(number) => Some(format!("{} {number}", name.join(" "))),
-        None => (words.len() < all.len()).then(|| words.join(" ")),
-    }
-}
-
-/// The value of digits, of a number word up to ten, or of a Roman numeral below forty.
-fn numeral(word: &str) -> Option<usize> {
-    let units = word.trim_start_matches('x');
-    let roman = || Some(10 * (word.len() - units.len()) + NUMERALS.iter().position(|numeral| *numeral == units)?);
-    let spelt = || Some(1 + NUMBER_WORDS.iter().position(|number| *number == word)?);
-    word.trim_start_matches("no").parse().ok().or_else(roman).or_else(spelt)
 }

@@ -304,11 +304,20 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: M
         part.split_whitespace().for_each(|word| read_word(word, tables, split, whole, &mut words));
         words
     };
-    let (words, turned, family_alone) = if text.contains(',') {
+    let (words, order) = if text.contains(',') {
         in_order(text.split(',').filter(|part| !part.trim().is_empty()).map(words_of).collect(), marked, tables)
     } else {
-        (firms::canonical_words(words_of(text), false, marked, tables), false, false)
+        (firms::canonical_words(words_of(text), false, marked, tables), Order::AsWritten)
     };
+    tokens_of(words, order, marked, make, tables)
+}
+
+/// The tokens of words that are already in their order and canonical form.
+pub(super) fn of_words(words: Vec<Word>, make: MakeToken, tables: &Tables) -> Vec<Token> {
+    of_particles_alone(tokens_of(words, Order::AsWritten, &[], make, tables), tables)
+}
+
+fn tokens_of(words: Vec<Word>, order: Order, marked: &[String], make: MakeToken, tables: &Tables) -> Vec<Token> {
     // Join after reordering: the compound in `REHMAN, Abdur` is `Abdur Rehman`.
     let mut words = compounds::joined(words);
     for (text, _) in &mut words {
@@ -321,7 +330,7 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: M
         tokens.retain(|token| !is_title(token));
     }
     tokens.truncate(TOKENS_MAX);
-    let names = particles_that_are_names(&tokens, (turned, family_alone), marked, tables);
+    let names = particles_that_are_names(&tokens, order, marked, tables);
     // All occurrences of a word must agree.
     for at in names {
         let name = tokens[at].text.clone();
@@ -330,18 +339,30 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: M
     tokens
 }
 
-/// The words of a name's comma-separated parts, whether the given names were moved first, and whether the family name
-/// is then one word.
-fn in_order(parts: Vec<Vec<Word>>, marked: &[String], tables: &Tables) -> (Vec<Word>, bool, bool) {
+/// Whether the given names were moved first, from behind a comma.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Order {
+    AsWritten,
+    Turned,
+    /// The family name is one word.
+    TurnedWithOneWord,
+}
+
+/// The words of a name's comma-separated parts.
+fn in_order(parts: Vec<Vec<Word>>, marked: &[String], tables: &Tables) -> (Vec<Word>, Order) {
     let turned = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
     let mut parts: Vec<Vec<Word>> = (parts.into_iter().zip(0..))
         .map(|(words, at)| firms::canonical_words(words, turned && at == 0, marked, tables))
         .collect();
-    let family_alone = turned && parts[0].len() == 1;
+    let order = match turned {
+        false => Order::AsWritten,
+        true if parts[0].len() == 1 => Order::TurnedWithOneWord,
+        true => Order::Turned,
+    };
     if turned {
         parts.swap(0, 1);
     }
-    (parts.into_iter().flatten().collect(), turned, family_alone)
+    (parts.into_iter().flatten().collect(), order)
 }
 
 /// Whether a name has no token.
@@ -379,17 +400,12 @@ fn of_particles_alone(tokens: Vec<Token>, tables: &Tables) -> Vec<Token> {
 
 /// The positions of particles that serve as a family name: those with diacritics (`Lê`), the last word, or the first of
 /// three or more words without a comma. Also a title that is the whole family name (`SHEIKH, Muhammad Naeem`).
-fn particles_that_are_names(
-    tokens: &[Token],
-    (turned, family_alone): (bool, bool),
-    marked: &[String],
-    tables: &Tables,
-) -> Vec<usize> {
+fn particles_that_are_names(tokens: &[Token], order: Order, marked: &[String], tables: &Tables) -> Vec<usize> {
     let last = tokens.len().saturating_sub(1);
     let stands = |at: usize, token: &Token| match token.class {
-        Class::Title => family_alone && last > 0 && at == last,
+        Class::Title => order == Order::TurnedWithOneWord && last > 0 && at == last,
         Class::Particle if tables.may_be_name(&token.text) => {
-            let first = at == 0 && !turned && last >= 2 && tokens[1].class == Class::Name;
+            let first = at == 0 && order == Order::AsWritten && last >= 2 && tokens[1].class == Class::Name;
             last > 0 && (at == last || first) || marked.iter().any(|word| **word == *token.text)
         }
         _ => false,
@@ -485,7 +501,7 @@ fn read_word(word: &str, tables: &Tables, split: Split, whole: bool, words: &mut
     }
 }
 
-fn push(word: &str, words: &mut Vec<Word>) {
+pub(super) fn push(word: &str, words: &mut Vec<Word>) {
     if word.is_empty() || words.len() > 2 * TOKENS_MAX {
         return;
     }

@@ -24,7 +24,8 @@ pub(crate) enum Rewrite {
 pub(crate) fn rewrite<'a>(words: &'a [&str]) -> impl Iterator<Item = Rewrite> + 'a {
     let last = words.len().saturating_sub(1);
     let prefixes = words[..last].iter().take_while(|word| is_among(word, &PREFIXES)).count();
-    let is_label = move |at: usize| at < last && is_among(words[at], &BEFORE_NUMBER) && numeral(words[at + 1]).is_some();
+    let is_label =
+        move |at: usize| at < last && is_among(words[at], &BEFORE_NUMBER) && numeral(words[at + 1]).is_some();
     words.iter().enumerate().map(move |(at, word)| {
         let may_be_numeral = at > prefixes && (at == last || is_label(at - 1));
         match if may_be_numeral { numeral(word) } else { digits(word) } {
@@ -35,7 +36,8 @@ pub(crate) fn rewrite<'a>(words: &'a [&str]) -> impl Iterator<Item = Rewrite> + 
     })
 }
 
-fn digits(word: &str) -> Option<u64> {
+/// The value of `044`, `No7` or `61st`.
+pub(crate) fn digits(word: &str) -> Option<u64> {
     let word = word.trim_start_matches("no");
     AFTER_NUMBER.iter().find_map(|ending| word.strip_suffix(ending)).unwrap_or(word).parse().ok()
 }

@@ -4,11 +4,13 @@
 //! of values, not with their combinations.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use model::base::date::BirthDate;
 use model::base::error::{Invalid, Warning};
 use model::base::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
 use model::base::time::UnixMillis;
+use model::identity::number::Number;
 use model::identity::wallet;
 use model::records::lookout::bounded;
 use model::screening::primary::{Checklist, LANE_HITS};
@@ -53,6 +55,8 @@ pub struct Alternatives {
     pub names: Vec<String>,
     pub birth_dates: Vec<BirthDate>,
     pub nationalities: Vec<String>,
+    #[doc(hidden)]
+    pub numbers: Arc<[Number]>,
 }
 
 type Setter = for<'a> fn(Input<'a>, &'a str) -> Input<'a>;
@@ -218,6 +222,9 @@ impl Entity {
             names: names.iter().map(|name| name.text.to_string()).collect(),
             birth_dates: Vec::new(),
             nationalities: countries.iter().filter_map(|it| it.query()?.nationality.clone()).collect(),
+            numbers: (numbers.iter().flatten().filter_map(Value::query).flat_map(Query::numbers))
+                .map(|(kind, number)| Number::new(kind, number))
+                .collect(),
         };
         // A date that cannot be read, or lies in the future, may stand for any.
         let mut may_be_undated = dates.iter().any(|date| date.fault.is_some());

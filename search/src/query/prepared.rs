@@ -15,8 +15,10 @@ use crate::compare::copy::{Fingerprint, Letters, Originals};
 use crate::compare::sums::mixed;
 use crate::normalise::common::{self, is_alphanumeric};
 use crate::normalise::compounds;
+use crate::normalise::firm_name::{self, FirmReadings, Side};
 use crate::normalise::repair;
 use crate::normalise::rewrite;
+use crate::normalise::script::Script;
 use crate::normalise::spellings;
 use crate::normalise::tokens::{MakeToken, Plain, TOKENS_MAX, Token, readings};
 use crate::query::words::{Kind, Reading};
@@ -34,6 +36,8 @@ pub struct PreparedQuery {
     pub(crate) written: Vec<String>,
     /// How many of the readings, from the first, apply to people too.
     pub(crate) personal: usize,
+    /// A bit for each of those that does not apply to firms and vessels.
+    only_personal: u64,
     /// Whether a record with exactly this name is a candidate whatever its birth date.
     pub(crate) namesakes: bool,
     /// Whether the default policy grades every record.
@@ -53,6 +57,8 @@ pub struct PreparedQuery {
     pub(crate) birth_dates: Vec<BirthDate>,
     pub(crate) numbers: Vec<Number>,
     number_keys: Vec<NumberKey>,
+    /// The numbers of the same entity that other searches look up.
+    pub(crate) other_numbers: Arc<[Number]>,
     pub(crate) particulars: Option<Arc<Particulars>>,
 }
 
@@ -74,7 +80,10 @@ impl PreparedQuery {
         };
         let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_letters(name));
         let written = spelt.chain(read.iter().map(without_titles)).collect();
-        add_readings(&mut read, &rewrite::of_thing(name, tables), Token::new, tables);
+        let of_firm = FirmReadings::of(name, &meant, Side::Query, Token::new, tables);
+        let is_only_personal = |tokens: &Vec<Token>| !of_firm.has_personal && !of_firm.readings.contains(tokens);
+        let only_personal = read.iter().zip(0..u64::BITS).map(|(it, at)| u64::from(is_only_personal(it)) << at).sum();
+        of_firm.readings.into_iter().for_each(|tokens| add_new(&mut read, tokens));
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
         let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
         let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
@@ -97,6 +106,7 @@ impl PreparedQuery {
             birth_dates: Vec::from_iter(query.birth_date),
             readings,
             personal,
+            only_personal,
             namesakes: false,
             is_graded: false,
             countries: query.nationality.iter().map(keyed_country).collect(),
@@ -106,6 +116,7 @@ impl PreparedQuery {
             rarity,
             numbers,
             number_keys,
+            other_numbers: Arc::default(),
             particulars: None,
         }
     }
@@ -132,10 +143,21 @@ impl PreparedQuery {
         self
     }
 
+    /// Adds all numbers of the entity. They are not looked up, and only tell one firm from another.
+    #[doc(hidden)]
+    pub fn with_numbers(self, other_numbers: Arc<[Number]>) -> Self {
+        Self { other_numbers, ..self }
+    }
+
     /// Adds the sex and the places of birth. They change grades and evidence, but no score.
     #[doc(hidden)]
     pub fn with_particulars(self, particulars: Arc<Particulars>) -> Self {
         Self { particulars: Some(particulars), ..self }
+    }
+
+    /// Whether a reading is compared with the names of people, or else with those of firms and vessels.
+    pub(crate) fn applies(&self, reading: usize, is_person: bool) -> bool {
+        if is_person { reading < self.personal } else { self.only_personal.unbounded_shr(reading as u32) & 1 == 0 }
     }
 
     /// The keys of the queried numbers, at most `number::KEYS_MAX` per number. Every record with one of them is scored.
@@ -191,12 +213,21 @@ pub struct PreparedName<T = Token> {
     pub(crate) name: u16,
     /// Whether it is that name in its original script.
     pub(crate) original: bool,
+    /// Whether it is the first letters of a firm's name.
+    pub(crate) is_abbreviation: bool,
 }
 
 impl PreparedName {
     pub(crate) fn borrowed(&self) -> ListedName<'_, Token> {
         let (letters, is_weak) = (self.letters.as_ref().map(Letters::borrowed), self.kind == NameKind::WeakAlias);
-        ListedName { tokens: &self.tokens, family: self.family, letters, is_weak, name: self.name }
+        ListedName {
+            tokens: &self.tokens,
+            family: self.family,
+            letters,
+            is_weak,
+            is_abbreviation: self.is_abbreviation,
+            name: self.name,
+        }
     }
 }
 
@@ -207,6 +238,7 @@ pub(crate) struct ListedName<'a, T> {
     pub letters: Option<Letters<&'a [u8]>>,
     /// Whether it is a weak alias.
     pub is_weak: bool,
+    pub is_abbreviation: bool,
     pub name: u16,
 }
 
@@ -234,17 +266,25 @@ pub(crate) struct Traits {
 }
 
 impl Traits {
-    fn of(lookout: &Lookout) -> Self {
+    fn of(lookout: &Lookout, tables: &Tables) -> Self {
         let countries =
             lookout.countries.iter().map(|it| (scorer::is_nationality(it.role), scorer::country_key(&it.code)));
         Self {
             action: lookout.action,
-            is_person: lookout.subject == SubjectKind::Person,
+            is_person: is_person(lookout, tables),
             number_kinds: numbers::listed_kinds(lookout),
             countries: countries.collect(),
             spellings: written_forms(lookout).map(|(.., text)| spelling_sum(text)).collect(),
         }
     }
+}
+
+/// Whether a lookout's names are a person's. A home-made list may not say which entries are firms, so one that has only
+/// names with a legal form and no birth date is taken for a firm.
+fn is_person(lookout: &Lookout, tables: &Tables) -> bool {
+    let is_firm = || lookout.names.iter().all(|name| firm_name::has_legal_form(&name.full, tables));
+    lookout.subject == SubjectKind::Person
+        && !(lookout.birth_dates.is_empty() && !lookout.names.is_empty() && is_firm())
 }
 
 /// The texts of a lookout's names, each with the index of its name and whether it is in the original script.
@@ -281,45 +321,12 @@ impl PreparedRecord {
     }
 
     pub(crate) fn with(lookout: &Lookout, make: MakeToken, tables: &Tables) -> Self {
-        let originals = lookout.names.iter().filter(|name| name.original.is_some()).count();
-        let (mut names, mut read) = (Vec::with_capacity(lookout.names.len() + originals), Vec::new());
-        for (at, name) in lookout.names.iter().enumerate() {
-            let mut add = |tokens: Vec<Token>, family, letters, original| {
-                if !tokens.is_empty() {
-                    names.push(PreparedName {
-                        tokens: tokens.into(),
-                        family,
-                        letters,
-                        kind: name.kind,
-                        name: at as u16,
-                        original,
-                    });
-                }
-            };
-            let plain = Plain::of(&name.full, tables);
-            let (tokens, mut family) = full_tokens(name, &plain, make, tables);
-            read.push(tokens);
-            let others = match lookout.subject {
-                SubjectKind::Person => {
-                    rewrite::of_person(&name.full, tables).into_iter().chain(repeated_word(&name.full)).collect()
-                }
-                _ => rewrite::of_thing(&name.full, tables),
-            };
-            add_readings(&mut read, &others, make, tables);
-            add_readings(&mut read, &spellings::of(&name.full, tables), make, tables);
-            // The family name is known only in the first reading.
-            read.drain(..).for_each(|tokens| add(tokens, std::mem::take(&mut family), plain.letters(), false));
-            if let Some(original) = &name.original {
-                for spelling in std::iter::once(original).chain(&spellings::of(original, tables)) {
-                    Plain::of(spelling, tables)
-                        .readings(make, tables)
-                        .into_iter()
-                        .for_each(|it| add(it, 0, None, true));
-                }
-            }
-        }
+        let traits = Traits::of(lookout, tables);
+        let mut names = Vec::with_capacity(traits.spellings.len());
+        let reader = NameReader { is_person: traits.is_person, make, tables };
+        lookout.names.iter().zip(0..).for_each(|(name, at)| reader.read(name, at, &mut names));
         let birth_dates = lookout.birth_dates.clone().into();
-        Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates, traits: Traits::of(lookout) }
+        Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates, traits }
     }
 
     /// The same record without its weak aliases.
@@ -342,6 +349,68 @@ impl PreparedRecord {
             }
         }
         words
+    }
+}
+
+/// Reads the names of one lookout.
+struct NameReader<'a> {
+    is_person: bool,
+    make: MakeToken,
+    tables: &'a Tables,
+}
+
+impl NameReader<'_> {
+    /// Adds the readings of the lookout's name at an index.
+    fn read(&self, name: &Name, at: u16, names: &mut Vec<PreparedName>) {
+        let Self { is_person, make, tables } = *self;
+        let prepared = |tokens: Vec<Token>| PreparedName {
+            tokens: tokens.into(),
+            family: 0,
+            letters: None,
+            kind: name.kind,
+            name: at,
+            original: false,
+            is_abbreviation: false,
+        };
+        let (plain, mut family) = (Plain::of(&name.full, tables), 0);
+        let read = self.readings(&name.full, |meant| {
+            let (tokens, of_family) = full_tokens(name, &plain, make, tables);
+            let mut read = vec![tokens];
+            if is_person {
+                add_readings(&mut read, &rewrite::of_person(&name.full, tables), make, tables);
+                add_readings(&mut read, repeated_word(&name.full).as_slice(), make, tables);
+            }
+            add_readings(&mut read, meant, make, tables);
+            family = of_family;
+            read
+        });
+        // The family name is known only in the first reading.
+        let mut with_letters =
+            |tokens| PreparedName { family: std::mem::take(&mut family), letters: plain.letters(), ..prepared(tokens) };
+        names.extend(read.into_iter().map(&mut with_letters).filter(|name| !name.tokens.is_empty()));
+        if let Some(letters) = (!is_person).then(|| firm_name::abbreviation(&name.full, tables)).flatten() {
+            names.push(PreparedName { is_abbreviation: true, ..prepared(vec![make(letters, Script::Latin, tables)]) });
+        }
+        if let Some(original) = &name.original {
+            let read = self.readings(original, |meant| {
+                let spellings = std::iter::once(original).chain(meant);
+                spellings.flat_map(|spelling| Plain::of(spelling, tables).readings(make, tables)).collect()
+            });
+            let read = read.into_iter().filter(|tokens| !tokens.is_empty());
+            names.extend(read.map(|tokens| PreparedName { original: true, ..prepared(tokens) }));
+        }
+    }
+
+    /// The readings of a text. `personal` reads it as a person's name, given its further spellings.
+    fn readings(&self, text: &str, personal: impl FnOnce(&[String]) -> Vec<Vec<Token>>) -> Vec<Vec<Token>> {
+        let meant = spellings::of(text, self.tables);
+        if self.is_person {
+            return personal(&meant);
+        }
+        let of_firm = FirmReadings::of(text, &meant, Side::Listed, self.make, self.tables);
+        let mut read = if of_firm.has_personal { personal(&meant) } else { Vec::new() };
+        of_firm.readings.into_iter().for_each(|tokens| add_new(&mut read, tokens));
+        read
     }
 }
 

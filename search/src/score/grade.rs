@@ -4,7 +4,6 @@
 //! contradicts a match, and asks for more evidence as the list grows. Missing data contradicts nothing. All weights are
 //! in hundredths of a bit and were chosen on the part *tune* of `bench/matching`.
 
-use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use model::base::date::BirthDate;
@@ -12,20 +11,18 @@ use model::identity::alien_number;
 use model::identity::country::may_be_one_issuer;
 use model::identity::licence::LicenceKind;
 use model::identity::number::NumberKind;
-use model::records::lookout::{Document, DocumentKind, Lookout, SubjectKind};
+use model::records::lookout::{Document, DocumentKind, Lookout};
 use model::screening::calibration::ListSize;
 use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 
-use crate::compare::align::{Met, overlap};
 use crate::compare::birth;
 use crate::compare::distance::edits_between;
 use crate::compare::kinship::Kinship;
 use crate::lookup::row_match::RowName;
-use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
-use crate::score::particulars;
 use crate::score::scorer::{NameFound, Scored};
-use crate::tables::frozen::{Class, Tables};
+use crate::score::{firm_numbers, particulars};
+use crate::tables::frozen::Tables;
 
 /// The weight that a name needs on the smallest list, by how the birth dates compare.
 const WITH_SAME_DATE: i32 = -250;
@@ -156,8 +153,13 @@ impl Doubt {
     /// Lowers a score and adds this doubt to its evidence.
     pub fn apply(self, scored: &mut Scored) {
         let before = scored.score.parts();
-        let is_by_sex = self == Self::WeakName && particulars::has_other_sex(&scored.evidence);
-        let note = if is_by_sex { "different sex, and only part of the name agrees" } else { self.text() };
+        let note = match self {
+            Self::WeakName if particulars::has_other_sex(&scored.evidence) => {
+                "different sex, and only part of the name agrees"
+            }
+            Self::OtherFirm if firm_numbers::has_other_number(&scored.evidence) => "different registration number",
+            _ => self.text(),
+        };
         scored.score = as_possible(scored.score);
         scored.document_state = None;
         scored.evidence.push(Evidence {
@@ -246,23 +248,21 @@ pub struct Grader<'a> {
 
 impl Grader<'_> {
     /// Grades a record by its score for the same query. A hit always reaches the default threshold.
-    pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
-        let held = scored.name.as_ref().map(|name| &record.names[name.prepared].tokens[..]);
-        self.grade_with(lookout, held.unwrap_or_default(), scored)
+    pub fn grade(&self, lookout: &Lookout, _: &PreparedRecord, scored: &Scored) -> Grade {
+        self.grade_scored(lookout, scored)
     }
 
     /// [`Self::grade`] for a match that was scored from its index row.
     #[doc(hidden)]
-    pub fn grade_row(&self, lookout: &Lookout, name: &RowName, scored: &Scored) -> Grade {
-        self.grade_with(lookout, &name.0.tokens[..], scored)
+    pub fn grade_row(&self, lookout: &Lookout, _: &RowName, scored: &Scored) -> Grade {
+        self.grade_scored(lookout, scored)
     }
 
-    /// `held` has the tokens of the name that was found.
-    fn grade_with<T: Borrow<Token>>(&self, lookout: &Lookout, held: &[T], scored: &Scored) -> Grade {
+    fn grade_scored(&self, lookout: &Lookout, scored: &Scored) -> Grade {
         let facts = NameFacts {
             score: scored.score,
             dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
-            is_person: lookout.subject == SubjectKind::Person,
+            is_person: scored.name.as_ref().is_some_and(|name| name.is_personal),
             is_compatriot: scored
                 .evidence
                 .iter()
@@ -270,9 +270,13 @@ impl Grader<'_> {
             is_within: &|edits| self.is_within(edits, lookout),
         };
         let born = || lookout.birth_dates.iter().copied();
-        let grade_name = |name: &NameFound| self.by_any_date(name, held, facts, born);
+        let grade_name = |name: &NameFound| self.by_any_date(name, facts, born);
         let by_name = scored.name.as_ref().map(|name| particulars::grade(name, &scored.evidence, facts, grade_name));
-        match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
+        let by_name = match by_name.unwrap_or(Grade::Nothing) {
+            Grade::Hit if firm_numbers::has_other_number(&scored.evidence) => Grade::Possible(Doubt::OtherFirm),
+            grade => grade,
+        };
+        match (self.by_number(lookout, scored), by_name) {
             _ if scored.score == Score::default() => Grade::Nothing,
             (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,
         }
@@ -300,24 +304,23 @@ impl Grader<'_> {
 
     /// Grades a name with each of the query's dates, because the best matching date may not be the one that needs the
     /// least from the name.
-    pub(crate) fn by_any_date<T: Borrow<Token>, I: Iterator<Item = BirthDate>>(
+    pub(crate) fn by_any_date<I: Iterator<Item = BirthDate>>(
         &self,
         name: &NameFound,
-        held: &[T],
         facts: NameFacts<'_>,
         born: impl Fn() -> I,
     ) -> Grade {
-        let (mut grade, asked) = (self.by_name(name, held, facts), &self.prepared.birth_dates);
+        let (mut grade, asked) = (self.by_name(name, facts), &self.prepared.birth_dates);
         let each = asked.chunks(1).filter(|_| asked.len() > 1).map(|date| Dates::best(date, born()));
         for dates in BTreeSet::from_iter(each.filter(|dates| ![facts.dates, Dates::Different].contains(dates))) {
-            grade = match (grade, self.by_name(name, held, NameFacts { dates, ..facts })) {
+            grade = match (grade, self.by_name(name, NameFacts { dates, ..facts })) {
                 (Grade::Nothing, other) | (_, other @ Grade::Hit) | (other, _) => other,
             };
         }
         grade
     }
 
-    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
+    fn by_name(&self, name: &NameFound, facts: NameFacts<'_>) -> Grade {
         let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
         let is_exact =
             laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::compare::copy::Slip::None);
@@ -330,11 +333,12 @@ impl Grader<'_> {
             return if is_namesake && differs { Grade::Possible(Doubt::OtherBirthDate) } else { Grade::Nothing };
         }
         let both_differ = !is_whole && laid.asked_left > 0 && laid.held_left > 0;
-        if both_differ && !is_person && self.is_another_firm(name, held) {
-            return Grade::Possible(Doubt::OtherFirm);
+        if !is_person {
+            let needed = if dates == Dates::Same { WITH_SAME_YEAR } else { WITHOUT_DATE };
+            let is_hit = name.bits_beyond_doubt + SAME_NATIONALITY * i32::from(is_compatriot) >= needed;
+            return if is_hit { Grade::Hit } else { Grade::Possible(Doubt::OtherFirm) };
         }
-        let other_family =
-            both_differ && is_person && laid.asked_last_left && (laid.family_left || laid.held_last_left);
+        let other_family = both_differ && laid.asked_last_left && (laid.family_left || laid.held_last_left);
         let growth =
             self.list_size.doublings() as i32 * if both_differ { PER_DOUBLING_WITH_OTHER_WORD } else { PER_DOUBLING };
         let contradiction = match (other_family, laid.words) {
@@ -358,7 +362,7 @@ impl Grader<'_> {
         let may_be_relative =
             matches!((dates, name.kinship), (Dates::Missing, Some(_)) | (Dates::SameYear, Some(Kinship::Patronymic)));
         match dates {
-            _ if (if may_be_relative { name.bits_without_kinship } else { name.bits }) >= needed => Grade::Hit,
+            _ if (if may_be_relative { name.bits_beyond_doubt } else { name.bits }) >= needed => Grade::Hit,
             Dates::Mistyped if both_differ => Grade::Nothing,
             Dates::Mistyped => Grade::Possible(Doubt::OtherBirthDate),
             _ if other_family => Grade::Possible(Doubt::OtherFamilyName),
@@ -382,18 +386,5 @@ impl Grader<'_> {
                     is_near(&letters)
                 })
         })
-    }
-
-    /// Whether the first distinctive word of each name, usually the brand, is missing from the other.
-    fn is_another_firm<T: Borrow<Token>>(&self, name: &NameFound, held: &[T]) -> bool {
-        let is_distinctive = |token: &Token| token.class == Class::Name && !self.tables.is_generic(&token.text);
-        let lacks = |brand, side: fn(&Met) -> (usize, usize)| {
-            !name.alignment.met.iter().any(|met| overlap(side(met), (brand, 1)))
-        };
-        let asked = self.prepared.readings[name.reading].tokens.iter().position(is_distinctive);
-        let asked = asked.map(|brand| lacks(brand, |met| met.asked));
-        let held = held.iter().map(T::borrow).position(is_distinctive).map(|brand| lacks(brand, |met| met.held));
-        // A brand may itself be a common word: `Summit Freight`.
-        held == Some(true) && asked.unwrap_or(name.alignment.asked_first_left)
     }
 }

@@ -4,6 +4,8 @@ pub(crate) mod acquaintance;
 pub(crate) mod bound;
 pub(crate) mod candidate;
 pub(crate) mod evidence;
+pub(crate) mod firm;
+pub(crate) mod firm_numbers;
 pub mod grade;
 pub(crate) mod numbers;
 pub(crate) mod outline;

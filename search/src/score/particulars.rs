@@ -115,7 +115,7 @@ pub(crate) fn grade(
 pub(crate) fn grade_by_place(name: &NameFound, is_same_place: bool, grade_name: impl Fn(&NameFound) -> Grade) -> Grade {
     let supported = || NameFound {
         bits: name.bits + SAME_PLACE,
-        bits_without_kinship: name.bits_without_kinship + SAME_PLACE,
+        bits_beyond_doubt: name.bits_beyond_doubt + SAME_PLACE,
         ..name.clone()
     };
     match grade_name(name) {

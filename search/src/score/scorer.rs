@@ -9,12 +9,13 @@ use std::borrow::{Borrow, Cow};
 use std::cmp::Reverse;
 
 use model::base::date::BirthDate;
-use model::records::lookout::{CountryRole, DocumentState, Lookout, SubjectKind};
+use model::records::lookout::{CountryRole, DocumentState, Lookout};
 use model::screening::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
 
 use crate::compare::align::{Alignment, JOINED, Known, Met, align_with};
 use crate::compare::birth;
 use crate::compare::copy::Slip;
+use crate::compare::firm::Comparison;
 use crate::compare::kinship::{self, Kinship};
 use crate::compare::pair::{How, Likeness};
 use crate::index::keys;
@@ -22,6 +23,8 @@ use crate::index::row::Body;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{ListedName, PreparedName, PreparedQuery, PreparedRecord, rarity};
 use crate::score::evidence::{Field, Tally, name_note};
+use crate::score::firm::{self, Weight};
+use crate::score::firm_numbers;
 use crate::score::grade::KINSHIP_FROM;
 use crate::score::numbers;
 use crate::tables::frozen::{Class, Tables};
@@ -66,8 +69,6 @@ const CROSSED: i32 = -160;
 pub(crate) const UNMATCHED_MAX: u32 = 6;
 /// A company against a person who shares its name: `IGNATIA LLC` is not Ignatia Daniels.
 const COMPANY: i32 = -175;
-/// The same for one word of a vessel, or of a company without a legal form.
-const THING: i32 = -65;
 /// The bonus for a whole match, in which every significant word of both names matched.
 pub(crate) const WHOLE: i32 = 130;
 /// The least weight of a whole match, so that it is a hit at the default threshold however frequent its words are. Each
@@ -140,10 +141,12 @@ pub struct NameFound {
     pub bits: i32,
     /// Never set below [`KINSHIP_FROM`].
     pub(crate) kinship: Option<Kinship>,
-    /// The weight of the record's best name that has no kinship.
-    pub(crate) bits_without_kinship: i32,
+    /// The weight of the record's best name that is not as likely a relative's or a sister firm's.
+    pub(crate) bits_beyond_doubt: i32,
     /// The weight of the record's best name that is no weak alias.
     pub(crate) bits_of_real_name: i32,
+    /// Whether it was compared as a person's name.
+    pub(crate) is_personal: bool,
 }
 
 /// How a query is a copy of a listed name (`compare::copy`).
@@ -330,6 +333,15 @@ impl<'a> Scorer<'a> {
         let bits = name.as_ref().map_or(0, |name| name.bits);
         if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0 || name.explained_as_copy) {
             numbers::add_missing(&missing, &mut tally);
+            if let Some(name) = name.as_ref().filter(|name| !name.is_personal) {
+                let asked = Vec::from_iter(self.prepared.numbers.iter().chain(&*self.prepared.other_numbers));
+                firm_numbers::compare(
+                    &asked,
+                    lookout,
+                    name.alignment.whole.is_some() || name.copy.is_some(),
+                    &mut tally,
+                );
+            }
             if let Some((asked, (found, verdict))) = born {
                 birth_date(
                     asked,
@@ -405,13 +417,13 @@ impl<'a> Scorer<'a> {
         (is_person, conflict): (bool, bool),
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
-        let (mut best, mut bits_without_kinship) = (None::<NameFound>, NOTHING);
+        let (mut best, mut bits_beyond_doubt) = (None::<NameFound>, NOTHING);
         let mut bits_of_real_name = NOTHING;
         let counts = |name: &ListedName<'_, T>| !(self.query.without_weak_aliases && name.is_weak);
         let in_common = |name: &ListedName<'_, T>| Some(self.prepared.originals.as_ref()?.in_common(name.letters?.row));
         let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
-        let readings = self.prepared.readings.iter().take(if is_person { self.prepared.personal } else { usize::MAX });
-        for (at, (reading, known)) in readings.zip(&mut self.known).enumerate() {
+        let readings = self.prepared.readings.iter().zip(&mut self.known).enumerate();
+        for (at, (reading, known)) in readings.filter(|(at, _)| self.prepared.applies(*at, is_person)) {
             for (prepared, name) in names.iter().enumerate().filter(|(_, name)| counts(name)) {
                 let alignment = align_with(
                     reading,
@@ -421,15 +433,26 @@ impl<'a> Scorer<'a> {
                     self.tables,
                 );
                 let weak = name.is_weak;
-                let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));
+                let copy = self.prepared.copy_of(name);
+                let by_words = if is_person { by_words } else { by_words_of_firm }(&alignment, conflict);
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
-                let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
-                let kinship = (is_person && copy.is_none() && bits >= KINSHIP_FROM && bits > bits_without_kinship)
+                let most = as_copy.max(by_words);
+                let weight = most.map(|most| match is_person || most <= firm::COMPARED_FROM {
+                    false if name.is_abbreviation => firm::weight_of_abbreviation(&alignment, most),
+                    true => Weight { bits: most, beyond_doubt: most },
+                    false => {
+                        let names = Comparison::of(&alignment, &reading.tokens, name.tokens, self.tables);
+                        firm::weight(&names, copy.map(|copy| copy.slip), most)
+                    }
+                });
+                let of_alias = |bits: Option<i32>| bits.map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
+                let bits = of_alias(weight.map(|weight| weight.bits));
+                let kinship = (is_person && copy.is_none() && bits >= KINSHIP_FROM && bits > bits_beyond_doubt)
                     .then(|| kinship::of(&alignment, &reading.tokens, name.tokens))
                     .flatten();
                 if kinship.is_none() {
-                    bits_without_kinship = bits_without_kinship.max(bits);
+                    bits_beyond_doubt = bits_beyond_doubt.max(of_alias(weight.map(|weight| weight.beyond_doubt)));
                 }
                 if !weak {
                     bits_of_real_name = bits_of_real_name.max(bits);
@@ -448,15 +471,16 @@ impl<'a> Scorer<'a> {
                         explained_as_copy,
                         bits,
                         kinship,
-                        bits_without_kinship,
+                        bits_beyond_doubt,
                         bits_of_real_name,
+                        is_personal: is_person,
                     });
                 } else {
                     known.reuse(alignment);
                 }
             }
         }
-        best.map(|best| NameFound { bits_without_kinship, bits_of_real_name, ..best })
+        best.map(|best| NameFound { bits_beyond_doubt, bits_of_real_name, ..best })
     }
 
     /// The name of a record that agrees best, and its text.
@@ -469,7 +493,7 @@ impl<'a> Scorer<'a> {
         let (readings, tables) = (&self.prepared.readings, self.tables);
         let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
         let names: Vec<_> = record.names.iter().map(PreparedName::borrowed).collect();
-        let found = self.best_name(&names, (lookout.subject == SubjectKind::Person, conflict), compare)?;
+        let found = self.best_name(&names, (record.traits.is_person, conflict), compare)?;
         let text = text_of(&record.names[found.prepared], lookout);
         Some((found, text))
     }
@@ -491,16 +515,15 @@ fn add_name(name: &NameFound, (asked, found): (&str, &str), tally: &mut Tally) {
 
 /// The weight of an aligned name; `None` if only initials and particles match, which is chance. A whole match gets its
 /// least weight only if no date conflicts.
-fn by_words(alignment: &Alignment, is_person: bool, conflict: bool) -> Option<i32> {
+fn by_words(alignment: &Alignment, conflict: bool) -> Option<i32> {
     let met = (alignment.words as usize).checked_sub(1)?.min(2);
     let left = |count: u32, each: [i32; 3]| each[met] * count.min(UNMATCHED_MAX) as i32;
     let turns = alignment.turns.min(2) as i32;
-    let (asked, held) = left_bits(alignment, is_person);
+    let (asked, held) = left_bits(alignment, true);
     let against = [
         (alignment.family_left, FAMILY_UNMATCHED[met]),
         (alignment.asked_first_left, QUERY_FIRST_UNMATCHED[met]),
         (alignment.held_first_left, LISTED_FIRST_UNMATCHED),
-        (!is_person && !alignment.company && alignment.asked_left > 0 && met == 0, THING),
         (alignment.crossed, CROSSED),
         (alignment.company && alignment.asked_left > 0, COMPANY),
     ];
@@ -515,6 +538,21 @@ fn by_words(alignment: &Alignment, is_person: bool, conflict: bool) -> Option<i3
     Some(match alignment.whole {
         Some(_) if conflict => bits + WHOLE,
         Some(cost) => (bits + WHOLE).max(whole_least(cost, alignment.words, alignment.letters) + WHOLE_TURN * turns),
+        None => bits,
+    })
+}
+
+/// The most that the words of a firm's name allow, in any order. It mirrors `bound.rs`; `firm.rs` decides within it.
+fn by_words_of_firm(alignment: &Alignment, conflict: bool) -> Option<i32> {
+    let met = (alignment.words as usize).checked_sub(1)?.min(2);
+    let left = |count: u32, each: i32| each * count.min(UNMATCHED_MAX) as i32;
+    let bits = counted(alignment.total) - (i64::from(alignment.cost) * COST / 100) as i32
+        + left(alignment.asked_left - alignment.asked_business, QUERY_UNMATCHED[met])
+        + left(alignment.held_left - alignment.held_business, LISTED_UNMATCHED[0])
+        + if alignment.asked_first_left { QUERY_FIRST_UNMATCHED[met] } else { 0 };
+    Some(match alignment.whole {
+        Some(_) if conflict => bits + WHOLE,
+        Some(cost) => (bits + WHOLE).max(whole_least(cost, alignment.words, alignment.letters)),
         None => bits,
     })
 }

@@ -58,6 +58,8 @@ pub(crate) struct FirmWords {
     exact: FxHashMap<Box<str>, Meaning>,
     /// By [`loose`] spelling.
     loose: FxHashMap<Box<str>, Meaning>,
+    /// The same for phrases. Two words may spell any one by chance.
+    loose_phrases: FxHashMap<Box<str>, Meaning>,
     stems: FxHashMap<Box<str>, Meaning>,
     /// The most characters of a word in a script without spaces.
     pub unspaced_max: usize,
@@ -71,7 +73,11 @@ impl FirmWords {
         for (role, english, words) in rows(WORDS).filter_map(entry) {
             let own = Some(english).filter(|english| !english.contains(['*', '+']));
             for word in own.into_iter().chain(words.split(' ')) {
-                all.add(word, always(role, if english == "*" { word } else { english }), tables);
+                all.add(
+                    word,
+                    always(role, if english == "*" && role != Role::Filler { word } else { english }),
+                    tables,
+                );
             }
         }
         for word in rows(LEGAL_FORMS).flat_map(str::split_whitespace) {
@@ -112,6 +118,9 @@ impl FirmWords {
         if text.is_ascii() && meaning.certainty == Certainty::Always {
             let spelling = loose(&text);
             if spelling.len() >= LOOSE_FROM {
+                if meaning.role == Role::Form || written.contains('_') {
+                    self.loose_phrases.entry(spelling.as_str().into()).or_insert(meaning);
+                }
                 self.loose.entry(spelling.into()).or_insert(meaning);
             }
         }
@@ -125,7 +134,7 @@ impl FirmWords {
 
     /// The meaning of a phrase, given without its spaces.
     pub fn of_phrase(&self, text: &str) -> Option<Meaning> {
-        let loosely = || self.loose.get(&*loose(Some(text).filter(|text| text.is_ascii())?)).copied();
+        let loosely = || self.loose_phrases.get(&*loose(Some(text).filter(|text| text.is_ascii())?)).copied();
         self.exact(text).or_else(|| self.without_attached(text)).or_else(loosely)
     }
 
@@ -151,10 +160,10 @@ impl FirmWords {
         ATTACHED.iter().find_map(|attached| self.exact(text.strip_prefix(attached)?))
     }
 
-    /// The English words for trades.
-    pub fn trades(&self) -> impl Iterator<Item = &'static str> {
-        let meanings = self.exact.values().chain(self.stems.values());
-        meanings.filter(|meaning| meaning.role == Role::Trade).flat_map(|meaning| meaning.english())
+    /// The words that the others become, with their roles.
+    pub fn english(&self) -> impl Iterator<Item = (&'static str, Role)> {
+        let meanings = self.exact.values().chain(self.stems.values()).filter(|it| it.role != Role::Filler);
+        meanings.flat_map(|meaning| meaning.english().map(|word| (word, meaning.role)))
     }
 }
 

@@ -10,16 +10,16 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::normalise::script::Script;
 use crate::normalise::tokens::Word;
 use crate::tables::channel::Channel;
+use crate::tables::firm_words::{FirmWords, Role};
 use crate::tables::learned::{Learned, Variant};
 use crate::tables::schemes::Schemes;
 
 const TITLES: &str = include_str!("../../data/titles.txt");
 const PARTICLES: &str = include_str!("../../data/particles.txt");
-const LEGAL_FORMS: &str = include_str!("../../data/legal_forms.txt");
+pub(super) const LEGAL_FORMS: &str = include_str!("../../data/legal_forms.txt");
 const LEGAL_PHRASES: &str = include_str!("../../data/legal_phrases.txt");
-const BUSINESS: &str = include_str!("../../data/business.txt");
-const ABBREVIATIONS: &str = include_str!("../../data/abbreviations.txt");
-const GENERIC: &str = include_str!("../../data/generic.txt");
+pub(super) const BUSINESS: &str = include_str!("../../data/business.txt");
+pub(super) const ABBREVIATIONS: &str = include_str!("../../data/abbreviations.txt");
 const FIRMS: &str = include_str!("../../data/firms.txt");
 
 /// Rarities, in hundredths of a bit, of words that identify nobody. This one is the default for business words.
@@ -83,8 +83,7 @@ pub struct Tables {
     /// The legal forms, the first words of legal phrases, and the business words that have a canonical form.
     of_firms: FxHashSet<&'static str>,
     dropped: FxHashSet<&'static str>,
-    abbreviations: FxHashMap<&'static str, &'static str>,
-    generic: FxHashSet<&'static str>,
+    pub(crate) firm_words: FirmWords,
     /// The simplified form of each traditional Chinese character.
     simplified: FxHashMap<char, char>,
     pub(crate) schemes: Schemes,
@@ -97,7 +96,13 @@ impl Tables {
 
     /// The built-in tables.
     pub fn standard() -> Self {
-        Self { learned: Learned::standard(), ..Self::unlearned() }
+        let mut tables = Self { learned: Learned::standard(), ..Self::unlearned() };
+        let firm_words = FirmWords::standard(&tables);
+        for (word, role) in firm_words.english().filter(|(word, _)| !tables.learned.is_attested(word)) {
+            let class = if role == Role::Form { Class::LegalForm } else { Class::Business };
+            tables.classes.entry(word).or_insert(class);
+        }
+        Self { firm_words, ..tables }
     }
 
     /// Only the hand-made tables, which training starts from.
@@ -111,11 +116,7 @@ impl Tables {
             firms: FxHashMap::default(),
             of_firms: FxHashSet::default(),
             dropped: FxHashSet::default(),
-            abbreviations: rows(ABBREVIATIONS)
-                .flat_map(str::split_whitespace)
-                .filter_map(|pair| pair.split_once('='))
-                .collect(),
-            generic: rows(GENERIC).flat_map(str::split_whitespace).collect(),
+            firm_words: FirmWords::default(),
             simplified: simplified_characters(),
             schemes: Schemes::standard(),
             learned: Learned::default(),
@@ -282,17 +283,6 @@ impl Tables {
         self.business.get(text).copied()
     }
 
-    /// The word that an abbreviation in a firm's name stands for.
-    pub(crate) fn expanded(&self, text: &str) -> Option<&'static str> {
-        self.abbreviations.get(text).copied()
-    }
-
-    /// Whether a word names a trade or a place, and so does not tell two firms apart.
-    pub(crate) fn is_generic(&self, text: &str) -> bool {
-        let is_listed = |text: &str| self.generic.contains(text) || self.firms.contains_key(text);
-        is_listed(text) || ["s", "es"].iter().any(|plural| text.strip_suffix(plural).is_some_and(is_listed))
-    }
-
     /// The simplified form of a Chinese character; any other character as it is.
     pub(crate) fn simplified(&self, c: char) -> char {
         if c < FIRST_TRADITIONAL { c } else { self.simplified.get(&c).copied().unwrap_or(c) }
@@ -318,7 +308,7 @@ fn simplified_characters() -> FxHashMap<char, char> {
     table.iter().map(|(from, to)| (*from, last(to))).collect()
 }
 
-fn rows(text: &'static str) -> impl Iterator<Item = &'static str> {
+pub(super) fn rows(text: &'static str) -> impl Iterator<Item = &'static str> {
     text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 

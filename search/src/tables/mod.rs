@@ -1,6 +1,7 @@
 //! The built-in word lists and learned models that matching depends on.
 
 pub mod channel;
+pub(crate) mod firm_words;
 pub(crate) mod frozen;
 pub(crate) mod learned;
 pub(crate) mod schemes;

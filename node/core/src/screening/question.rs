@@ -123,12 +123,12 @@ impl ScreeningQuery {
 
     /// The same query for an entity: each record is scored with the date and the nationality that agree best.
     pub(crate) fn with_alternatives(self, alternatives: &Alternatives) -> Self {
-        let Alternatives { birth_dates, nationalities, .. } = alternatives;
-        if birth_dates.is_empty() && nationalities.is_empty() {
+        let Alternatives { birth_dates, nationalities, numbers, .. } = alternatives;
+        if birth_dates.is_empty() && nationalities.is_empty() && numbers.is_empty() {
             return Self { alternatives: alternatives.clone(), ..self };
         }
         let wider = |search: Search| Search {
-            prepared: search.prepared.with_alternatives(birth_dates, nationalities),
+            prepared: search.prepared.with_alternatives(birth_dates, nationalities).with_numbers(numbers.clone()),
             ..search
         };
         Self { searches: self.searches.into_iter().map(wider).collect(), alternatives: alternatives.clone(), ..self }

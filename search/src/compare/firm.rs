@@ -1,0 +1,289 @@
+//! Sorts the words of two aligned firms' names into what they share and what each has alone. `score::firm` weighs that.
+
+use std::borrow::Borrow;
+
+use crate::compare::align::{Alignment, Met};
+use crate::compare::distance::edits_between;
+use crate::compare::pair::How;
+use crate::normalise::loose_spelling::loose;
+use crate::normalise::skeleton::same_consonants;
+use crate::normalise::text::is_among;
+use crate::normalise::tokens::Token;
+use crate::tables::firm_words::{Certainty, Role};
+use crate::tables::frozen::{Class, Tables};
+
+/// Another letter makes another word of this length: `BFZ`, `BFG`.
+const SHORT: usize = 3;
+/// A near spelling has one edit in this many letters, and a far one in this many.
+const NEAR_LETTERS: usize = 5;
+const FAR_LETTERS: usize = 3;
+/// The highest spelling cost of a near word, and of a near and a far one in another script.
+const NEAR_COST: u32 = 300;
+const SCRIPT_NEAR_COST: u32 = 400;
+const SCRIPT_FAR_COST: u32 = 900;
+/// Trades that say nothing of what a firm does.
+const VAGUE: [&str; 10] = [
+    "group",
+    "holding",
+    "international",
+    "global",
+    "general",
+    "enterprise",
+    "organization",
+    "establishment",
+    "association",
+    "industry",
+];
+/// The letters of an abbreviation.
+const ABBREVIATION: std::ops::RangeInclusive<usize> = 2..=6;
+
+/// What a word says about a firm.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Distinctive,
+    /// Frequent among firms, but not known as a trade or place.
+    Common,
+    Trade,
+    Place,
+    Number,
+    Letter,
+    Form,
+    Particle,
+}
+
+/// How close two spellings are.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Closeness {
+    Same,
+    Near,
+    Far,
+}
+
+/// The words that both names have.
+#[derive(Debug, Default)]
+pub(crate) struct Shared {
+    /// The weight of the rarest distinctive word, and of all of them, in hundredths of a bit.
+    pub rarest: u32,
+    pub distinctive: u32,
+    /// How many of those are spelt a little differently, and much.
+    pub near: u32,
+    pub far: u32,
+    pub common: u32,
+    pub trades: u32,
+    pub places: u32,
+    pub numbers: u32,
+    /// The words that the other name has as letters of an abbreviation.
+    pub abbreviated: u32,
+}
+
+/// The words that only one name has.
+#[derive(Debug, Default, Clone, Copy)]
+pub(crate) struct Own {
+    /// Distinctive and common words; of these the short ones, and the longer distinctive ones.
+    pub words: u32,
+    pub short: u32,
+    pub distinctive: u32,
+    pub trades: u32,
+    /// See [`VAGUE`].
+    pub vague: u32,
+    pub places: u32,
+    pub numbers: u32,
+    pub letters: u32,
+    /// Whether the first distinctive word is one of them.
+    pub has_brand: bool,
+}
+
+impl Own {
+    pub fn is_empty(self) -> bool {
+        self.words + self.trades + self.vague + self.places + self.numbers == 0
+    }
+}
+
+/// Two names of firms, side by side.
+#[derive(Debug)]
+pub(crate) struct Comparison {
+    pub shared: Shared,
+    pub asked: Own,
+    pub held: Own,
+    /// One is a limited company and the other a joint-stock company.
+    pub forms_differ: bool,
+    /// The query has no legal form, trade or place, and has a person's name that the other lacks.
+    pub may_be_person: bool,
+}
+
+/// A name's words, and a bit for each that is accounted for.
+struct Side<'a> {
+    words: Vec<(&'a Token, Kind)>,
+    taken: u64,
+}
+
+impl<'a> Side<'a> {
+    fn new<T: Borrow<Token>>(tokens: &'a [T], tables: &Tables) -> Self {
+        Self { words: tokens.iter().map(T::borrow).map(|token| (token, kind(token, tables))).collect(), taken: 0 }
+    }
+
+    fn range(&self, (from, length): (usize, usize)) -> &[(&'a Token, Kind)] {
+        &self.words[from..from + length]
+    }
+
+    fn take(&mut self, (from, length): (usize, usize)) {
+        self.taken |= ((1 << length) - 1) << from;
+    }
+
+    fn is_open(&self, at: usize) -> bool {
+        self.taken >> at & 1 == 0
+    }
+
+    /// The positions of neighbouring words whose first letters spell an abbreviation.
+    fn spelling(&self, abbreviation: &str) -> Option<Vec<usize>> {
+        let counts = |at: &usize| !matches!(self.words[*at].1, Kind::Form | Kind::Particle);
+        let positions: Vec<usize> = (0..self.words.len()).filter(counts).collect();
+        let spells =
+            |run: &&[usize]| run.iter().map(|at| self.words[*at].0.text.as_bytes()[0]).eq(abbreviation.bytes());
+        positions.windows(abbreviation.len()).find(spells).map(<[usize]>::to_vec)
+    }
+
+    /// Accounts for the abbreviations of words in either name. Returns how many words of the other they stand for.
+    fn take_abbreviations(&mut self, other: &mut Self) -> u32 {
+        let mut words = 0;
+        for at in 0..self.words.len() {
+            let (token, kind) = self.words[at];
+            let is_word = matches!(kind, Kind::Distinctive | Kind::Common);
+            if !is_word || !self.is_open(at) || !token.text.is_ascii() || !ABBREVIATION.contains(&token.text.len()) {
+                continue;
+            }
+            match other.spelling(&token.text) {
+                Some(run) if run.iter().all(|at| other.is_open(*at)) => {
+                    run.iter().for_each(|at| other.take((*at, 1)));
+                    words += run.len() as u32;
+                }
+                run if token.text.len() >= SHORT && (run.is_some() || self.spelling(&token.text).is_some()) => {}
+                _ => continue,
+            }
+            self.take((at, 1));
+        }
+        words
+    }
+
+    fn own(&self) -> Own {
+        let brand = self.words.iter().position(|(_, kind)| *kind == Kind::Distinctive);
+        let mut own = Own { has_brand: brand.is_some_and(|at| self.is_open(at)), ..Own::default() };
+        for (_, (token, kind)) in self.words.iter().enumerate().filter(|(at, _)| self.is_open(*at)) {
+            match kind {
+                Kind::Distinctive | Kind::Common => {
+                    own.words += 1;
+                    let is_short = token.text.len() <= SHORT;
+                    own.short += u32::from(is_short);
+                    own.distinctive += u32::from(!is_short && *kind == Kind::Distinctive);
+                }
+                Kind::Trade if is_among(&token.text, &VAGUE) => own.vague += 1,
+                Kind::Trade => own.trades += 1,
+                Kind::Place => own.places += 1,
+                Kind::Number => own.numbers += 1,
+                Kind::Letter => own.letters += 1,
+                Kind::Form | Kind::Particle => {}
+            }
+        }
+        own
+    }
+
+    fn has_form(&self, form: &str) -> bool {
+        self.words.iter().any(|(token, kind)| *kind == Kind::Form && *token.text == *form)
+    }
+}
+
+impl Comparison {
+    pub fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T], tables: &Tables) -> Self {
+        let (mut asked, mut held, mut shared) = (Side::new(asked, tables), Side::new(held, tables), Shared::default());
+        for met in &alignment.met {
+            if shared.add(met, asked.range(met.asked), held.range(met.held)) {
+                asked.take(met.asked);
+                held.take(met.held);
+            }
+        }
+        shared.abbreviated = asked.take_abbreviations(&mut held) + held.take_abbreviations(&mut asked);
+        let differ = |one, other| asked.has_form(one) && held.has_form(other);
+        let is_of_firms = |(_, kind): &(&Token, Kind)| matches!(kind, Kind::Form | Kind::Trade | Kind::Place);
+        let is_own_name =
+            |(at, (token, _)): (usize, &(&Token, Kind))| asked.is_open(at) && tables.is_attested(&token.text);
+        Self {
+            shared,
+            asked: asked.own(),
+            held: held.own(),
+            forms_differ: differ("llc", "jsc") || differ("jsc", "llc"),
+            may_be_person: !asked.words.iter().any(is_of_firms) && asked.words.iter().enumerate().any(is_own_name),
+        }
+    }
+}
+
+impl Shared {
+    /// Counts matched words, unless they are different words of firms however alike as people's names.
+    fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)]) -> bool {
+        let text = |words: &[(&Token, Kind)]| words.iter().map(|(token, _)| &*token.text).collect::<String>();
+        let Some(closeness) = closeness(met, &text(asked), &text(held)) else { return false };
+        let kinds = match (asked, held) {
+            ([(_, one)], [(_, other)]) => [*one, *other],
+            _ if closeness == Closeness::Far => return false,
+            _ => [Kind::Distinctive; 2],
+        };
+        let is_known = |kind: &Kind| matches!(kind, Kind::Trade | Kind::Place);
+        if closeness != Closeness::Same && kinds.iter().all(is_known) {
+            return false;
+        }
+        match kinds {
+            _ if kinds.iter().any(|kind| matches!(kind, Kind::Form | Kind::Particle | Kind::Letter)) => {}
+            _ if kinds.contains(&Kind::Place) => self.places += 1,
+            _ if kinds.contains(&Kind::Trade) => self.trades += 1,
+            _ if kinds.contains(&Kind::Number) => self.numbers += 1,
+            _ if kinds.contains(&Kind::Common) => self.common += 1,
+            _ => {
+                self.rarest = self.rarest.max(met.likeness.bits);
+                self.distinctive += met.likeness.bits;
+                self.near += u32::from(closeness == Closeness::Near);
+                self.far += u32::from(closeness == Closeness::Far);
+            }
+        }
+        true
+    }
+}
+
+/// Firms coin their names, so less resemblance is chance than among people's names. `None` for different words.
+fn closeness(met: &Met, one: &str, other: &str) -> Option<Closeness> {
+    let (how, cost) = (met.likeness.how, met.likeness.cost);
+    if how == How::Initial {
+        return None;
+    }
+    if one == other {
+        return Some(Closeness::Same);
+    }
+    if !one.is_ascii() || !other.is_ascii() {
+        let is_long = one.chars().count().min(other.chars().count()) >= NEAR_LETTERS;
+        let is_near = cost <= SCRIPT_NEAR_COST || how == How::Spelt && is_long;
+        return (cost <= SCRIPT_FAR_COST).then_some(if is_near { Closeness::Near } else { Closeness::Far });
+    }
+    let edits = edits_between(&loose(one), &loose(other)).min(edits_between(one, other));
+    let (shorter, longer) = (one.len().min(other.len()), one.len().max(other.len()));
+    match edits {
+        0 => Some(Closeness::Same),
+        _ if shorter <= SHORT => None,
+        _ if edits * NEAR_LETTERS <= longer || cost <= NEAR_COST || how == How::Variant && edits == 1 => {
+            Some(Closeness::Near)
+        }
+        _ => (how == How::Cut || edits * FAR_LETTERS <= shorter || same_consonants(one, other, 1))
+            .then_some(Closeness::Far),
+    }
+}
+
+fn kind(token: &Token, tables: &Tables) -> Kind {
+    let meaning = tables.firm_words.exact(&token.text).filter(|it| it.certainty == Certainty::Always);
+    match (token.class, meaning.map(|it| it.role)) {
+        (Class::Number, _) => Kind::Number,
+        (Class::Initial, _) => Kind::Letter,
+        (Class::LegalForm, _) | (_, Some(Role::Form)) => Kind::Form,
+        (_, Some(Role::Trade)) => Kind::Trade,
+        (_, Some(Role::Place)) => Kind::Place,
+        (Class::Business | Class::Title, _) => Kind::Common,
+        _ if token.carries => Kind::Distinctive,
+        _ => Kind::Particle,
+    }
+}

@@ -1,0 +1,144 @@
+//! The weight of a match between two names of firms or vessels. A match needs the distinctive part: legal forms, trades
+//! and places only support it, or tell a firm from its sister.
+//!
+//! Weights are in hundredths of a bit. They were fitted on the part *tune* of the set *firms* in `bench/matching`, and
+//! rounded.
+
+use crate::compare::align::Alignment;
+use crate::compare::copy::Slip;
+use crate::compare::firm::{Comparison, Own};
+use crate::compare::pair::How;
+
+/// The weight of two names that share nothing and lack nothing.
+const BASE: i32 = 660;
+/// The percentage of the shared distinctive words' weight that counts, up to a limit beyond the rarest.
+const DISTINCTIVE: i32 = 18;
+const FURTHER_DISTINCTIVE_MAX: u32 = 2_000;
+const NEAR: i32 = -110;
+const FAR: i32 = -170;
+/// Each shared word of another kind, and the most that count.
+const COMMON: (i32, u32) = (120, 3);
+const TRADE: (i32, u32) = (90, 5);
+const PLACE: (i32, u32) = (105, 2);
+const NUMBER: (i32, u32) = (150, 1);
+const ABBREVIATED: (i32, u32) = (40, 6);
+/// The names share only trades and places.
+const NOTHING_DISTINCTIVE: i32 = -80;
+const OTHER_FORM: i32 = -300;
+const OTHER_TRADE: i32 = -120;
+const OTHER_LETTER: i32 = -100;
+/// A person who has a firm's name and another: `Ignatia Daniels` is not `IGNATIA LLC`.
+const PERSON: i32 = -400;
+
+/// The penalties for what one name has alone.
+struct Penalties {
+    anything: i32,
+    word: i32,
+    further_word: i32,
+    trade: i32,
+    place: i32,
+    number: i32,
+}
+
+const ASKED: Penalties =
+    Penalties { anything: -80, word: -65, further_word: -20, trade: -45, place: -120, number: -120 };
+const HELD: Penalties =
+    Penalties { anything: -85, word: -145, further_word: -70, trade: -25, place: -150, number: -270 };
+const FURTHER_WORDS_MAX: u32 = 3;
+
+/// From this weight a match is shown as possible. It then scores as much as the least hit.
+const POSSIBLE_FROM: i32 = 480;
+const POSSIBLE: i32 = 790;
+/// A shorter abbreviation is only a possible match.
+const ABBREVIATION_HIT_FROM: u32 = 5;
+/// Lighter matches are ranked by their words alone.
+pub(crate) const COMPARED_FROM: i32 = 300;
+
+/// How well two names agree.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Weight {
+    pub bits: i32,
+    /// The part of it that can make a hit.
+    pub beyond_doubt: i32,
+}
+
+/// Weighs two names. Their words, or their letters as a copy with this typo, allow at most `most`.
+pub(crate) fn weight(names: &Comparison, slip: Option<Slip>, most: i32) -> Weight {
+    if is_same_name(names, slip) {
+        return Weight { bits: most, beyond_doubt: most };
+    }
+    let evidence = evidence(names);
+    let bits = most.min(evidence.max(if evidence >= POSSIBLE_FROM { POSSIBLE } else { COMPARED_FROM }));
+    Weight { bits, beyond_doubt: bits.min(if may_be_sisters(names) { COMPARED_FROM } else { evidence }) }
+}
+
+/// Weighs a query against the first letters of a listed name. It must be just those, with any legal form.
+pub(crate) fn weight_of_abbreviation(alignment: &Alignment, most: i32) -> Weight {
+    let is_same = alignment.whole.is_some() && alignment.met.iter().all(|met| met.likeness.how == How::Same);
+    let bits = if is_same { most } else { COMPARED_FROM };
+    Weight { bits, beyond_doubt: if alignment.letters >= ABBREVIATION_HIT_FROM { bits } else { COMPARED_FROM } }
+}
+
+/// Whether nothing but the legal form, the order of words or a typo differs.
+fn is_same_name(names: &Comparison, slip: Option<Slip>) -> bool {
+    let Comparison { shared, asked, held, .. } = names;
+    let is_whole = asked.is_empty() && held.is_empty() && asked.letters + held.letters == 0;
+    let has_other_mark = both(names, |own| own.numbers + own.letters + own.short) || both(names, |own| own.places);
+    match slip {
+        Some(Slip::None) => true,
+        Some(Slip::Likely) if !has_other_mark => true,
+        _ => is_whole && shared.far == 0,
+    }
+}
+
+/// Whether each name has a number, a place or a distinctive word of its own. This holds in any language, however many
+/// words of a legal form or trade are unknown.
+fn may_be_sisters(names: &Comparison) -> bool {
+    let has_other_word = both(names, |own| own.distinctive) || both(names, |own| own.has_brand.into());
+    has_other_word || both(names, |own| own.numbers) || both(names, |own| own.places)
+}
+
+fn both(names: &Comparison, count: impl Fn(Own) -> u32) -> bool {
+    count(names.asked) > 0 && count(names.held) > 0
+}
+
+fn evidence(names: &Comparison) -> i32 {
+    let Comparison { shared, asked, held, forms_differ, may_be_person } = names;
+    let each = |count: u32, (bits, most): (i32, u32)| bits * count.min(most) as i32;
+    let distinctive = shared.distinctive.min(shared.rarest + FURTHER_DISTINCTIVE_MAX) as i32;
+    let against = [
+        (shared.distinctive + shared.common + shared.numbers + shared.abbreviated == 0, NOTHING_DISTINCTIVE),
+        (*forms_differ, OTHER_FORM),
+        (both(names, |own| own.trades), OTHER_TRADE),
+        (both(names, |own| own.letters), OTHER_LETTER),
+        (*may_be_person, PERSON),
+    ];
+    BASE + distinctive * DISTINCTIVE / 100
+        + (NEAR * shared.near as i32 + FAR * shared.far as i32)
+        + (each(shared.common, COMMON) + each(shared.trades, TRADE) + each(shared.places, PLACE))
+        + (each(shared.numbers, NUMBER) + each(shared.abbreviated, ABBREVIATED))
+        + (ASKED.of(*asked) + HELD.of(*held))
+        + sum_of(against)
+}
+
+impl Penalties {
+    fn of(&self, own: Own) -> i32 {
+        let further_words = own.words.saturating_sub(1).min(FURTHER_WORDS_MAX) as i32;
+        self.further_word * further_words
+            + sum_of([
+                (!own.is_empty(), self.anything),
+                (own.words > 0, self.word),
+                (own.trades > 0, self.trade),
+                (own.places > 0, self.place),
+                (own.numbers > 0, self.number),
+            ])
+    }
+}
+
+fn sum_of<const N: usize>(weights: [(bool, i32); N]) -> i32 {
+    weights.iter().filter(|(holds, _)| *holds).map(|(_, bits)| bits).sum()
+}
+
+#[cfg(test)]
+#[path = "firm_test.rs"]
+mod tests;

@@ -1,0 +1,71 @@
+//! A firm or vessel has one number in each scheme, so another number of that scheme is evidence against a match.
+
+use model::identity::number::{Number, NumberKind, normalise_number};
+use model::records::lookout::{DocumentKind, Lookout, RegistrationKind};
+use model::screening::screen::Evidence;
+
+use crate::compare::distance::edits_between;
+use crate::score::evidence::{Field, Tally};
+
+const NOTE: &str = "another number of the same scheme";
+/// Fewer edits may be a typo.
+const EDITS_MIN: usize = 2;
+/// The fewest digits of a number. From the second count on, few schemes have the same length.
+const DIGITS_MIN: usize = 5;
+const TELLING_DIGITS: usize = 10;
+const IMO_DIGITS: usize = 7;
+/// `HRA` and `HRB` are one register.
+const PREFIX_LETTERS: usize = 2;
+
+/// Adds the evidence if one of the `asked` numbers contradicts a listed one, and none agrees with any. Against the same
+/// name, the shape of the numbers must leave no doubt of their scheme.
+pub(crate) fn compare(asked: &[&Number], lookout: &Lookout, is_same_name: bool, tally: &mut Tally) {
+    let documents =
+        lookout.documents.iter().map(|it| (it.kind != DocumentKind::Other, NumberKind::Document, &it.number));
+    let registrations = lookout.registrations.iter().map(|it| {
+        let is_permanent =
+            matches!(it.kind, RegistrationKind::Imo | RegistrationKind::HullNumber | RegistrationKind::Vin);
+        (is_permanent, NumberKind::Registration, &it.number)
+    });
+    let mut other = None;
+    for (is_unique, kind, written) in documents.chain(registrations) {
+        let held = normalise_number(written);
+        for number in asked {
+            let (one, two) = (without_label(number.written()), without_label(&held));
+            let is_alike = Number::new(number.kind(), written).likeness(number).is_some();
+            if is_alike || edits_between(one, two) < EDITS_MIN || one.contains(two) || two.contains(one) {
+                return;
+            }
+            if is_unique && number.kind() == kind && share_scheme(kind, (one, two), is_same_name) {
+                other = other.or(Some((kind, number.written(), written)));
+            }
+        }
+    }
+    if let Some((kind, asked, found)) = other {
+        tally.add(0, Field { name: kind.code(), asked, found, agreement: 0, note: NOTE.into() });
+    }
+}
+
+/// Whether [`compare`] added its evidence.
+pub(crate) fn has_other_number(evidence: &[Evidence]) -> bool {
+    evidence.iter().any(|part| part.note == NOTE)
+}
+
+fn without_label(number: &str) -> &str {
+    number.strip_prefix("IMO").unwrap_or(number)
+}
+
+fn share_scheme(kind: NumberKind, (one, two): (&str, &str), is_same_name: bool) -> bool {
+    let digits = |number: &str| number.bytes().filter(u8::is_ascii_digit).count();
+    let prefix =
+        |number: &'_ str| number.bytes().take_while(u8::is_ascii_alphabetic).take(PREFIX_LETTERS).collect::<Vec<_>>();
+    if digits(one).min(digits(two)) < DIGITS_MIN || prefix(one) != prefix(two) {
+        return false;
+    }
+    let is_imo = kind == NumberKind::Registration && one.len() == IMO_DIGITS;
+    let is_telling = is_imo || digits(one) >= TELLING_DIGITS;
+    match prefix(one).len() {
+        PREFIX_LETTERS => !is_same_name || one.len() == two.len(),
+        _ => one.len() == two.len() && (is_telling || !is_same_name),
+    }
+}

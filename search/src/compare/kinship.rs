@@ -21,6 +21,8 @@ const IBERIAN: [&str; 10] = ["de", "del", "la", "las", "los", "y", "da", "do", "
 const SHARED_MAX: u32 = 2;
 /// The edits between two spellings of a word, as a share of its letters.
 const SPELLING_EDITS_PERCENT: usize = 43;
+/// The fewest folded letters at which two family names are rarely similar by chance.
+const FAMILY_NAME_FROM: usize = 4;
 
 /// Why two names that share words may be those of two people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,6 +50,19 @@ fn left<'a, T: Borrow<Token>>(
 /// Whether two unmatched words may still be spellings of one name: `Golani` and `Jawlani`.
 fn may_be_one(one: &Token, other: &Token) -> bool {
     edits_between(&one.text, &other.text) * 100 <= one.letters.max(other.letters) as usize * SPELLING_EDITS_PERCENT
+}
+
+/// Whether the query's last unmatched word may be an unmatched listed word in another spelling or in a shorter form:
+/// `Chantraprapaporn` and `Janprapaporn`, `Shushtari` and `Shoushtaripousti`.
+pub(crate) fn may_share_family_name<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T]) -> bool {
+    let is_long = |token: &&Token| token.script == Script::Latin && token.folded.len() >= FAMILY_NAME_FROM;
+    let Some(own) = left(asked, alignment, |met| met.asked).last().filter(is_long) else { return false };
+    left(held, alignment, |met| met.held).filter(is_long).any(|other| {
+        let (one, two) = (&*own.folded, &*other.folded);
+        one.starts_with(two)
+            || two.starts_with(one)
+            || edits_between(one, two) * 100 <= one.len().max(two.len()) * SPELLING_EDITS_PERCENT
+    })
 }
 
 /// Whether a name reads as two given names and two surnames. An Arabic chain of names has other particles.

@@ -28,6 +28,11 @@ const VARIANT_MIN: u32 = 100;
 const NATIVE_TYPO: u32 = 900;
 /// The cost of a correct transliteration, which still drops vowels and merges letters.
 const SCRIPT_USUAL: u32 = 450;
+/// A dictionary reading of a Han word weighs this much less than the more frequent of the two words, because a character
+/// has many readings and shares each with many others. It mainly completes a whole match.
+const READING_LOSS: u32 = 1_000;
+/// The highest cost of such a reading. At 0 every homophone would count as the exact name.
+const READING_COST: u32 = 100;
 /// The least weight of a word with a typo, so that it does not count as unmatched. It applies from [`TYPO_FROM`]
 /// letters, where the resemblance is rarely chance.
 const TYPO: u32 = 10;
@@ -205,9 +210,18 @@ pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Li
     };
     let cost = channel.cost(&source, native.target(tables)?, limit);
     let cost = cost.filter(|_| near(query, listed, tables));
-    let cost = VARIANT + doubted(cheaper(cost, variant(token, Shape::of(listed), tables))?);
-    let bits = evidence(rarity, cost, latin.rarity)?;
-    Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
+    let learned = cheaper(cost, variant(token, Shape::of(listed), tables)).and_then(|cost| {
+        let cost = VARIANT + doubted(cost);
+        let bits = evidence(rarity, cost, latin.rarity)?;
+        Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
+    });
+    let is_reading = native.script == Script::Han && tables.han_readings.is_reading(&native.text, &latin.text);
+    if !is_reading || !near(query, listed, tables) {
+        return learned;
+    }
+    let bits = rarity.min(latin.rarity.into()).saturating_sub(READING_LOSS).max(TYPO);
+    let cost = learned.map_or(READING_COST, |it| it.cost.min(READING_COST));
+    Some(Likeness { bits: bits.max(learned.map_or(0, |it| it.bits)), how: How::Script, cost })
 }
 
 /// The likeness of two equal words.
@@ -365,7 +379,12 @@ pub fn edits(word: Shape<'_>) -> usize {
 /// Whether two different words are compared at all.
 pub fn near(query: &QueryWord, b: &Token, tables: &Tables) -> bool {
     let a = &query.token;
-    if !a.class.compared() || !b.class.compared() {
+    // A syllable may be spelt like a particle: `Le`, `Du`, `Van`.
+    let is_compared = |one: &Token, other: &Token| {
+        one.class.compared()
+            || one.class == Class::Particle && one.script == Script::Latin && other.script == Script::Han
+    };
+    if !is_compared(a, b) || !is_compared(b, a) {
         return false;
     }
     match (a.script, b.script) {

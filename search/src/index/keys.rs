@@ -13,7 +13,7 @@ use crate::compare::pair::{
 use crate::normalise::script::Script;
 use crate::normalise::skeleton;
 use crate::normalise::tokens::Token;
-use crate::tables::frozen::Tables;
+use crate::tables::frozen::{Class, Tables};
 
 /// A key of a word.
 pub type Key = u64;
@@ -168,6 +168,9 @@ pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -
                 token.bones(tables).iter().for_each(|bones| keys.push(key(Kind::StoodFor, bones)));
             }
         }
+    } else if token.class == Class::Particle {
+        // Listed Han words that are read like it.
+        keys.push(key(Kind::StandsFor, &token.text));
     }
     finish(keys)
 }
@@ -306,6 +309,7 @@ mod tests {
             ("shehata", "شحاتة"),
             ("bahadori", "بهادری"),
             ("wang", "王"),
+            ("fung", "鋒"),
             ("kim", "김"),
             ("lee", "이"),
             ("goncharenko", "Гончаренко"),

@@ -32,13 +32,17 @@ const SERVANT: [&str; 19] = [
     "абдель",
     "абдуль",
 ];
-const FAITH: [&str; 14] = [
+const FAITH: [&str; 18] = [
     "din",
     "deen",
     "dine",
     "uddin",
     "eddin",
     "eddine",
+    "edine",
+    "addine",
+    "uddine",
+    "eddeen",
     "aldin",
     "addin",
     "uddeen",

@@ -1,5 +1,6 @@
 //! Turns the text of a name into tokens, and derives its alternative spellings and comparison forms.
 
+pub(crate) mod apart;
 pub(crate) mod common;
 pub(crate) mod compounds;
 pub(crate) mod firms;

@@ -65,7 +65,7 @@ const ARABIC: [(&str, char); 42] = [
     ("Z", 'ز'),
 ];
 
-/// Further spellings of a person's name: at most six.
+/// Further spellings of a person's name: at most seven.
 pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
     let name = cut(name.trim(), NAME_CHARS_MAX).to_uppercase();
     let mut all = airline(&name);
@@ -73,6 +73,7 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
         all.push(name.replace("NXX", "N").replace("UXX", "U"));
     }
     all.extend(arabic(&name));
+    all.extend(super::apart::respelt(&name, tables));
     if has_pair(&name, &[*b"LV", *b"NV", *b"YU", *b"AB"]) {
         let words = name.split_inclusive(|c: char| !c.is_alphabetic()).map(|word| respelt(word, tables));
         all.extend(Some(words.collect::<String>()).filter(|other| *other != name));

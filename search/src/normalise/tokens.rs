@@ -84,7 +84,7 @@ impl Token {
         self.bones.0.get_or_init(|| match (self.script, tables.channel(self.script)) {
             (Script::Latin, _) => Box::from([self.skeleton.clone()]),
             (_, None) => Box::default(),
-            (Script::Han, Some(channel)) => channel.forms(&self.text, &|latin, to| to.extend_from_slice(latin)),
+            (Script::Han, Some(channel)) => tables.han_readings.with_learned(&self.text, channel),
             (_, Some(channel)) => channel.forms(&self.text, &skeleton::bones_into),
         })
     }

@@ -12,6 +12,7 @@ use model::screening::screen::Query;
 
 use crate::compare::copy::{Fingerprint, Letters, Originals};
 use crate::compare::sums::mixed;
+use crate::normalise::apart;
 use crate::normalise::common::{self, is_alphanumeric};
 use crate::normalise::compounds;
 use crate::normalise::repair;
@@ -61,6 +62,7 @@ impl PreparedQuery {
         let mut read = plain.readings(Token::new, tables);
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
+        add_readings(&mut read, apart::split(name, tables).as_slice(), Token::new, tables);
         let meant = spellings::of(name, tables);
         for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
             add_new(&mut read, tokens);

@@ -19,7 +19,7 @@ use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 use crate::compare::align::{Met, overlap};
 use crate::compare::birth;
 use crate::compare::distance::edits_between;
-use crate::compare::kinship::Kinship;
+use crate::compare::kinship::{self, Kinship};
 use crate::lookup::row_match::RowName;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
@@ -42,6 +42,8 @@ const OTHER_WORD: i32 = 100;
 const OTHER_FAMILY_NAME: i32 = 250;
 /// The family names differ, and one given name is all that agrees.
 const ONLY_GIVEN_NAME: i32 = 750;
+/// The same, but the complete birth date and the nationality agree too.
+const ONLY_GIVEN_NAME_OF_COMPATRIOT: i32 = 500;
 const SAME_NATIONALITY: i32 = 150;
 /// In shorter names, such as Chinese and Korean ones, one character makes another person.
 const TYPO_LENGTH_MIN: usize = 5;
@@ -333,7 +335,10 @@ impl Grader<'_> {
             both_differ && is_person && laid.asked_last_left && (laid.family_left || laid.held_last_left);
         let growth =
             self.list_size.doublings() as i32 * if both_differ { PER_DOUBLING_WITH_OTHER_WORD } else { PER_DOUBLING };
+        let asked = &self.prepared.readings[name.reading].tokens;
         let contradiction = match (other_family, laid.words) {
+            (true, _) if kinship::may_share_family_name(laid, asked, held) => OTHER_WORD,
+            (true, ..=1) if is_compatriot && dates == Dates::Same => ONLY_GIVEN_NAME_OF_COMPATRIOT,
             (true, ..=1) => ONLY_GIVEN_NAME,
             (true, _) => OTHER_FAMILY_NAME,
             (false, _) => OTHER_WORD * i32::from(both_differ),

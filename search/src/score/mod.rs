@@ -7,4 +7,6 @@ pub(crate) mod evidence;
 pub mod grade;
 pub(crate) mod numbers;
 pub(crate) mod outline;
+#[cfg(test)]
+mod people_test;
 pub(crate) mod scorer;

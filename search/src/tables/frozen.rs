@@ -10,6 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::normalise::script::Script;
 use crate::normalise::tokens::Word;
 use crate::tables::channel::Channel;
+use crate::tables::han_readings::HanReadings;
 use crate::tables::learned::{Learned, Variant};
 use crate::tables::schemes::Schemes;
 
@@ -88,6 +89,7 @@ pub struct Tables {
     /// The simplified form of each traditional Chinese character.
     simplified: FxHashMap<char, char>,
     pub(crate) schemes: Schemes,
+    pub(crate) han_readings: HanReadings,
     learned: Learned,
 }
 
@@ -118,6 +120,7 @@ impl Tables {
             generic: rows(GENERIC).flat_map(str::split_whitespace).collect(),
             simplified: simplified_characters(),
             schemes: Schemes::standard(),
+            han_readings: HanReadings::default(),
             learned: Learned::default(),
         };
         tables.read_words();

@@ -2,6 +2,7 @@
 
 pub mod channel;
 pub(crate) mod frozen;
+pub(crate) mod han_readings;
 pub(crate) mod learned;
 pub(crate) mod schemes;
 

@@ -36,7 +36,7 @@ WADE_INITIALS = table("b=p d=t g=k j=ch q=ch x=hs zh=ch r=j z=ts c=ts")
 WADE_FINALS = table("ong=ung iong=iung ian=ien ie=ieh ue=ueh")
 WADE_SYLLABLES = table(
     "zhi=chih chi=chih shi=shih ri=jih zi=tzu ci=tzu si=szu,ssu yan=yen ye=yeh you=yu yi=i er=erh ge=ko ke=ko he=ho "
-    "gui=kuei kui=kuei luo=lo duo=to tuo=to nuo=no ruo=jo zuo=tso suo=so zhuo=cho"
+    "gui=kuei kui=kuei luo=lo duo=to tuo=to nuo=no ruo=jo zuo=tso suo=so zhuo=cho ying=ing"
 )
 # From Jyutping to the spellings of Hong Kong's identity cards.
 HONG_KONG_INITIALS = table("b=p,b d=t,d g=k gw=kw z=ch,ts c=ch,ts s=s,sh j=y")
@@ -58,7 +58,8 @@ KOREAN_SYLLABLES = table(
 # Characters of common Vietnamese names whose Sino-Vietnamese reading Unihan lacks or spells otherwise.
 VIETNAMESE_NAMES = table(
     "李=ly 黃=hoang,huynh 武=vu,vo 范=pham 潘=phan 鄧=dang 裴=bui 杜=do 胡=ho 吳=ngo 楊=duong 黎=le 鄭=trinh 梁=luong "
-    "氏=thi 德=duc 玉=ngoc 英=anh 俊=tuan 勇=dung 國=quoc 清=thanh 福=phuc,phuoc 光=quang 春=xuan 秋=thu 芳=phuong"
+    "氏=thi 德=duc 玉=ngoc 英=anh 俊=tuan 勇=dung 國=quoc 清=thanh 福=phuc,phuoc 光=quang 春=xuan 秋=thu 芳=phuong "
+    "仲=trong 強=cuong 美=my 蘭=lan 維=duy 晉=tan 馮=phung 陶=dao 劉=luu 何=ha 周=chau 雪=tuyet 幸=hanh 燕=yen"
 )
 
 
@@ -149,7 +150,7 @@ def character(code: str) -> str:
 
 
 def readings(letter: str, fields: Fields) -> set[tuple[str, Spellings]]:
-    found = {("vie", (name,)) for name in VIETNAMESE_NAMES.get(letter, [])}
+    found: set[tuple[str, Spellings]] = {("vie", (name,)) for name in VIETNAMESE_NAMES.get(letter, [])}
     for language, field, spell in SOURCES:
         for value in fields.get(field, []):
             found.add((language, tuple(dict.fromkeys(filter(None, spell(value))))))

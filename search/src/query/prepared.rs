@@ -33,6 +33,8 @@ pub struct PreparedQuery {
     pub(crate) written: Vec<String>,
     /// How many of the readings, from the first, apply to people too.
     pub(crate) personal: usize,
+    /// The reading with its compounds written apart ([`apart::split`]).
+    pub(crate) split: Option<usize>,
     /// Whether a record with exactly this name is a candidate whatever its birth date.
     pub(crate) namesakes: bool,
     /// Whether the default policy grades every record.
@@ -62,7 +64,9 @@ impl PreparedQuery {
         let mut read = plain.readings(Token::new, tables);
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
+        let unsplit = read.len();
         add_readings(&mut read, apart::split(name, tables).as_slice(), Token::new, tables);
+        let split = (read.len() > unsplit).then_some(unsplit);
         let meant = spellings::of(name, tables);
         for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
             add_new(&mut read, tokens);
@@ -96,6 +100,7 @@ impl PreparedQuery {
             birth_dates: Vec::from_iter(query.birth_date),
             readings,
             personal,
+            split,
             namesakes: false,
             is_graded: false,
             countries: query.nationality.iter().map(keyed_country).collect(),

@@ -142,7 +142,7 @@ fn a_similar_family_name_does_not_contradict_the_same_birth_date() {
 
 #[test]
 fn a_given_name_needs_less_with_the_same_birth_date_and_nationality() {
-    assert!(is_hit("Vanessa Kowalska", "Vanessa Dudek", Shared::BirthDateAndNationality));
-    assert!(!is_hit("Vanessa Kowalska", "Vanessa Dudek", Shared::BirthDate));
+    assert!(is_hit("Patrick Kowalska", "Patrick Dudek", Shared::BirthDateAndNationality));
+    assert!(!is_hit("Patrick Kowalska", "Patrick Dudek", Shared::BirthDate));
     assert!(!is_hit("Maria Kowalska", "Maria Dudek", Shared::BirthDateAndNationality));
 }

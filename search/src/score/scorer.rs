@@ -416,6 +416,10 @@ impl<'a> Scorer<'a> {
                 );
                 let weak = name.is_weak;
                 let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));
+                // The same letters are ranked and explained as they were written.
+                if self.prepared.split == Some(at) && copy.is_some_and(|copy| copy.slip == Slip::None) {
+                    continue;
+                }
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });

@@ -7,6 +7,7 @@ use search::script::Script;
 
 use crate::Equals;
 use crate::frequency::{Counts, bits};
+use crate::labelled::Pair;
 
 const ROUNDS: usize = 14;
 /// The rounds after which pairs of names that are likelier to be there by chance are left out.
@@ -43,7 +44,7 @@ fn learned_by_heart(script: Script) -> bool {
     matches!(script, Script::Han)
 }
 
-fn examples(script: Script, classes: &[Equals], counts: &Counts) -> Vec<Example> {
+fn examples(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pair]) -> Vec<Example> {
     let mut all: BTreeMap<(&str, &str), f64> = BTreeMap::new();
     for class in classes {
         let seen: Vec<f64> = class.latin.iter().map(|word| counts.seen(word) + 0.3).collect();
@@ -71,6 +72,9 @@ fn examples(script: Script, classes: &[Equals], counts: &Counts) -> Vec<Example>
             }
         }
     }
+    for pair in labelled.iter().filter(|pair| pair.script == script) {
+        *all.entry((&pair.latin, &pair.other)).or_default() += 1.0;
+    }
     let mut all: Vec<_> =
         all.into_iter().filter(|((word, other), _)| word.len() <= 16 && other.chars().count() <= 20).collect();
     all.sort_by(|a, b| b.1.total_cmp(&a.1).then(a.0.cmp(&b.0)));
@@ -85,8 +89,8 @@ fn examples(script: Script, classes: &[Equals], counts: &Counts) -> Vec<Example>
 }
 
 /// The pairs of a script with their costs, and `latin *` for each Latin run; sorted.
-pub fn learn(script: Script, classes: &[Equals], counts: &Counts) -> Vec<(String, u16)> {
-    let mut examples = examples(script, classes, counts);
+pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pair]) -> Vec<(String, u16)> {
+    let mut examples = examples(script, classes, counts, labelled);
     let (source_max, target_max) = reach(script);
     let mut ids: HashMap<(String, String), u32> = HashMap::new();
     let mut pairs: Vec<(String, String)> = Vec::new();

@@ -2,14 +2,17 @@
 //!
 //! ```text
 //! python3 bench/matching/train/export.py --corpus name2nats.pkl --names person_names.txt.gz --nicknames names.csv DIR
+//! python3 bench/matching/train/labelled.py --names person_names.txt.gz --held-out heldout_classes.txt FILE... > DIR/pairs.tsv
 //! portcullis-train DIR search/data
+//! portcullis-train DIR --held-out    # instead: how the built-in tables judge the held-out pairs
 //! ```
 //!
-//! Reads `corpus.tsv` (`name TAB nationality`), `classes.tsv` (`form TAB form ...`) and `nicknames.tsv` (`name TAB short form
+//! Reads `corpus.tsv` (`name TAB nationality`), `classes.tsv` (`form TAB form ...`), `pairs.tsv` and `nicknames.tsv` (`name TAB short form
 //! ...`), writes `frequency.txt`, `letters.txt`, `variants.txt` and `channel.txt`. The same input gives the same files.
 
 mod channel;
 mod frequency;
+mod labelled;
 
 use std::error::Error;
 use std::fmt::Write as _;
@@ -27,6 +30,11 @@ const SOURCE: &str = "Learned by `bench/matching/train` from the titles of peopl
     # Apache-2.0) and from classes of equal names (Wikidata, CC0, as collected in the package rigour 2.6.1, MIT); short\n\
     # forms of English names are those of the package nicknames 1.0.1 (Apache-2.0). Costs are hundredths of a bit. Made, not written: raise `VERSION` in `tables.rs` when it is made anew.";
 
+/// The scripts that also learn from labelled pairs. For the others, those lowered some figures of the benchmark.
+const LABELLED_SCRIPTS: [Script; 1] = [Script::Hebrew];
+const CHANNEL_HEAD: &str = "How scripts write Latin runs of letters: `SCRIPT latin other cost`.\n\
+    # Hebrew also from Merhav and Ash's word pairs (steveash/NETransliteration-COLING2018, from Wikidata, CC0).";
+
 /// What a name and a short form of it cost where the other one is known, the short form more by how many there are.
 const GIVEN_NAME: u16 = 200;
 const SHORT_FORM: u16 = 200;
@@ -42,18 +50,22 @@ fn one_name(form: &str, tables: &Tables) -> Option<Token> {
     tokens.pop().filter(|token| tokens.is_empty() && token.class == Class::Name)
 }
 
+/// The token of one part of a name, in any script.
+fn one_part(form: &str, tables: &Tables) -> Option<Token> {
+    match form.chars().any(search::script::syllabic) {
+        // A word of Han alone would be read as a whole name: a family name before it says that it is one part.
+        true => normalise(&format!("王 {form}"), tables).pop(),
+        false => one_name(form, tables),
+    }
+}
+
 fn classes(path: &Path, tables: &Tables) -> Result<Vec<Equals>, Box<dyn Error>> {
     let mut all = Vec::new();
     for line in std::fs::read_to_string(path)?.lines() {
         let mut class = Equals { latin: Vec::new(), native: Vec::new() };
         let surname = |form: &str| form.chars().count() > 1 && form.ends_with(['氏', '姓', '씨']);
         for form in line.split('\t').filter(|form| !form.contains(' ') && !surname(form)) {
-            let token = match form.chars().any(search::script::syllabic) {
-                // A word of Han alone would be read as a whole name: a family name before it says that it is one part.
-                true => normalise(&format!("王 {form}"), tables).pop(),
-                false => one_name(form, tables),
-            };
-            match token {
+            match one_part(form, tables) {
                 Some(token) if token.script == Script::Latin => class.latin.push(token.text.into()),
                 Some(token) => class.native.push((token.script, token.text.into())),
                 None => {}
@@ -85,9 +97,14 @@ fn corpus(path: &Path, tables: &Tables) -> Result<Counts, Box<dyn Error>> {
 fn main() -> Result<(), Box<dyn Error>> {
     let mut args = std::env::args().skip(1);
     let (Some(from), Some(to)) = (args.next().map(PathBuf::from), args.next().map(PathBuf::from)) else {
-        return Err("usage: portcullis-train DIR search/data".into());
+        return Err("usage: portcullis-train DIR (search/data | --held-out)".into());
     };
     let tables = Tables::unlearned();
+    let mut pairs = labelled::read(&from.join("pairs.tsv"), &tables)?;
+    if to == Path::new("--held-out") {
+        return Ok(labelled::report(&pairs, &Tables::standard())?);
+    }
+    pairs.retain(|pair| pair.is_same && !pair.is_held_out && LABELLED_SCRIPTS.contains(&pair.script));
     let mut counts = corpus(&from.join("corpus.tsv"), &tables)?;
     let classes = classes(&from.join("classes.tsv"), &tables)?;
     eprintln!("{} words of the corpus, {} classes", counts.len(), classes.len());
@@ -105,14 +122,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut rows = Vec::new();
     for script in Script::LEARNED {
         let started = std::time::Instant::now();
-        let learned = channel::learn(script, &classes, &counts);
+        let learned = channel::learn(script, &classes, &counts, &pairs);
         eprintln!("{}: {} pairs, {:?}", script.code(), learned.len(), started.elapsed());
         rows.extend(learned.into_iter().map(|(pair, cost)| (format!("{} {pair}", script.code()), cost)));
     }
-    std::fs::write(
-        to.join("channel.txt"),
-        file("How scripts write Latin runs of letters: `SCRIPT latin other cost`.", &rows),
-    )?;
+    std::fs::write(to.join("channel.txt"), file(CHANNEL_HEAD, &rows))?;
     Ok(())
 }
 

@@ -13,6 +13,7 @@ use model::screening::screen::Query;
 
 use crate::compare::copy::{Fingerprint, Letters, Originals};
 use crate::compare::sums::mixed;
+use crate::normalise::apart;
 use crate::normalise::common::{self, is_alphanumeric};
 use crate::normalise::compounds;
 use crate::normalise::firm_name::{self, FirmReadings, Side};
@@ -38,6 +39,8 @@ pub struct PreparedQuery {
     pub(crate) personal: usize,
     /// A bit for each of those that does not apply to firms and vessels.
     only_personal: u64,
+    /// The reading with its compounds written apart ([`apart::split`]).
+    pub(crate) split: Option<usize>,
     /// Whether a record with exactly this name is a candidate whatever its birth date.
     pub(crate) namesakes: bool,
     /// Whether the default policy grades every record.
@@ -70,6 +73,9 @@ impl PreparedQuery {
         let mut read = plain.readings(Token::new, tables);
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
+        let unsplit = read.len();
+        add_readings(&mut read, apart::split(name, tables).as_slice(), Token::new, tables);
+        let split = (read.len() > unsplit).then_some(unsplit);
         let meant = spellings::of(name, tables);
         for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
             add_new(&mut read, tokens);
@@ -107,6 +113,7 @@ impl PreparedQuery {
             readings,
             personal,
             only_personal,
+            split,
             namesakes: false,
             is_graded: false,
             countries: query.nationality.iter().map(keyed_country).collect(),

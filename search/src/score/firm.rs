@@ -4,10 +4,16 @@
 //! Weights are in hundredths of a bit. They were fitted on the part *tune* of the set *firms* in `bench/matching`, and
 //! rounded.
 
+use std::borrow::Borrow;
+
 use crate::compare::align::Alignment;
 use crate::compare::copy::Slip;
 use crate::compare::firm::{Comparison, Own};
 use crate::compare::pair::How;
+use crate::normalise::tokens::Token;
+use crate::query::prepared::ListedName;
+use crate::score::scorer::Copied;
+use crate::tables::frozen::Tables;
 
 /// The weight of two names that share nothing and lack nothing.
 const BASE: i32 = 660;
@@ -52,7 +58,7 @@ const POSSIBLE: i32 = 790;
 /// A shorter abbreviation is only a possible match.
 const ABBREVIATION_HIT_FROM: u32 = 5;
 /// Lighter matches are ranked by their words alone.
-pub(crate) const COMPARED_FROM: i32 = 300;
+const COMPARED_FROM: i32 = 300;
 
 /// How well two names agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,21 +68,45 @@ pub(crate) struct Weight {
     pub beyond_doubt: i32,
 }
 
-/// Weighs two names. Their words, or their letters as a copy with this typo, allow at most `most`.
-pub(crate) fn weight(names: &Comparison, slip: Option<Slip>, most: i32) -> Weight {
-    if is_same_name(names, slip) {
-        return Weight { bits: most, beyond_doubt: most };
+impl Weight {
+    pub fn certain(bits: i32) -> Self {
+        Self { bits, beyond_doubt: bits }
     }
-    let evidence = evidence(names);
-    let bits = most.min(evidence.max(if evidence >= POSSIBLE_FROM { POSSIBLE } else { COMPARED_FROM }));
-    Weight { bits, beyond_doubt: bits.min(if may_be_sisters(names) { COMPARED_FROM } else { evidence }) }
 }
 
-/// Weighs a query against the first letters of a listed name. It must be just those, with any legal form.
-pub(crate) fn weight_of_abbreviation(alignment: &Alignment, most: i32) -> Weight {
-    let is_same = alignment.whole.is_some() && alignment.met.iter().all(|met| met.likeness.how == How::Same);
-    let bits = if is_same { most } else { COMPARED_FROM };
-    Weight { bits, beyond_doubt: if alignment.letters >= ABBREVIATION_HIT_FROM { bits } else { COMPARED_FROM } }
+/// A reading of the query, aligned with a listed name.
+pub(crate) struct Pair<'a, T> {
+    pub alignment: &'a Alignment,
+    pub asked: &'a [Token],
+    pub name: &'a ListedName<'a, T>,
+    pub copy: Option<Copied>,
+}
+
+impl<T: Borrow<Token>> Pair<'_, T> {
+    /// Its weight, of which its words or its letters allow at most `most`.
+    pub fn weight(&self, most: i32, tables: &Tables) -> Weight {
+        if most <= COMPARED_FROM {
+            return Weight::certain(most);
+        }
+        if self.name.is_abbreviation {
+            return self.weight_of_abbreviation(most);
+        }
+        let names = &Comparison::of(self.alignment, self.asked, self.name.tokens, tables);
+        if is_same_name(names, self.copy.map(|copy| copy.slip)) {
+            return Weight::certain(most);
+        }
+        let evidence = evidence(names);
+        let bits = most.min(evidence.max(if evidence >= POSSIBLE_FROM { POSSIBLE } else { COMPARED_FROM }));
+        Weight { bits, beyond_doubt: bits.min(if may_be_sisters(names) { COMPARED_FROM } else { evidence }) }
+    }
+
+    /// The query must be just the first letters of the listed name, with any legal form.
+    fn weight_of_abbreviation(&self, most: i32) -> Weight {
+        let Alignment { whole, met, letters, .. } = self.alignment;
+        let is_same = whole.is_some() && met.iter().all(|met| met.likeness.how == How::Same);
+        let bits = if is_same { most } else { COMPARED_FROM };
+        Weight { bits, beyond_doubt: if *letters >= ABBREVIATION_HIT_FROM { bits } else { COMPARED_FROM } }
+    }
 }
 
 /// Whether nothing but the legal form, the order of words or a typo differs.

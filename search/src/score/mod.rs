@@ -11,4 +11,6 @@ pub(crate) mod numbers;
 pub(crate) mod outline;
 pub(crate) mod particulars;
 pub(crate) mod places;
+#[cfg(test)]
+mod people_test;
 pub(crate) mod scorer;

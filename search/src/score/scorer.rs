@@ -15,7 +15,6 @@ use model::screening::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE, THRES
 use crate::compare::align::{Alignment, JOINED, Known, Met, align_with};
 use crate::compare::birth;
 use crate::compare::copy::Slip;
-use crate::compare::firm::Comparison;
 use crate::compare::kinship::{self, Kinship};
 use crate::compare::pair::{How, Likeness};
 use crate::index::keys;
@@ -435,16 +434,15 @@ impl<'a> Scorer<'a> {
                 let weak = name.is_weak;
                 let copy = self.prepared.copy_of(name);
                 let by_words = if is_person { by_words } else { by_words_of_firm }(&alignment, conflict);
+                // The same letters are ranked and explained as they were written.
+                if is_person && self.prepared.split == Some(at) && copy.is_some_and(|copy| copy.slip == Slip::None) {
+                    continue;
+                }
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
-                let most = as_copy.max(by_words);
-                let weight = most.map(|most| match is_person || most <= firm::COMPARED_FROM {
-                    false if name.is_abbreviation => firm::weight_of_abbreviation(&alignment, most),
-                    true => Weight { bits: most, beyond_doubt: most },
-                    false => {
-                        let names = Comparison::of(&alignment, &reading.tokens, name.tokens, self.tables);
-                        firm::weight(&names, copy.map(|copy| copy.slip), most)
-                    }
+                let weight = as_copy.max(by_words).map(|most| match is_person {
+                    true => Weight::certain(most),
+                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy }.weight(most, self.tables),
                 });
                 let of_alias = |bits: Option<i32>| bits.map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
                 let bits = of_alias(weight.map(|weight| weight.bits));

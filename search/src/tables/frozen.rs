@@ -11,6 +11,7 @@ use crate::normalise::script::Script;
 use crate::normalise::tokens::Word;
 use crate::tables::channel::Channel;
 use crate::tables::firm_words::{FirmWords, Role};
+use crate::tables::han_readings::HanReadings;
 use crate::tables::learned::{Learned, Variant};
 use crate::tables::schemes::Schemes;
 
@@ -87,6 +88,7 @@ pub struct Tables {
     /// The simplified form of each traditional Chinese character.
     simplified: FxHashMap<char, char>,
     pub(crate) schemes: Schemes,
+    pub(crate) han_readings: HanReadings,
     learned: Learned,
 }
 
@@ -119,6 +121,7 @@ impl Tables {
             firm_words: FirmWords::default(),
             simplified: simplified_characters(),
             schemes: Schemes::standard(),
+            han_readings: HanReadings::default(),
             learned: Learned::default(),
         };
         tables.read_words();

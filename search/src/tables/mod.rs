@@ -3,6 +3,7 @@
 pub mod channel;
 pub(crate) mod firm_words;
 pub(crate) mod frozen;
+pub(crate) mod han_readings;
 pub(crate) mod learned;
 pub(crate) mod schemes;
 

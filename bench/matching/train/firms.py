@@ -132,6 +132,9 @@ def main() -> None:
         if entry := form_entry(text, is_abbreviation, people):
             forms.setdefault(entry, kind)
     table = rarities([firms_of_list(args.listed), *map(firms_of_names, args.names)], people)
+    for file in ("legal_forms.txt", "particles.txt"):
+        for name in re.findall(r"(\w+)\?", (args.data / file).read_text(encoding="utf-8")):
+            table.pop(name, None)
     (args.data / "firm_forms.txt").write_text(
         "# Legal forms as `kind form`, without spaces. One with `?` may be a firm's own name. Made by\n"
         "# `bench/matching/train/firms.py` from ISO 20275 (GLEIF, 2023-09-28, CC0) and rigour (MIT, OpenSanctions).\n"

@@ -263,8 +263,10 @@ fn closeness(met: &Met, one: &str, other: &str) -> Option<Closeness> {
     }
     let edits = edits_between(&loose(one), &loose(other)).min(edits_between(one, other));
     let (shorter, longer) = (one.len().min(other.len()), one.len().max(other.len()));
+    let is_numeral = |word: &str| word.bytes().all(|letter| b"ivx".contains(&letter));
     match edits {
-        0 => Some(Closeness::Same),
+        _ if is_numeral(one) && is_numeral(other) => None,
+        0 if longer > SHORT || shorter == longer => Some(Closeness::Same),
         _ if shorter <= SHORT => None,
         _ if edits * NEAR_LETTERS <= longer || cost <= NEAR_COST || how == How::Variant && edits == 1 => {
             Some(Closeness::Near)

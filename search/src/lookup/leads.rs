@@ -187,7 +187,9 @@ impl<'a> Leads<'a> {
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
             // A row has no places, so any may be the same.
             let has_place = query.particulars.as_ref().is_some_and(|it| it.has_place());
-            grade_by_place(&name, has_place, |name| grader.by_any_date(name, facts, || body.born()))
+            grade_by_place(&name, has_place, |name| {
+                grader.by_any_date(name, names[name.prepared].tokens, facts, || body.born())
+            })
         });
         let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
         (may_hit || grade != Grade::Nothing).then_some((Lead { most: score, may_hit, ..lead }, Some(name)))

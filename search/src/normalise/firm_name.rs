@@ -4,8 +4,9 @@
 //! A second reading adds guesses: it expands abbreviations, separates a legal form that is joined to a word, keeps only
 //! the quoted name, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
 
-use crate::normalise::firm_pieces::{Piece, is_unspaced, pieces, push_lookup_form};
+use crate::normalise::firm_pieces::{Piece, is_unspaced, lookup_form, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
+use crate::normalise::text::is_among;
 use crate::normalise::tokens::{self, MakeToken, Plain, Token, Word};
 use crate::normalise::vessels;
 use crate::tables::firm_words::{Certainty, Meaning, Role};
@@ -19,13 +20,38 @@ const JOINED_FORMS: [&str; 18] = [
     "zao", "pao", "fze", "plc",
 ];
 const JOINED_REST_MIN: usize = 3;
+/// Legal forms that are nobody's name, as are those of this many words.
+const UNMISTAKABLE_FORMS: [&str; 19] = [
+    "llc",
+    "llp",
+    "ltd",
+    "limited",
+    "inc",
+    "corp",
+    "corporation",
+    "plc",
+    "gmbh",
+    "sarl",
+    "fze",
+    "fzco",
+    "jsc",
+    "ojsc",
+    "pjsc",
+    "cjsc",
+    "ooo",
+    "oao",
+    "شركه",
+];
+const UNMISTAKABLE_WORDS: usize = 3;
 /// The words of a name that is also known by its first letters. Three letters would be those of many firms.
 const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
 
 /// A word or phrase, with its meaning if it is known.
 #[derive(Clone)]
 struct Part {
+    /// The first of its words, and how many it has.
     piece: Piece,
+    words: usize,
     meaning: Option<Meaning>,
 }
 
@@ -96,9 +122,14 @@ pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
 
 /// Whether a name has a legal form that is nobody's name.
 pub(crate) fn has_legal_form(name: &str, tables: &Tables) -> bool {
-    let is_form = |part: &Part| part.has(Role::Form, Certainty::Always) && !tables.is_attested(&part.piece.text);
+    let is_unmistakable = |part: &Part| {
+        let form = lookup_form(&part.piece.text, tables);
+        part.words >= UNMISTAKABLE_WORDS
+            || is_among(&form, &UNMISTAKABLE_FORMS)
+            || form.ends_with(is_unspaced) && form.chars().count() > 1
+    };
     let parts = FirmName::of(name, tables).parts;
-    parts.len() > 1 && parts.iter().any(is_form)
+    parts.len() > 1 && parts.iter().any(|part| part.has(Role::Form, Certainty::Always) && is_unmistakable(part))
 }
 
 /// The name of a firm or vessel.
@@ -116,7 +147,7 @@ impl<'a> FirmName<'a> {
         let (mut parts, mut rest, mut form) = (Vec::with_capacity(pieces.len()), &pieces[..], String::new());
         while let Some(first) = rest.first() {
             let (meaning, taken) = meaning_at_start(rest, &mut form, tables);
-            parts.push(Part { piece: first.clone(), meaning });
+            parts.push(Part { piece: first.clone(), words: taken, meaning });
             rest = &rest[taken..];
         }
         let mut name = Self { parts, tables };
@@ -210,7 +241,8 @@ impl<'a> FirmName<'a> {
         let texts: Vec<&str> = self.parts.iter().map(|part| part.piece.text.as_str()).collect();
         let (mut parts, mut is_changed) = (Vec::new(), false);
         for (part, rewritten) in self.parts.iter().zip(vessels::rewrite(&texts)) {
-            let with = |text: &str, meaning| Part { piece: Piece { text: text.into(), ..part.piece }, meaning };
+            let with =
+                |text: &str, meaning| Part { piece: Piece { text: text.into(), ..part.piece }, words: 1, meaning };
             match (rewritten, self.without_joined_form(part)) {
                 (vessels::Rewrite::Drop, _) => {}
                 (vessels::Rewrite::Number(number), _) => parts.push(with(&number.to_string(), None)),

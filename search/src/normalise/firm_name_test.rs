@@ -14,7 +14,7 @@ fn a_name_becomes_its_form_trades_places_and_distinctive_words() {
         ("上海市澄岳貿易有限公司", "shanghai 澄岳 trading llc"),
         ("㈱ユキワリ商事", "jsc ゆきわり trading"),
         ("شركة النورس للتجارة", "company نورس trading"),
-        ("Công ty TNHH Thương mại Dịch vụ Lam Sơn", "llc trading service lam son"),
+        ("Công ty TNHH Thương mại Dịch vụ Lam Sơn", "company trading service lam son"),
         ("NPO Kelmarion AO", "research production association kelmarion jsc"),
         ("R.Z.M. Trading L.L.C.", "rzm trading llc"),
         ("AB Trading", ""),
@@ -31,7 +31,11 @@ fn a_name_becomes_its_form_trades_places_and_distinctive_words() {
 fn a_person_s_name_has_no_legal_form() {
     let tables = Tables::shared();
     assert!(["ООО Ромашка", "Kestrel Ltd", "한빛정밀 주식회사"].iter().all(|name| has_legal_form(name, tables)));
-    assert!(!["Yu Liang Pao", "Maria Sa", "Kim Oy", "Limited"].iter().any(|name| has_legal_form(name, tables)));
+    assert!(
+        !["Yu Liang Pao", "Maria Sa", "Kim Oy", "Limited", "Sharika Prat", "Kibet Too", "Jaume Company"]
+            .iter()
+            .any(|name| has_legal_form(name, tables))
+    );
 }
 
 proptest::proptest! {
@@ -41,7 +45,7 @@ proptest::proptest! {
     ) {
         let tables = Tables::shared();
         for token in FirmReadings::of(&name, &[], Side::Listed, Token::new, tables).readings.iter().flatten() {
-            proptest::prop_assert_eq!(token, &Token { carries: token.carries, ..Token::of(&token.text, tables) });
+            proptest::prop_assert_eq!(token, &Token::of(&token.text, tables).carrying(token.carries));
         }
     }
 }

@@ -4,6 +4,7 @@
 //! contradicts a match, and asks for more evidence as the list grows. Missing data contradicts nothing. All weights are
 //! in hundredths of a bit and were chosen on the part *tune* of `bench/matching`.
 
+use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use model::base::date::BirthDate;
@@ -19,6 +20,7 @@ use crate::compare::birth;
 use crate::compare::distance::edits_between;
 use crate::compare::kinship::{self, Kinship};
 use crate::lookup::row_match::RowName;
+use crate::normalise::tokens::Token;
 use crate::query::prepared::{PreparedQuery, PreparedRecord, written_words};
 use crate::score::scorer::{NameFound, Scored};
 use crate::score::{firm_numbers, particulars};
@@ -250,17 +252,19 @@ pub struct Grader<'a> {
 
 impl Grader<'_> {
     /// Grades a record by its score for the same query. A hit always reaches the default threshold.
-    pub fn grade(&self, lookout: &Lookout, _: &PreparedRecord, scored: &Scored) -> Grade {
-        self.grade_scored(lookout, scored)
+    pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
+        let held = scored.name.as_ref().map(|name| &record.names[name.prepared].tokens[..]);
+        self.grade_with(lookout, held.unwrap_or_default(), scored)
     }
 
     /// [`Self::grade`] for a match that was scored from its index row.
     #[doc(hidden)]
-    pub fn grade_row(&self, lookout: &Lookout, _: &RowName, scored: &Scored) -> Grade {
-        self.grade_scored(lookout, scored)
+    pub fn grade_row(&self, lookout: &Lookout, name: &RowName, scored: &Scored) -> Grade {
+        self.grade_with(lookout, &name.0.tokens[..], scored)
     }
 
-    fn grade_scored(&self, lookout: &Lookout, scored: &Scored) -> Grade {
+    /// `held` has the tokens of the name that was found.
+    fn grade_with<T: Borrow<Token>>(&self, lookout: &Lookout, held: &[T], scored: &Scored) -> Grade {
         let facts = NameFacts {
             score: scored.score,
             dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
@@ -272,7 +276,7 @@ impl Grader<'_> {
             is_within: &|edits| self.is_within(edits, lookout),
         };
         let born = || lookout.birth_dates.iter().copied();
-        let grade_name = |name: &NameFound| self.by_any_date(name, facts, born);
+        let grade_name = |name: &NameFound| self.by_any_date(name, held, facts, born);
         let by_name = scored.name.as_ref().map(|name| particulars::grade(name, &scored.evidence, facts, grade_name));
         let by_name = match by_name.unwrap_or(Grade::Nothing) {
             Grade::Hit if firm_numbers::has_other_number(&scored.evidence) => Grade::Possible(Doubt::OtherFirm),
@@ -306,23 +310,24 @@ impl Grader<'_> {
 
     /// Grades a name with each of the query's dates, because the best matching date may not be the one that needs the
     /// least from the name.
-    pub(crate) fn by_any_date<I: Iterator<Item = BirthDate>>(
+    pub(crate) fn by_any_date<T: Borrow<Token>, I: Iterator<Item = BirthDate>>(
         &self,
         name: &NameFound,
+        held: &[T],
         facts: NameFacts<'_>,
         born: impl Fn() -> I,
     ) -> Grade {
-        let (mut grade, asked) = (self.by_name(name, facts), &self.prepared.birth_dates);
+        let (mut grade, asked) = (self.by_name(name, held, facts), &self.prepared.birth_dates);
         let each = asked.chunks(1).filter(|_| asked.len() > 1).map(|date| Dates::best(date, born()));
         for dates in BTreeSet::from_iter(each.filter(|dates| ![facts.dates, Dates::Different].contains(dates))) {
-            grade = match (grade, self.by_name(name, NameFacts { dates, ..facts })) {
+            grade = match (grade, self.by_name(name, held, NameFacts { dates, ..facts })) {
                 (Grade::Nothing, other) | (_, other @ Grade::Hit) | (other, _) => other,
             };
         }
         grade
     }
 
-    fn by_name(&self, name: &NameFound, facts: NameFacts<'_>) -> Grade {
+    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
         let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
         let is_exact =
             laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::compare::copy::Slip::None);

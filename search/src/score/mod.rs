@@ -10,7 +10,7 @@ pub mod grade;
 pub(crate) mod numbers;
 pub(crate) mod outline;
 pub(crate) mod particulars;
-pub(crate) mod places;
 #[cfg(test)]
 mod people_test;
+pub(crate) mod places;
 pub(crate) mod scorer;

@@ -442,7 +442,8 @@ impl<'a> Scorer<'a> {
                 let explained_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let weight = as_copy.max(by_words).map(|most| match is_person {
                     true => Weight::certain(most),
-                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy }.weight(most, self.tables),
+                    false => firm::Pair { alignment: &alignment, asked: &reading.tokens, name, copy }
+                        .weight(most, self.tables),
                 });
                 let of_alias = |bits: Option<i32>| bits.map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
                 let bits = of_alias(weight.map(|weight| weight.bits));

@@ -1,7 +1,7 @@
 """Makes two tables of search/data: firm_forms.txt, the legal forms of all countries, and firms.txt, how rare a word is
 among the names of firms. Raise `Tables::VERSION` afterwards.
 
-    python3 bench/matching/train/firms.py --iso FILE --forms org_types.json --data search/data --listed FILE NAMES...
+    python3 bench/matching/train/firms.py --iso FILE --forms FILE --listed FILE --people FILE --data search/data NAMES...
 
 Only words that are far more frequent among firms than among people are kept.
 """
@@ -9,6 +9,7 @@ Only words that are far more frequent among firms than among people are kept.
 import argparse
 import collections
 import csv
+import gzip
 import json
 import math
 import re
@@ -32,6 +33,7 @@ CERTAIN_LETTERS = 7
 SEEN_MIN = 12
 """A word in fewer names may be the brand of one group."""
 RARER_THAN_NAME = 700
+RARE_NAME = 1600
 PEOPLE_UNSEEN = 1500
 """In hundredths of a bit. The table also lowers the weight of people's names, so it takes few of them."""
 PAPERS = re.compile(
@@ -123,6 +125,7 @@ def main() -> None:
     parser.add_argument("--iso", required=True, type=Path, help="the CSV of ISO 20275")
     parser.add_argument("--forms", required=True, type=Path, help="org_types.json of rigour")
     parser.add_argument("--listed", required=True, type=Path, help="what firm_aliases.py --tune-names wrote")
+    parser.add_argument("--people", required=True, type=Path, help="person_names.txt.gz of rigour")
     parser.add_argument("--data", required=True, type=Path, help="the directory to write to")
     parser.add_argument("names", nargs="+", type=Path, help="files with one name on a line")
     args = parser.parse_args()
@@ -131,7 +134,8 @@ def main() -> None:
     for text, is_abbreviation, kind in (*rigour_forms(args.forms), *iso_forms(args.iso)):
         if entry := form_entry(text, is_abbreviation, people):
             forms.setdefault(entry, kind)
-    table = rarities([firms_of_list(args.listed), *map(firms_of_names, args.names)], people)
+    rare_names = dict.fromkeys(latin_words(gzip.decompress(args.people.read_bytes()).decode()), RARE_NAME)
+    table = rarities([firms_of_list(args.listed), *map(firms_of_names, args.names)], rare_names | people)
     for file in ("legal_forms.txt", "particles.txt"):
         for name in re.findall(r"(\w+)\?", (args.data / file).read_text(encoding="utf-8")):
             table.pop(name, None)

@@ -351,7 +351,9 @@ impl Grader<'_> {
         let asked = &self.prepared.readings[name.reading].tokens;
         let contradiction = match (other_family, laid.words) {
             (true, _) if kinship::may_share_family_name(laid, asked, held) => OTHER_WORD,
-            (true, ..=1) if is_compatriot && dates == Dates::Same => ONLY_GIVEN_NAME_OF_COMPATRIOT,
+            (true, ..=1) if is_compatriot && dates == Dates::Same && !self.has_nominal_date() => {
+                ONLY_GIVEN_NAME_OF_COMPATRIOT
+            }
             (true, ..=1) => ONLY_GIVEN_NAME,
             (true, _) => OTHER_FAMILY_NAME,
             (false, _) => OTHER_WORD * i32::from(both_differ),
@@ -378,6 +380,11 @@ impl Grader<'_> {
             _ if other_family => Grade::Possible(Doubt::OtherFamilyName),
             _ => Grade::Possible(Doubt::WeakName),
         }
+    }
+
+    /// Whether the query's birth date is 1 January, which many countries give to all who know only the year.
+    fn has_nominal_date(&self) -> bool {
+        self.prepared.birth_dates.iter().any(|date| (date.from.month(), date.from.day()) == (Some(1), Some(1)))
     }
 
     /// Whether the name as written, starting at any word, is within `edits` edits of a listed name. This finds typos in

@@ -1,6 +1,6 @@
 """Makes the set `firms`: real aliases of firms against their primary names, with other real firms as innocents.
 
-`prepare.py --firms DIR` writes the set. Run this file to write the names of the part `tune`, for `train/firms.py`:
+`prepare.py --firms DIR` writes the set. Run this file to write the names of the part `tune`, for `train/firm_tables.py`:
 one name a line, as firm id, country and name, separated by tabs and without a header.
 """
 

@@ -5,11 +5,12 @@ use std::borrow::Borrow;
 use crate::compare::align::{Alignment, Met};
 use crate::compare::distance::edits_between;
 use crate::compare::pair::How;
+use crate::normalise::firm_name::meaning_of;
 use crate::normalise::loose_spelling::loose;
 use crate::normalise::skeleton::same_consonants;
 use crate::normalise::text::is_among;
 use crate::normalise::tokens::Token;
-use crate::tables::firm_words::{Certainty, Role};
+use crate::tables::firm_words::Role;
 use crate::tables::frozen::{Class, Tables};
 
 /// Another letter makes another word of this length: `BFZ`, `BFG`.
@@ -196,7 +197,7 @@ impl Comparison {
     pub fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T], tables: &Tables) -> Self {
         let (mut asked, mut held, mut shared) = (Side::new(asked, tables), Side::new(held, tables), Shared::default());
         for met in &alignment.met {
-            if shared.add(met, asked.range(met.asked), held.range(met.held)) {
+            if shared.add(met, asked.range(met.asked), held.range(met.held), tables) {
                 asked.take(met.asked);
                 held.take(met.held);
             }
@@ -218,7 +219,7 @@ impl Comparison {
 
 impl Shared {
     /// Counts matched words, unless they are different words of firms however alike as people's names.
-    fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)]) -> bool {
+    fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)], tables: &Tables) -> bool {
         let text = |words: &[(&Token, Kind)]| words.iter().map(|(token, _)| &*token.text).collect::<String>();
         let Some(closeness) = closeness(met, &text(asked), &text(held)) else { return false };
         let kinds = match (asked, held) {
@@ -227,7 +228,8 @@ impl Shared {
             _ => [Kind::Distinctive; 2],
         };
         let is_known = |kind: &Kind| matches!(kind, Kind::Trade | Kind::Place);
-        if closeness != Closeness::Same && kinds.iter().all(is_known) {
+        let meaning = |words: &[(&Token, Kind)]| meaning_of(&text(words), tables);
+        if closeness != Closeness::Same && kinds.iter().all(is_known) && meaning(asked) != meaning(held) {
             return false;
         }
         match kinds {
@@ -277,8 +279,7 @@ fn closeness(met: &Met, one: &str, other: &str) -> Option<Closeness> {
 }
 
 fn kind(token: &Token, tables: &Tables) -> Kind {
-    let meaning = tables.firm_words.exact(&token.text).filter(|it| it.certainty == Certainty::Always);
-    match (token.class, meaning.map(|it| it.role)) {
+    match (token.class, meaning_of(&token.text, tables).map(|it| it.role)) {
         (Class::Number, _) => Kind::Number,
         (Class::Initial, _) => Kind::Letter,
         (Class::LegalForm, _) | (_, Some(Role::Form)) => Kind::Form,

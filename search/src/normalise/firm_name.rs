@@ -3,6 +3,9 @@
 //!
 //! A second reading adds guesses: it expands abbreviations, separates a legal form that is joined to a word, keeps only
 //! the quoted name, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
+//!
+//! A third reading leaves trades and places as written, because the other name may have them joined to a word, or in a
+//! spelling that the tables lack.
 
 use crate::normalise::firm_pieces::{Piece, is_unspaced, lookup_form, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
@@ -63,8 +66,16 @@ impl Part {
     /// Whether a firm's name and a person's read it differently.
     fn is_of_firm(&self) -> bool {
         let is_respelt = |meaning: Meaning| meaning.role == Role::Form || meaning.english().ne([&*self.piece.text]);
-        let meaning = self.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
-        self.piece.is_initials || meaning.is_some_and(is_respelt)
+        self.piece.is_initials || self.certain_meaning().is_some_and(is_respelt)
+    }
+
+    fn certain_meaning(&self) -> Option<Meaning> {
+        self.meaning.filter(|meaning| meaning.certainty != Certainty::Guess)
+    }
+
+    /// Its first word, or the value of that if it is a number.
+    fn text(&self) -> String {
+        vessels::digits(&self.piece.text).map_or_else(|| self.piece.text.clone(), |number| number.to_string())
     }
 
     fn is_distinctive(&self) -> bool {
@@ -118,6 +129,11 @@ pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
     let mut letters = String::new();
     firsts().for_each(|c| script::latin(c, &mut letters));
     Some(letters).filter(|letters| !tables.is_attested(letters) && tables.class(letters) == Class::Name)
+}
+
+/// The meaning that a word has wherever it stands.
+pub(crate) fn meaning_of(word: &str, tables: &Tables) -> Option<Meaning> {
+    tables.firm_words.of_word(&lookup_form(word, tables), tables).filter(|it| it.certainty == Certainty::Always)
 }
 
 /// Whether a name has a legal form that is nobody's name.
@@ -187,14 +203,23 @@ impl<'a> FirmName<'a> {
         }
         let (certain, guessed) = (self.certain_words(), rewritten.as_ref().unwrap_or(self).guessed_words());
         let guessed = Some(guessed).filter(|guessed| *guessed != certain);
-        let all = std::iter::once(certain).chain(guessed).map(|words| tokens::of_words(words, make, self.tables));
+        let written = Some(self.written_words()).filter(|written| *written != certain);
+        let all = std::iter::once(certain).chain(guessed).chain(written);
+        let all = all.map(|words| tokens::of_words(words, make, self.tables));
         all.filter(|tokens| !tokens.is_empty()).collect()
     }
 
     fn certain_words(&self) -> Vec<Word> {
-        let meaning = |part: &Part| part.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
+        self.words(self.parts.iter().map(|part| (part.text(), part.certain_meaning())))
+    }
+
+    /// A phrase stays in English, since its words would pass for distinctive ones.
+    fn written_words(&self) -> Vec<Word> {
         self.words(self.parts.iter().map(|part| {
-            (vessels::digits(&part.piece.text).map_or(part.piece.text.clone(), |it| it.to_string()), meaning(part))
+            let text = part.piece.text.as_str();
+            let may_stay = part.words == 1 && !text.starts_with(is_unspaced) && self.tables.business(text).is_none();
+            let stays = |meaning: &Meaning| may_stay && matches!(meaning.role, Role::Trade | Role::Place);
+            (part.text(), part.certain_meaning().filter(|meaning| !stays(meaning)))
         }))
     }
 

@@ -67,6 +67,19 @@ fn a_run_of_initials_is_one_word() {
 }
 
 #[test]
+fn a_trade_that_only_one_name_shows_still_matches() {
+    let pairs = [
+        ("Kelmarion Petrol Ltd", "Kelmarionpetrol"),
+        ("Gazprom Neft PJSC", "Gazpromneft"),
+        ("Tat Neft", "PAO Tatneft"),
+        ("Foolad Mobarakeh", "Fulad Mobarakeh"),
+        ("Ivan Zavodov", "Ivan Zavodoff"),
+        ("Nafto", "Naphto"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+}
+
+#[test]
 fn a_shared_form_trade_or_place_is_no_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),

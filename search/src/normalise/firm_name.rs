@@ -192,7 +192,12 @@ impl<'a> FirmName<'a> {
     fn readings(&self, side: Side, make: MakeToken) -> Vec<Vec<Token>> {
         let is_marked = |part: &Part| {
             let is_guess = part.meaning.is_some_and(|meaning| meaning.certainty == Certainty::Guess);
-            part.is_of_firm() || is_guess || part.piece.is_quoted || part.piece.text.starts_with(is_unspaced)
+            let is_like_form = self.tables.legal_form(&part.piece.text).is_some();
+            part.is_of_firm()
+                || is_guess
+                || is_like_form
+                || part.piece.is_quoted
+                || part.piece.text.starts_with(is_unspaced)
         };
         let is_unattested = |part: &Part| !self.tables.is_attested(&part.piece.text);
         let is_foreign = self.parts.iter().any(|part| part.piece.text.starts_with(is_romanised));

@@ -17,7 +17,7 @@ fn a_name_becomes_its_form_trades_places_and_distinctive_words() {
         ("Công ty TNHH Thương mại Dịch vụ Lam Sơn", "company trading service lam son"),
         ("NPO Kelmarion AO", "research production association kelmarion jsc | npo kelmarion jsc"),
         ("R.Z.M. Trading L.L.C.", "rzm trading llc"),
-        ("AB Trading", ""),
+        ("AB Trading", "ab trading"),
         ("JSCGRADIENT", "jscgradient | gradient jsc"),
         ("Xyzzy Plugh \"Vorlanda\" Ltd", "xyzzy plugh vorlanda llc | vorlanda llc"),
         ("M/V Salina No. VII", "mv salina no vii | salina 7"),

@@ -11,6 +11,8 @@ use crate::tables::frozen::Tables;
 const QUOTES: [char; 13] = ['"', '«', '»', '“', '”', '„', '‟', '‹', '›', '「', '」', '『', '』'];
 /// These are apostrophes too.
 const SINGLE_QUOTES: [char; 4] = ['\'', '‘', '’', '‚'];
+/// Like `&`, these do not end a run of initials.
+const AND: [&str; 3] = ["and", "und", "et"];
 /// `上海市` is Shanghai.
 const AFTER_PLACE: [char; 2] = ['市', '省'];
 
@@ -85,6 +87,9 @@ struct Splitter<'a> {
 impl Splitter<'_> {
     /// Reads text without spaces. `R.Z.M.` is a whole run, so that `S.A.` after it is another.
     fn word(&mut self, word: &str) {
+        if self.in_run && AND.contains(&word) {
+            return;
+        }
         let parts = || word.split(['.', '/']).filter(|part| !part.is_empty());
         let is_dotted = parts().nth(1).is_some();
         self.in_run &= !is_dotted;

@@ -80,6 +80,17 @@ fn a_trade_that_only_one_name_shows_still_matches() {
 }
 
 #[test]
+fn initials_match_however_they_are_joined_and_whatever_form_they_spell() {
+    let pairs = [
+        ("H & K Shipping", "H and K Shipping"),
+        ("A & B Trading", "A and B Trading"),
+        ("A&B Trading LLC", "AB Trading"),
+        ("SA Logistics Ltd", "SA Logistics"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+}
+
+#[test]
 fn a_shared_form_trade_or_place_is_no_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),

@@ -221,6 +221,13 @@ impl Shared {
     /// Counts matched words, unless they are different words of firms however alike as people's names.
     fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)], tables: &Tables) -> bool {
         let text = |words: &[(&Token, Kind)]| words.iter().map(|(token, _)| &*token.text).collect::<String>();
+        // A firm or vessel may have a person's name, of which the other side gives the initial.
+        if met.likeness.how == How::Initial {
+            let is_name = |(token, kind): &(&Token, Kind)| {
+                *kind == Kind::Distinctive && token.text.chars().nth(1).is_some() && tables.is_attested(&token.text)
+            };
+            return asked.iter().chain(held).any(is_name);
+        }
         let Some(closeness) = closeness(met, &text(asked), &text(held)) else { return false };
         let kinds = match (asked, held) {
             ([(_, one)], [(_, other)]) => [*one, *other],
@@ -252,9 +259,6 @@ impl Shared {
 /// Firms coin their names, so less resemblance is chance than among people's names. `None` for different words.
 fn closeness(met: &Met, one: &str, other: &str) -> Option<Closeness> {
     let (how, cost) = (met.likeness.how, met.likeness.cost);
-    if how == How::Initial {
-        return None;
-    }
     if one == other {
         return Some(Closeness::Same);
     }

@@ -46,6 +46,7 @@ const UNMISTAKABLE_FORMS: [&str; 19] = [
     "شركه",
 ];
 const UNMISTAKABLE_WORDS: usize = 3;
+const PERSONAL_INITIALS_MAX: usize = 2;
 /// The words of a name that is also known by its first letters. Three letters would be those of many firms.
 const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
 
@@ -95,7 +96,7 @@ impl FirmReadings {
     pub fn of(name: &str, spellings: &[String], side: Side, make: MakeToken, tables: &Tables) -> Self {
         let whole = FirmName::of(name, tables);
         let mut readings = whole.readings(side, make);
-        let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm);
+        let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm) || whole.is_sole_trader();
         for spelling in spellings {
             let other = FirmName::of(spelling, tables);
             // `(Joint Stock Company)` is no name by itself.
@@ -182,6 +183,12 @@ impl<'a> FirmName<'a> {
                 part.meaning = None;
             }
         }
+    }
+
+    /// Whether it is only a name with a person's initials: `Ivanov I.I.`.
+    fn is_sole_trader(&self) -> bool {
+        let fits = |part: &Part| !part.piece.is_initials || part.piece.text.chars().count() <= PERSONAL_INITIALS_MAX;
+        self.parts.len() > 1 && self.parts.iter().all(|part| part.is_distinctive() && fits(part))
     }
 
     fn has_distinctive_word(&self) -> bool {

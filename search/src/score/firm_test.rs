@@ -91,6 +91,16 @@ fn initials_match_however_they_are_joined_and_whatever_form_they_spell() {
 }
 
 #[test]
+fn a_firm_with_a_person_s_name_is_found_by_the_initials() {
+    let pairs = [
+        ("Ivanov I.I.", "Ivanov Ivan Ivanovich"),
+        ("J.P. Kelmarion", "John Paul Kelmarion"),
+        ("S. Kuznetsov", "Sergey Kuznetsov"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade != Grade::Nothing), []);
+}
+
+#[test]
 fn a_shared_form_trade_or_place_is_no_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),

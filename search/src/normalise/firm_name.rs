@@ -47,6 +47,8 @@ const UNMISTAKABLE_FORMS: [&str; 19] = [
 ];
 const UNMISTAKABLE_WORDS: usize = 3;
 const PERSONAL_INITIALS_MAX: usize = 2;
+/// A shorter filler at the start is rather an abbreviated trade: `PO Sevmash`.
+const FILLER_NAME_FROM: usize = 3;
 /// The words of a name that is also known by its first letters. Three letters would be those of many firms.
 const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
 
@@ -169,6 +171,7 @@ impl<'a> FirmName<'a> {
         }
         let mut name = Self { parts, tables };
         name.settle_short_forms();
+        name.settle_fillers();
         name
     }
 
@@ -180,6 +183,20 @@ impl<'a> FirmName<'a> {
         let last = self.parts.iter().rposition(|part| !is_form(part)).unwrap_or(0);
         for (at, part) in self.parts.iter_mut().enumerate() {
             if part.has(Role::Form, Certainty::AtEnds) && at <= last && !(at < first && has_distinctive) {
+                part.meaning = None;
+            }
+        }
+    }
+
+    /// A filler that is also a name joins nothing at either end: `Dan Shipping`.
+    fn settle_fillers(&mut self) {
+        let tables = self.tables;
+        let mut words = self.parts.iter_mut().filter(|part| !part.meaning.is_some_and(|it| it.role == Role::Form));
+        for part in [words.next(), words.next_back()].into_iter().flatten() {
+            let text = part.piece.text.as_str();
+            let is_name =
+                text.len() >= FILLER_NAME_FROM && tables.class(text) == Class::Name && tables.is_attested(text);
+            if is_name && part.words == 1 && part.has(Role::Filler, Certainty::Always) {
                 part.meaning = None;
             }
         }

@@ -101,6 +101,15 @@ fn a_firm_with_a_person_s_name_is_found_by_the_initials() {
 }
 
 #[test]
+fn a_brand_is_not_taken_for_a_form_trade_or_filler() {
+    let pairs = [("Bank Melli Iran", "Melli Bank Iran Ltd"), ("Druzhba Shipping Ltd", "Druzhba Shipping")];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+    let other =
+        [("Dan Shipping", "Tal Shipping"), ("Druzhba Trading", "Trading LLC"), ("RT Logistics", "ZAO Logistics")];
+    assert_eq!(failing(&other, |grade| grade != Grade::Hit), []);
+}
+
+#[test]
 fn a_shared_form_trade_or_place_is_no_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),

@@ -6,6 +6,7 @@ use std::borrow::Borrow;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::normalise::common;
+use crate::normalise::firm_name::meaning_of;
 use crate::normalise::script::{self, Role};
 use crate::normalise::tokens::{Token, is_read_as, piece};
 use crate::tables::frozen::Tables;
@@ -68,6 +69,13 @@ fn along<T: Borrow<Token>>(text: &str, pieces: &[Piece], tokens: &[T], tables: &
         let found = (1..=PIECES_MAX.min(ahead.len())).find_map(|length| {
             let mut runs = ahead.windows(length).enumerate();
             runs.find_map(|(from, run)| Some((from + length, read(&text_of(text, run), rest, tables)?)))
+        });
+        // A word of a firm's name that was read in English.
+        let found = found.or_else(|| {
+            let english = [&*rest[0].borrow().text];
+            let is_meant = |word: &&str| meaning_of(word, tables).is_some_and(|meaning| meaning.english().eq(english));
+            let mut words = ahead.iter().map(|piece| &text[piece.from..piece.to]).zip(1usize..);
+            words.find(|(word, _)| is_meant(word)).map(|(word, pieces_on)| (pieces_on, vec![word.to_string()]))
         });
         match found {
             Some((pieces_on, read)) => {
@@ -145,6 +153,16 @@ mod tests {
         }
         let syllables = &readings("김정은", tables)[2];
         assert_eq!(written("김정은", syllables, tables), ["김", "정", "은"].map(|word| Some(word.to_string())));
+    }
+
+    #[test]
+    fn a_translated_trade_is_told_as_it_is_written() {
+        let tables = Tables::shared();
+        let tokens = ["kelmarion", "oil"].map(|word| Token::of(word, tables));
+        assert_eq!(
+            written("Kelmarion Нефть", &tokens, tables),
+            ["Kelmarion", "Нефть"].map(|word| Some(word.to_string()))
+        );
     }
 
     proptest! {

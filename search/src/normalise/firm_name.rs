@@ -205,7 +205,7 @@ impl<'a> FirmName<'a> {
     /// Whether it is only a name with a person's initials: `Ivanov I.I.`.
     fn is_sole_trader(&self) -> bool {
         let fits = |part: &Part| !part.piece.is_initials || part.piece.text.chars().count() <= PERSONAL_INITIALS_MAX;
-        self.parts.len() > 1 && self.parts.iter().all(|part| part.is_distinctive() && fits(part))
+        self.parts.len() > 1 && self.parts.iter().all(|part| part.certain_meaning().is_none() && fits(part))
     }
 
     fn has_distinctive_word(&self) -> bool {

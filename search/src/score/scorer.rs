@@ -548,6 +548,7 @@ fn by_words_of_firm(alignment: &Alignment, conflict: bool) -> Option<i32> {
     let bits = counted(alignment.total) - (i64::from(alignment.cost) * COST / 100) as i32
         + left(alignment.asked_left - alignment.asked_business, QUERY_UNMATCHED[met])
         + left(alignment.held_left - alignment.held_business, LISTED_UNMATCHED[0])
+        + INITIAL_FITS * alignment.asked_initials as i32
         + if alignment.asked_first_left { QUERY_FIRST_UNMATCHED[met] } else { 0 };
     Some(match alignment.whole {
         Some(_) if conflict => bits + WHOLE,

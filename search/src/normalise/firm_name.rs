@@ -3,6 +3,9 @@
 //!
 //! A second reading adds guesses: it expands abbreviations, separates a legal form that is joined to a word, keeps only
 //! the quoted name, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
+//!
+//! A third reading leaves trades and places as written, because the other name may have them joined to a word, or in a
+//! spelling that the tables lack.
 
 use crate::normalise::firm_pieces::{Piece, is_unspaced, lookup_form, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
@@ -43,6 +46,9 @@ const UNMISTAKABLE_FORMS: [&str; 19] = [
     "شركه",
 ];
 const UNMISTAKABLE_WORDS: usize = 3;
+const PERSONAL_INITIALS_MAX: usize = 2;
+/// A shorter filler at the start is rather an abbreviated trade: `PO Sevmash`.
+const FILLER_NAME_FROM: usize = 3;
 /// The words of a name that is also known by its first letters. Three letters would be those of many firms.
 const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
 
@@ -63,8 +69,16 @@ impl Part {
     /// Whether a firm's name and a person's read it differently.
     fn is_of_firm(&self) -> bool {
         let is_respelt = |meaning: Meaning| meaning.role == Role::Form || meaning.english().ne([&*self.piece.text]);
-        let meaning = self.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
-        self.piece.is_initials || meaning.is_some_and(is_respelt)
+        self.piece.is_initials || self.certain_meaning().is_some_and(is_respelt)
+    }
+
+    fn certain_meaning(&self) -> Option<Meaning> {
+        self.meaning.filter(|meaning| meaning.certainty != Certainty::Guess)
+    }
+
+    /// Its first word, or the value of that if it is a number.
+    fn text(&self) -> String {
+        vessels::digits(&self.piece.text).map_or_else(|| self.piece.text.clone(), |number| number.to_string())
     }
 
     fn is_distinctive(&self) -> bool {
@@ -84,7 +98,7 @@ impl FirmReadings {
     pub fn of(name: &str, spellings: &[String], side: Side, make: MakeToken, tables: &Tables) -> Self {
         let whole = FirmName::of(name, tables);
         let mut readings = whole.readings(side, make);
-        let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm);
+        let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm) || whole.is_sole_trader();
         for spelling in spellings {
             let other = FirmName::of(spelling, tables);
             // `(Joint Stock Company)` is no name by itself.
@@ -120,6 +134,11 @@ pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
     Some(letters).filter(|letters| !tables.is_attested(letters) && tables.class(letters) == Class::Name)
 }
 
+/// The meaning that a word has wherever it stands.
+pub(crate) fn meaning_of(word: &str, tables: &Tables) -> Option<Meaning> {
+    tables.firm_words.of_word(&lookup_form(word, tables), tables).filter(|it| it.certainty == Certainty::Always)
+}
+
 /// Whether a name has a legal form that is nobody's name.
 pub(crate) fn has_legal_form(name: &str, tables: &Tables) -> bool {
     let is_unmistakable = |part: &Part| {
@@ -152,6 +171,7 @@ impl<'a> FirmName<'a> {
         }
         let mut name = Self { parts, tables };
         name.settle_short_forms();
+        name.settle_fillers();
         name
     }
 
@@ -168,6 +188,26 @@ impl<'a> FirmName<'a> {
         }
     }
 
+    /// A filler that is also a name joins nothing at either end: `Dan Shipping`.
+    fn settle_fillers(&mut self) {
+        let tables = self.tables;
+        let mut words = self.parts.iter_mut().filter(|part| !part.meaning.is_some_and(|it| it.role == Role::Form));
+        for part in [words.next(), words.next_back()].into_iter().flatten() {
+            let text = part.piece.text.as_str();
+            let is_name =
+                text.len() >= FILLER_NAME_FROM && tables.class(text) == Class::Name && tables.is_attested(text);
+            if is_name && part.words == 1 && part.has(Role::Filler, Certainty::Always) {
+                part.meaning = None;
+            }
+        }
+    }
+
+    /// Whether it is only a name with a person's initials: `Ivanov I.I.`.
+    fn is_sole_trader(&self) -> bool {
+        let fits = |part: &Part| !part.piece.is_initials || part.piece.text.chars().count() <= PERSONAL_INITIALS_MAX;
+        self.parts.len() > 1 && self.parts.iter().all(|part| part.certain_meaning().is_none() && fits(part))
+    }
+
     fn has_distinctive_word(&self) -> bool {
         self.parts.iter().any(Part::is_distinctive)
     }
@@ -176,7 +216,12 @@ impl<'a> FirmName<'a> {
     fn readings(&self, side: Side, make: MakeToken) -> Vec<Vec<Token>> {
         let is_marked = |part: &Part| {
             let is_guess = part.meaning.is_some_and(|meaning| meaning.certainty == Certainty::Guess);
-            part.is_of_firm() || is_guess || part.piece.is_quoted || part.piece.text.starts_with(is_unspaced)
+            let is_like_form = self.tables.legal_form(&part.piece.text).is_some();
+            part.is_of_firm()
+                || is_guess
+                || is_like_form
+                || part.piece.is_quoted
+                || part.piece.text.starts_with(is_unspaced)
         };
         let is_unattested = |part: &Part| !self.tables.is_attested(&part.piece.text);
         let is_foreign = self.parts.iter().any(|part| part.piece.text.starts_with(is_romanised));
@@ -187,14 +232,23 @@ impl<'a> FirmName<'a> {
         }
         let (certain, guessed) = (self.certain_words(), rewritten.as_ref().unwrap_or(self).guessed_words());
         let guessed = Some(guessed).filter(|guessed| *guessed != certain);
-        let all = std::iter::once(certain).chain(guessed).map(|words| tokens::of_words(words, make, self.tables));
+        let written = Some(self.written_words()).filter(|written| *written != certain);
+        let all = std::iter::once(certain).chain(guessed).chain(written);
+        let all = all.map(|words| tokens::of_words(words, make, self.tables));
         all.filter(|tokens| !tokens.is_empty()).collect()
     }
 
     fn certain_words(&self) -> Vec<Word> {
-        let meaning = |part: &Part| part.meaning.filter(|meaning| meaning.certainty != Certainty::Guess);
+        self.words(self.parts.iter().map(|part| (part.text(), part.certain_meaning())))
+    }
+
+    /// A phrase stays in English, since its words would pass for distinctive ones.
+    fn written_words(&self) -> Vec<Word> {
         self.words(self.parts.iter().map(|part| {
-            (vessels::digits(&part.piece.text).map_or(part.piece.text.clone(), |it| it.to_string()), meaning(part))
+            let text = part.piece.text.as_str();
+            let may_stay = part.words == 1 && !text.starts_with(is_unspaced) && self.tables.business(text).is_none();
+            let stays = |meaning: &Meaning| may_stay && matches!(meaning.role, Role::Trade | Role::Place);
+            (part.text(), part.certain_meaning().filter(|meaning| !stays(meaning)))
         }))
     }
 

@@ -67,6 +67,49 @@ fn a_run_of_initials_is_one_word() {
 }
 
 #[test]
+fn a_trade_that_only_one_name_shows_still_matches() {
+    let pairs = [
+        ("Kelmarion Petrol Ltd", "Kelmarionpetrol"),
+        ("Gazprom Neft PJSC", "Gazpromneft"),
+        ("Tat Neft", "PAO Tatneft"),
+        ("Foolad Mobarakeh", "Fulad Mobarakeh"),
+        ("Ivan Zavodov", "Ivan Zavodoff"),
+        ("Nafto", "Naphto"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+}
+
+#[test]
+fn initials_match_however_they_are_joined_and_whatever_form_they_spell() {
+    let pairs = [
+        ("H & K Shipping", "H and K Shipping"),
+        ("A & B Trading", "A and B Trading"),
+        ("A&B Trading LLC", "AB Trading"),
+        ("SA Logistics Ltd", "SA Logistics"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+}
+
+#[test]
+fn a_firm_with_a_person_s_name_is_found_by_the_initials() {
+    let pairs = [
+        ("Ivanov I.I.", "Ivanov Ivan Ivanovich"),
+        ("J.P. Kelmarion", "John Paul Kelmarion"),
+        ("S. Kuznetsov", "Sergey Kuznetsov"),
+    ];
+    assert_eq!(failing(&pairs, |grade| grade != Grade::Nothing), []);
+}
+
+#[test]
+fn a_brand_is_not_taken_for_a_form_trade_or_filler() {
+    let pairs = [("Bank Melli Iran", "Melli Bank Iran Ltd"), ("Druzhba Shipping Ltd", "Druzhba Shipping")];
+    assert_eq!(failing(&pairs, |grade| grade == Grade::Hit), []);
+    let other =
+        [("Dan Shipping", "Tal Shipping"), ("Druzhba Trading", "Trading LLC"), ("RT Logistics", "ZAO Logistics")];
+    assert_eq!(failing(&other, |grade| grade != Grade::Hit), []);
+}
+
+#[test]
 fn a_shared_form_trade_or_place_is_no_match() {
     let pairs = [
         ("Общество с ограниченной ответственностью Кедровик", "Общество с ограниченной ответственностью Янтарница"),

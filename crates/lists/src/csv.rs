@@ -1,6 +1,6 @@
 //! Lists in tables, as delimited text or xlsx: one entry per row.
 //!
-//! An unknown column that holds data refuses the file, since it may hold an identifier.
+//! A watch list keeps unknown columns in its remarks. They refuse any other file, since they may hold an identifier.
 
 use table::{Problem, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
@@ -9,6 +9,7 @@ use super::findings::NO_LINE_END;
 use super::reader::Entries;
 use super::references::Derived;
 use super::source::{Progress, Source};
+use super::watch_list::WatchList;
 use super::{Entry, Fault, Findings, ImportError, Item, ReadOptions};
 
 /// Columns in which an empty cell means the harmless default.
@@ -19,6 +20,7 @@ pub(super) struct Csv {
     file: String,
     table: Table,
     derived: Option<Derived>,
+    watch_list: Option<WatchList>,
     /// The number and the values of the row read last.
     row: u64,
     fields: Fields,
@@ -38,13 +40,27 @@ impl Csv {
         let open = if C::STANDS_BY_NAME { crate::open_by_content } else { Table::open };
         let table = table::Input::from_file(handle, length).and_then(|input| open(&input, schema, &reading));
         let table = table.map_err(|error| refusal(&file, error))?;
-        if !table.has("ref") && !options.derive_refs {
+        let derives = options.derive_refs || !table.has("ref");
+        if derives && !options.derive_refs && !C::STANDS_BY_NAME {
             let reason = "lacks the column `ref`; give --derive-refs to make references, or --column 'HEADER=ref'";
             return Err(ImportError::NotThisFormat { file, reason: reason.into() });
         }
         let warnings = table.warnings().iter().map(|warning| format!("{file}: {warning}")).collect();
-        let (derived, fields) = (options.derive_refs.then(Derived::default), Fields::new(C::COLUMNS));
-        Ok(Self { file, table, derived, row: 0, fields, rows_read: 0, length, progress, warnings, incomplete: None })
+        let (derived, fields) = (derives.then(Derived::default), Fields::new(C::COLUMNS));
+        let watch_list = C::STANDS_BY_NAME.then(|| WatchList::new(&table.columns()));
+        Ok(Self {
+            file,
+            table,
+            derived,
+            watch_list,
+            row: 0,
+            fields,
+            rows_read: 0,
+            length,
+            progress,
+            warnings,
+            incomplete: None,
+        })
     }
 
     /// Fails if the file ends in the middle of this row, and notes if it may.
@@ -88,9 +104,15 @@ impl Csv {
             }
         }
         fault.map_or(merged, Err)?;
+        if let Some(list) = &self.watch_list {
+            for warning in list.merge(row, &mut self.fields) {
+                self.warnings.push(format!("{}:{}: {warning}", self.file, self.row));
+            }
+        }
         if let Some(derived) = self.derived.as_mut().filter(|_| self.fields.first("ref").is_none()) {
             let reference = derived.next(&self.fields, C::IDENTITY);
-            self.fields.add(0, &reference);
+            // The faulty value may be part of the reference, which then names no stored record.
+            return C::entry(&reference, &self.fields).map_err(|fault| Fault { reference: None, ..fault });
         }
         self.fields.entry()
     }
@@ -136,7 +158,12 @@ impl<C: Listed> Entries<C> for Csv {
     }
 
     fn preview(&self) -> Vec<String> {
-        self.table.preview()
+        let mut lines = self.table.preview();
+        if !self.table.has("ref") {
+            lines.push("  no column holds references, so they are derived from each row's values".into());
+        }
+        lines.extend(self.watch_list.as_ref().and_then(WatchList::layout_line));
+        lines
     }
 
     fn describe(&self, findings: &mut Findings) {

@@ -25,7 +25,7 @@ pub(super) const fn many(name: &'static str, about: &'static str) -> Column {
     Column { name, many: true, about }
 }
 
-/// Every column. Only `ref` is required in a header; an entry needs a name, document, plate or registration.
+/// Every column. An entry needs a name, document, plate or registration.
 pub const COLUMNS: [Column; 16] = [
     one("ref", "the list's own reference: 1 to 64 printable ASCII characters without blanks, unique in the list"),
     one("type", "person (default), business, vehicle, vessel, aircraft or cargo"),
@@ -58,6 +58,11 @@ pub const COLUMNS: [Column; 16] = [
     one("remarks", "anything else the officer needs"),
 ];
 
+/// Words for a business, as a type or as the header of the names.
+pub(super) const FIRMS: &str = "company|companies|firm|firms|business|businesses|corporation|corporate|enterprise|\
+    organisation|organization|organisations|organizations|firma|firmen|unternehmen|société|entreprise|empresa|società|\
+    azienda|bedrijf|bedrijfs|firmy|şirket|компания|компании|организация|организации|الشركة|公司|企业|会社|회사";
+
 /// The reason of an entry whose list states none.
 const REASON_DEFAULT: &str = "on the list, which states no reason";
 
@@ -79,7 +84,7 @@ pub(super) trait Listed: Sized {
     const FIELDS: &'static [table::Field];
     /// The columns that a derived reference depends on. Changing them changes the references of stored records.
     const IDENTITY: &'static [&'static str];
-    /// Whether an entry with a name is better kept with a damaged cell than rejected.
+    /// Whether this is a watch list: a named entry is kept despite a damaged cell, and a table may have any columns.
     const STANDS_BY_NAME: bool = false;
 
     /// Merges what only tables have into the documented columns.
@@ -141,7 +146,8 @@ impl Fields {
         Self { columns, values: columns.iter().map(|column| row.values(column.name).to_vec()).collect() }
     }
 
-    fn set(&mut self, name: &str, values: Vec<String>) {
+    /// Replaces the values of a column.
+    pub(super) fn set(&mut self, name: &str, values: Vec<String>) {
         if let Some(at) = position(self.columns, name) {
             self.values[at] = values;
         }
@@ -249,10 +255,11 @@ impl Fields {
     }
 }
 
-fn subject_kind(text: &str) -> Option<SubjectKind> {
+pub(super) fn subject_kind(text: &str) -> Option<SubjectKind> {
     match text {
-        "individual" => Some(SubjectKind::Person),
-        "entity" | "company" | "organisation" | "organization" => Some(SubjectKind::Business),
+        "individual" | "natural-person" => Some(SubjectKind::Person),
+        "entity" | "legal-entity" | "legal-person" => Some(SubjectKind::Business),
+        _ if FIRMS.split('|').any(|word| word == text) => Some(SubjectKind::Business),
         "ship" => Some(SubjectKind::Vessel),
         _ => SubjectKind::from_code(text),
     }

@@ -34,6 +34,7 @@ mod spill;
 pub mod un;
 mod un_document;
 mod un_entry;
+mod watch_list;
 mod xml;
 
 #[cfg(test)]
@@ -48,6 +49,8 @@ mod ofac_test;
 mod tables_test;
 #[cfg(test)]
 mod un_test;
+#[cfg(test)]
+mod watch_list_test;
 
 use client::{convert, v1};
 use model::base::error::{Invalid, Warning};

@@ -41,7 +41,7 @@ fn entry<C>(reference: &str, content: C) -> Result<Entry<C>, Fault> {
 /// The columns of a lookout list, without those that make a record a lookout.
 impl Listed for v1::Subject {
     const COLUMNS: &'static [Column] = &COLUMNS;
-    const FIELDS: &'static [table::Field] = Lookout::FIELDS;
+    const FIELDS: &'static [table::Field] = schemas::SUBJECTS;
     const IDENTITY: &'static [&'static str] = Lookout::IDENTITY;
 
     fn merge(row: &table::Row, fields: &mut Fields) -> Result<(), Fault> {

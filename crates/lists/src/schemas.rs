@@ -3,7 +3,7 @@
 use table::fields::*;
 use table::{Field, Kind};
 
-/// Lookouts and subject records.
+/// Lookouts.
 pub const LIST: &[Field] = &[
     REFERENCE,
     Field::new("type", Kind::Keyword, "subject type|entity type|record type"),
@@ -25,9 +25,40 @@ pub const LIST: &[Field] = &[
     PLATE.many(),
     REGISTRATION,
     Field::new("action", Kind::Keyword, "action required|required action|action to take"),
-    Field::new("reason", Kind::Line, "reason for listing|listing reason|grounds"),
-    Field::new("remarks", Kind::Text, "remark"),
+    Field::new("reason", Kind::Line, "reasons|reason for listing|listing reason|grounds"),
+    Field::new("remarks", Kind::Text, "remark").or_else("notes|note|comments|comment"),
+    // The last `ONLY_OF_LOOKOUTS` fields, which `watch_list` reads.
+    WALLET,
+    Field::new(
+        "company_number",
+        Kind::Number,
+        "company registration|company registration no|company reg no|business registration no|crn|\
+         handelsregisternummer|siren|siret|kvk|ogrn|огрн",
+    )
+    .many(),
+    Field::new("registration_number", Kind::Number, "reg no|registered no|регистрационный номер").many(),
+    Field::new("tax_id", Kind::Number, "tax no|tin|vat no|vat id|steuernummer|инн").many(),
+    Field::new(
+        "address",
+        Kind::Line,
+        "addresses|full address|postal address|street address|home address|registered address|registered office|\
+         business address|company address|last known address|adresse|anschrift|dirección|domicilio|endereço|\
+         indirizzo|adres|адрес|العنوان|地址|住所|주소",
+    )
+    .many(),
+    Field::new(
+        "address_part",
+        Kind::Line,
+        "address line|street|city|town|postcode|postal code|zip|zip code|straße|strasse|plz|stadt|rue|ville|\
+         code postal|calle|ciudad|улица|город",
+    )
+    .many(),
 ];
+
+const ONLY_OF_LOOKOUTS: usize = 6;
+
+/// Subject records.
+pub(super) const SUBJECTS: &[Field] = LIST.split_at(LIST.len() - ONLY_OF_LOOKOUTS).0;
 
 /// Travel documents.
 pub const DOCUMENTS: &[Field] = &[

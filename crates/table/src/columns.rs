@@ -35,9 +35,7 @@ pub(crate) struct Column {
     /// The position of its field in the schema.
     pub(crate) field: Option<usize>,
     pub(crate) ignored: bool,
-    /// Whether it is ignored because of its header, and not at the user's request.
-    pub(crate) is_left_out: bool,
-    /// What its values are screened as, beside those of the fields.
+    /// What its values are screened or kept as, beside those of the fields.
     pub(crate) side: Option<crate::SideKind>,
     /// Whether it may hold half of a name.
     pub(crate) is_name_part: bool,

@@ -57,6 +57,10 @@ impl Profile {
         self.is_mostly(self.names) && !self.holds_countries()
     }
 
+    pub(crate) fn holds_single_words(&self) -> bool {
+        self.holds_names() && self.is_mostly(self.single_words)
+    }
+
     pub(crate) fn holds_figures(&self) -> bool {
         self.is_mostly(self.figures)
     }
@@ -117,9 +121,6 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
         columns[at].side = (schema.purpose == Purpose::Screening && named.len() > 1).then_some(SideKind::Name);
     }
     if schema.purpose == Purpose::Storing {
-        for at in free.into_iter().filter(|at| topics[*at] == Topic::Thing) {
-            (columns[at].ignored, columns[at].is_left_out) = (true, true);
-        }
         return;
     }
     // Where no header announces the names, even `From` or `Group` may hold them.

@@ -114,6 +114,17 @@ pub const PLATE: Field = Field::new(
 
 pub const REGISTRATION: Field = Field::new("registration", Kind::Number, "registrations|vin|imo|imo no|tail no").many();
 
+/// The address of a cryptocurrency wallet.
+pub const WALLET: Field = Field::new(
+    "wallet",
+    Kind::Number,
+    "wallets|wallet address|wallet addresses|crypto address|crypto addresses|crypto wallet|crypto wallet address|\
+     cryptocurrency address|cryptocurrency wallet|digital currency address|blockchain address|bitcoin address|\
+     btc address|ethereum address|eth address|usdt address|wallet adresse|adresse crypto|billetera|кошелек|\
+     адрес кошелька|钱包地址",
+)
+.many();
+
 /// The name of another person or firm. This and the next three fields yield [`crate::SideValue`]s.
 pub const RELATED_NAME: Field = Field::new("related_name", Kind::Line, "").many();
 

@@ -120,6 +120,11 @@ impl Vocabulary {
         Ok(Self { schema, known, mapped, ignored, is_placed, is_country: None })
     }
 
+    /// The known headers, in the form of [`key`].
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.known.keys().map(String::as_str)
+    }
+
     /// The field of the column at a position.
     pub(crate) fn field(&self, at: usize, header: &str) -> Option<(Certainty, usize)> {
         let mapped = self.mapped.iter().find(|(selector, _)| selects(selector, at, header));

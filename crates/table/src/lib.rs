@@ -24,6 +24,7 @@ pub mod limits;
 mod master;
 mod month;
 mod name;
+mod notes;
 mod number;
 mod phrase;
 mod quotes;

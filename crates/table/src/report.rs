@@ -50,10 +50,16 @@ pub enum Suspicion {
     BirthDate,
 }
 
+/// What to do about a suspicious column.
+pub(crate) const REMEDY: &str = "map it with --column 'HEADER=FIELD', or give --ignore-column";
+
 impl Suspicion {
+    pub(crate) fn noun(self) -> &'static str {
+        ["name", "number", "birth date"][self as usize]
+    }
+
     pub(crate) fn reason(self) -> String {
-        let what = ["name", "number", "birth date"][self as usize];
-        format!("is not used but looks like a {what}; map it with --column 'HEADER=FIELD', or give --ignore-column")
+        format!("is not used but looks like a {}; {REMEDY}", self.noun())
     }
 }
 

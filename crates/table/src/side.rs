@@ -26,6 +26,8 @@ pub enum SideKind {
     Date,
     /// Perhaps a nationality.
     Country,
+    /// Text that a list keeps, but does not match.
+    Note,
 }
 
 /// A value, with the column that it came from.
@@ -47,6 +49,7 @@ impl SideKind {
             Self::Number => fields::POSSIBLE_NUMBER.name,
             Self::Date => fields::POSSIBLE_BIRTH_DATE.name,
             Self::Country => fields::POSSIBLE_NATIONALITY.name,
+            Self::Note => "remarks",
         }
     }
 
@@ -73,6 +76,11 @@ impl Row {
     /// Reads the side columns. A value that cannot be screened is a problem of the row.
     pub(crate) fn read_sides(&mut self, cells: &[String], survey: &Survey) {
         if survey.is_country.is_none() || survey.schema.purpose == Purpose::Storing {
+            for (column, text) in survey.columns.iter().zip(cells) {
+                if column.side == Some(SideKind::Note) && !cell::is_placeholder(cell::trim(text), Kind::Line) {
+                    self.add_side(SideKind::Note, single_line(text), column);
+                }
+            }
             return;
         }
         let mut parts = Vec::new();

@@ -68,6 +68,9 @@ impl Survey {
             if let Some(master) = masters.first() {
                 return Err(Error::DataAboveHeader { row: master.row.number, header: survey.grid.header.number });
             }
+            if let Some(is_country) = is_country {
+                survey.keep_notes(vocabulary, is_country);
+            }
             survey.refuse_doubt()?;
         }
         masters.iter().for_each(|master| survey.add(&master.row));
@@ -140,7 +143,7 @@ impl Survey {
     }
 
     fn refuse_doubt(&self) -> Result<(), Error> {
-        let unknown = self.columns.iter().filter(|it| it.field.is_none() && !it.ignored && it.filled > 0);
+        let unknown = self.columns.iter().filter(|it| it.is_unused() && it.filled > 0);
         let headers = listed(unknown.map(|column| &column.label));
         if !headers.is_empty() {
             return Err(Error::UnknownColumns { headers, fields: self.schema.names() });
@@ -202,13 +205,17 @@ impl Survey {
             };
             warnings.push(format!("row {number}: {text}"));
         }
+        if self.grid.is_header_doubtful && self.schema.purpose == Purpose::Storing {
+            let number = self.grid.header.number;
+            warnings.push(format!("row {number}: is read as the header and is not stored; see --header-row"));
+        }
         for column in &self.columns {
             let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));
             if let Some(suspicion) = column.looks.suspicion().filter(|_| column.is_unused()) {
                 warn(&suspicion.reason());
             }
-            if column.is_left_out && column.filled > 0 {
-                warn("is not stored, since it identifies nobody");
+            if column.side == Some(crate::SideKind::Note) {
+                warn(&crate::notes::warning(column));
             }
             if self.ambiguous_row(column).is_some() {
                 warn("the order of day and month is ambiguous, so each reading is screened; see --date-order");

@@ -43,7 +43,8 @@ impl Table {
 
     /// As [`Table::open`], and reads by their values the columns that no header explains. The file needs no header.
     ///
-    /// A caller that screens must also screen [`Row::sides`], since those columns are not reported as problems.
+    /// A caller that screens must also screen [`Row::sides`], since those columns are not reported as problems. One
+    /// that stores must keep them as notes.
     pub fn open_by_content(
         input: &Input,
         schema: Schema,

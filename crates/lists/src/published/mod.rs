@@ -51,7 +51,9 @@ use super::reader::Entries;
 use super::source::Opening;
 use super::{Format, ImportError, un};
 
+pub(super) use limits::shortened;
 pub(super) use list::{Parties, from_xml};
+pub(super) use party::WALLET_CHARS_MIN;
 pub(super) use recognise::recognise;
 pub(super) use source_name::source_name;
 

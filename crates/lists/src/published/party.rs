@@ -19,7 +19,7 @@ use crate::{Entry, Fault, Format, checked, fields, name, shown};
 /// Values of one kind that are collected before the limits of a lookout choose among them.
 pub const COLLECTED_MAX: usize = 2_048;
 /// A shorter wallet number is a fragment, which could match somebody's document.
-const WALLET_CHARS_MIN: usize = 10;
+pub const WALLET_CHARS_MIN: usize = 10;
 
 /// A lookout that is being filled.
 pub struct Party {

@@ -128,10 +128,11 @@ fn uncertain_dates_countries_and_numbers_are_kept_apart() {
 #[test]
 fn a_list_is_stored_only_with_one_reading() {
     let stored = |text| open_as(text, Purpose::Storing, &options());
-    for text in ["Ann Lee\nBo Roe", "Company,City\nAnn Lee,Oslo\nBo Roe,Rome"] {
+    for text in ["Ann Lee\nBo Roe", "Company,City\nAnn Lee,Oslo\nBo Roe,Rome", "Ann Lee,1970-01-22\nBo Roe,1971-01-22"]
+    {
         assert_eq!(column(stored(text).unwrap(), "name"), ["Ann Lee", "Bo Roe"], "{text}");
     }
-    for text in ["Ann,Lee\nBo,Roe", "Ann Lee,1970-01-22\nBo Roe,1971-01-22", "Company,Owner\nAcme Ltd,Bo Roe"] {
+    for text in ["Ann,Lee\nBo,Roe", "Company,Owner\nAcme Ltd,Bo Roe"] {
         assert!(matches!(stored(text), Err(Error::UnknownColumns { .. })), "{text}");
     }
 }

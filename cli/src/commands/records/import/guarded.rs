@@ -80,6 +80,8 @@ impl Job<'_> {
         };
         findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
         first.preview().iter().for_each(|line| self.observer.note(line));
+        let guesses_references =
+            first.format() == Format::Csv && !self.options.derive_refs && !finish.fields.iter().any(|it| it == "ref");
         let mut unread = Some(first);
         let mut reader = async || match unread.take() {
             Some(reader) => Ok(reader),
@@ -107,6 +109,13 @@ impl Job<'_> {
             return Err(CliError::Failed(
                 "the file may be cut short, and would remove entries; nothing was imported. If the file is complete, \
                  add --assume-complete"
+                    .into(),
+            ));
+        }
+        if guesses_references && removes_most(&preview) {
+            return Err(CliError::Failed(
+                "the file has no reference column and would remove most entries of its source; nothing was imported. \
+                 Give another list its own --source, or add --derive-refs to replace the entries"
                     .into(),
             ));
         }
@@ -250,6 +259,11 @@ fn names_all(preview: &v1::PreviewResponse) -> bool {
     preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
 }
 
+/// Whether more entries would go than stay, as when the file is another list or has lost its references.
+fn removes_most(preview: &v1::PreviewResponse) -> bool {
+    preview.change.as_ref().is_some_and(|change| change.removed > change.updated + change.unchanged)
+}
+
 fn held(text: String) -> CliError {
     let code = RefusalCode::ImportHeld.code().to_string();
     ClientError { kind: ErrorKind::Refused, code, field: None, text, outcome_unknown: false, request_id: None }.into()
@@ -309,4 +323,19 @@ fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observ
     }
     pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
     Ok(Report { summary: pass.summary, is_complete, failure })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_correction_does_not_remove_most_entries_but_another_list_does() {
+        for (removed, unchanged, expected) in [(0, 0, false), (1, 1, false), (1, 0, true), (3, 2, true)] {
+            let mut preview = v1::PreviewResponse::default();
+            let change = preview.change.get_or_insert_default();
+            (change.removed, change.unchanged) = (removed, unchanged);
+            assert_eq!(removes_most(&preview), expected, "{removed} removed, {unchanged} unchanged");
+        }
+    }
 }

@@ -1,0 +1,135 @@
+//! Merges what only home-made watch lists have into the documented columns: addresses, wallets, firms' numbers, notes.
+
+use model::base::limits::REMARKS_CHARS_MAX;
+use model::identity::{ssn, wallet};
+use model::records::addresses;
+use model::records::lookout::SubjectKind;
+use table::{ColumnReport, Row};
+
+use super::fields::{FIRMS, Fields, subject_kind};
+use super::published::{WALLET_CHARS_MIN, shortened};
+
+/// Words of a header that do not say whose name a column holds.
+const FILLERS: &str = "name|names|full|legal|registered|of|the|nom|nombre|nome|naam|nazwa|de|la|da|\
+                       название|наименование|اسم";
+/// The same where no blank comes before them.
+const ENDINGS: [&str; 6] = ["name", "naam", "'s", "名称", "名", "명"];
+
+/// What a table's headers say about all its rows.
+pub(super) struct WatchList {
+    subject: Option<SubjectKind>,
+}
+
+impl WatchList {
+    pub(super) fn new(columns: &ColumnReport) -> Self {
+        let names = columns.used.iter().find(|column| column.field == "name");
+        Self { subject: names.and_then(|column| subject_of_header(&column.header)) }
+    }
+
+    /// What the printed layout says about the type of the rows.
+    pub(super) fn layout_line(&self) -> Option<String> {
+        self.subject.map(|subject| format!("  rows without a type, birth date or sex get the type {}", subject.code()))
+    }
+
+    /// Completes the fields of a row, and returns warnings.
+    pub(super) fn merge(&self, row: &Row, fields: &mut Fields) -> Vec<String> {
+        let subject = self.settle_type(row, fields);
+        add_numbers(row, subject, fields);
+        // Lists of wallets call them addresses.
+        let (misplaced, places): (Vec<&String>, Vec<&String>) =
+            row.values("address").iter().partition(|text| wallet::is_address(without_currency(text)));
+        let mut notes = Vec::from_iter(fields.first("remarks").map(str::to_string));
+        let mut warnings = Vec::new();
+        for text in row.values("wallet").iter().chain(misplaced) {
+            let number = without_currency(text);
+            if number.len() < WALLET_CHARS_MIN {
+                warnings.push("wallet: a value is too short and is not matched; see the remarks".to_string());
+                notes.push(format!("Wallet: {text}"));
+            } else {
+                push(fields, "document", format!("other:{number}"));
+            }
+        }
+        let own = notes.len();
+        notes.extend(whole_addresses(&places, row.values("address_part")).iter().map(|it| addresses::note(it)));
+        notes.extend(row.sides().iter().map(|side| format!("{}: {}", side.column, side.value)));
+        notes[own..].iter_mut().for_each(|note| note.retain(|c| !c.is_control()));
+        let mut remarks = notes.join("; ");
+        if notes.len() > own {
+            // Masked first: a number that is cut in two would not be recognised.
+            remarks = ssn::guarded_text(&remarks);
+            if remarks.chars().count() > REMARKS_CHARS_MAX {
+                warnings.push(format!("remarks: shortened to {REMARKS_CHARS_MAX} characters"));
+                remarks = shortened(remarks, REMARKS_CHARS_MAX);
+            }
+        }
+        if !remarks.is_empty() {
+            fields.set("remarks", vec![remarks]);
+        }
+        warnings
+    }
+
+    /// The row's own type comes first. A row with a birth date or a sex is a person, whatever its headers say.
+    fn settle_type(&self, row: &Row, fields: &mut Fields) -> Option<SubjectKind> {
+        if let Some(text) = fields.first("type") {
+            return subject_kind(text);
+        }
+        let is_person = fields.first("dob").is_some() || fields.sex().is_ok_and(|sex| sex.is_some());
+        let by_number = (!row.values("company_number").is_empty()).then_some(SubjectKind::Business);
+        let subject = self.subject.or(by_number).filter(|_| !is_person)?;
+        fields.set("type", vec![subject.code().to_string()]);
+        Some(subject)
+    }
+}
+
+/// `Company name` says what its rows are. `Entity` and `Person or company` do not.
+fn subject_of_header(header: &str) -> Option<SubjectKind> {
+    let header = table::keyword(header);
+    let is_among = |list: &str, word: &str| list.split('|').any(|known| known == word);
+    let words = Vec::from_iter(header.split('-').filter(|word| !is_among(FILLERS, word)));
+    let [word] = words[..] else { return None };
+    match ENDINGS.iter().find_map(|ending| word.strip_suffix(*ending)).unwrap_or(word) {
+        "vessel" | "ship" => Some(SubjectKind::Vessel),
+        word => is_among(FIRMS, word).then_some(SubjectKind::Business),
+    }
+}
+
+fn add_numbers(row: &Row, subject: Option<SubjectKind>, fields: &mut Fields) {
+    let registered = match subject {
+        Some(SubjectKind::Business) => ("document", "company-registration:"),
+        Some(SubjectKind::Vehicle) => ("plate", ""),
+        Some(SubjectKind::Vessel) => ("registration", "official-number:"),
+        Some(SubjectKind::Aircraft | SubjectKind::Cargo) => ("registration", ""),
+        Some(SubjectKind::Person) | None => ("document", "other:"),
+    };
+    for (field, (column, kind)) in [
+        ("company_number", ("document", "company-registration:")),
+        ("registration_number", registered),
+        ("tax_id", ("document", "tax-id:")),
+    ] {
+        for number in row.values(field) {
+            push(fields, column, format!("{kind}{}", number.replace(':', " ")));
+        }
+    }
+}
+
+fn push(fields: &mut Fields, column: &str, value: String) {
+    if !fields.all(column).contains(&value) {
+        let values = Vec::from_iter(fields.all(column).iter().cloned().chain([value]));
+        fields.set(column, values);
+    }
+}
+
+/// The address in `bitcoin:ADDRESS` or `ETH: ADDRESS`.
+fn without_currency(text: &str) -> &str {
+    text.rsplit(':').next().unwrap_or(text).trim()
+}
+
+/// Each address with the row's street, city and postcode.
+fn whole_addresses(places: &[&String], parts: &[String]) -> Vec<String> {
+    let parts = parts.join(", ");
+    match places {
+        _ if parts.is_empty() => places.iter().map(|place| (*place).clone()).collect(),
+        [] => vec![parts],
+        _ => places.iter().map(|place| format!("{place}, {parts}")).collect(),
+    }
+}

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use cli_base::error::CliError;
 use client::v1;
 use lists::TableOptions;
+use model::identity::wallet;
 use model::screening::cleared::References;
 use table::fields::*;
 use table::{Field, Input, Kind, ProblemKind, Purpose, Row, RowFault, Schema, Table};
@@ -28,6 +29,7 @@ pub const SCHEMA: Schema = Schema {
         MRZ,
         PLATE.many(),
         REGISTRATION,
+        WALLET,
         RELATED_NAME,
         POSSIBLE_NUMBER,
         POSSIBLE_BIRTH_DATE,
@@ -142,6 +144,12 @@ impl Traveller {
             let list = if problem.kind == ProblemKind::Repaired { &mut self.notes } else { &mut self.gaps };
             add(list, problem.to_string());
         }
+        // The reader may add the end of an address that has a hyphen.
+        let wallets = row.values("wallet");
+        let is_whole = |text: &str| wallet::is_address(text) || wallet::after_scheme(text).is_some();
+        if !wallets.iter().all(|value| wallets.iter().any(|it| is_whole(it) && it.ends_with(value.as_str()))) {
+            add(&mut self.gaps, "wallet: is not the whole address of a wallet; correct the cell".to_string());
+        }
         let inputs = combinations_of(row);
         if inputs.len() > QUERIES_MAX {
             self.gaps.push(format!("row: needs more than {QUERIES_MAX} queries; spread its values over several rows"));
@@ -172,7 +180,7 @@ impl Traveller {
 /// Every combination of name, birth date and nationality, with the numbers spread over them; at most one too many.
 fn combinations_of(row: &Row) -> Vec<QueryInput> {
     let all = |fields: &[&str]| fields.iter().flat_map(|field| row.values(field)).collect::<Vec<_>>();
-    let (names, documents) = (all(&["name", "aliases"]), all(&["document", "national_id", "visa_number"]));
+    let (names, documents) = (all(&["name", "aliases"]), all(&["document", "national_id", "visa_number", "wallet"]));
     let [dates, countries, plates, registrations, zones] =
         ["dob", "nationality", "plate", "registration", "mrz"].map(|field| all(&[field]));
     let [per_name, per_date, per_country] = [&names, &dates, &countries].map(|values| values.len().max(1));

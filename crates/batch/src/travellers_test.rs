@@ -75,3 +75,13 @@ fn the_shared_cases_give_the_queries_of_the_clean_file() {
         assert_eq!(queries(&name), queries("clean.csv"), "{name}");
     }
 }
+
+#[test]
+fn a_wallet_is_screened_as_written_and_a_shortened_one_is_never_clear() {
+    let wallet = "1Qui11ExampLeWa77etAddressXy9zKmT4";
+    for header in ["Wallet", "Crypto address"] {
+        let traveller = first(&format!("Name,{header}\nAnn Lee,{wallet}\n"));
+        assert_eq!((traveller.queries[0].document.as_str(), traveller.gaps.len()), (wallet, 0), "{header}");
+    }
+    assert!(first("Name,Wallet\nAnn Lee,1Qui11...KmT4\n").gaps[0].starts_with("wallet: is not the whole"));
+}

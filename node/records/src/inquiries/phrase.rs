@@ -89,7 +89,10 @@ impl InquiryService {
         let phrase = Phrase::new(&ssn::guarded_text(&request.phrase))
             .ok_or_else(|| Invalid::new("phrase", "has neither letters nor digits".into()))?;
         let ring = self.records.keys().ring();
-        let words = phrase.words(&|text| if is_address { address_key(&ring, text) } else { key(&ring, text) });
+        let words = match is_address {
+            true => phrase.address_words(&|text| address_key(&ring, text)),
+            false => phrase.words(&|text| key(&ring, text)),
+        };
         if words.len() > words_max {
             let reason = format!("has {} words, at most {words_max} are allowed", words.len());
             return Err(Invalid::new("phrase", reason).into());

@@ -1,6 +1,6 @@
 //! The content of a record in words, and the differences between two versions.
 
-use model::identity::country;
+use model::identity::{country, wallet};
 use serde_json::{Value, json};
 
 use super::fields::{Column, Field, Input, Section};
@@ -10,10 +10,16 @@ use super::schema;
 /// The labels and texts of one row.
 type Parts = Vec<(&'static str, String)>;
 
+/// A wallet is stored as a document of the kind `other`.
+fn is_wallet(row: &Value) -> bool {
+    row["kind"] == "other" && row["number"].as_str().is_some_and(wallet::is_address)
+}
+
 fn in_words(column: &Column, row: &Value) -> String {
     let text = column.text(row);
     let words = match &column.input {
         Input::Country => country::name_of(&text).map(|name| format!("{name} ({text})")),
+        Input::Choice(_) | Input::Optional(_) if text == "other" && is_wallet(row) => Some("Wallet".to_string()),
         Input::Choice(options) | Input::Optional(options) => {
             options.iter().find(|(code, _)| *code == text).map(|(_, label)| label.clone())
         }
@@ -63,4 +69,19 @@ pub fn changes(kind: Kind, before: &Value, after: &Value) -> Value {
     let content = schema::of(kind).into_iter().flat_map(|(_, fields)| fields);
     let content = content.filter_map(|field| change(&field, &before[kind.body()], &after[kind.body()]));
     content.chain(schema::beside_content().iter().filter_map(|field| change(field, before, after))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wallet_is_labelled_as_one() {
+        let shown = |number: &str| {
+            let body = json!({ "subject": "person", "documents": [{ "kind": "other", "number": number }] });
+            sections(&schema::of(Kind::Lookout), &body).to_string()
+        };
+        assert!(shown("1Qui11ExampLeWa77etAddressXy9zKmT4").contains("Wallet"));
+        assert!(!shown("X1234567").contains("Wallet"));
+    }
 }

@@ -164,7 +164,7 @@ test("a list is previewed, imported, held and undone @full", async ({ page, sign
   await signIn("officer");
   await page.goto("/lists/import");
   await choose(page, "local.csv", ["ref,name,dob,action,Why", ...rows, "a3,Ansel Drummock,1975-13-40,refer,Theft"]);
-  await expect(page.getByRole("alert")).toContainText("or ignore it: Why");
+  await expect(page.getByLabel("Read Why as")).toContainText("Remarks (detected)");
   await check("lists-columns");
   await page.getByLabel("Read Why as").selectOption("reason");
   await page.getByLabel("Source name").fill("batch-local");

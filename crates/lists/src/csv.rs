@@ -111,8 +111,7 @@ impl Csv {
         }
         if let Some(derived) = self.derived.as_mut().filter(|_| self.fields.first("ref").is_none()) {
             let reference = derived.next(&self.fields, C::IDENTITY);
-            // The faulty value may be part of the reference, which then names no stored record.
-            return C::entry(&reference, &self.fields).map_err(|fault| Fault { reference: None, ..fault });
+            self.fields.add(0, &reference);
         }
         self.fields.entry()
     }

@@ -35,7 +35,7 @@ pub struct ReadOptions {
     #[command(flatten)]
     pub table: TableOptions,
     /// Give rows without a reference one derived from their name, birth date and numbers. A watch list without a
-    /// reference column needs this only to replace most of its source.
+    /// reference column needs this only to remove most of its source.
     #[arg(long, help_heading = HEADING)]
     pub derive_refs: bool,
     /// The offset from UTC of crossing times that have none, such as -05:00.

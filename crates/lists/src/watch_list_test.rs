@@ -86,12 +86,6 @@ fn a_misspelt_header_or_an_unplaced_name_refuses_the_file() {
 }
 
 #[test]
-fn a_rejected_row_has_no_derived_reference() {
-    let (items, _) = read(Format::Csv, "name,dob\nAnn Lee,1970-13-01\n");
-    assert!(matches!(&items[0], Item::Rejected(it) if it.reference.is_none()), "{items:?}");
-}
-
-#[test]
 fn other_tables_still_need_references() {
     let error = open_subjects(file("name\nAnn Lee\n").path()).err().expect("refused").to_string();
     assert!(error.contains("lacks the column `ref`"), "{error}");

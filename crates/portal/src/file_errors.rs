@@ -12,10 +12,7 @@ const PHRASES: &[(&str, &str)] = &[
         "lacks the column `ref`; give --derive-refs to make references, or --column 'HEADER=ref'",
         "has no reference column; read a column as Reference, or select “Make references”",
     ),
-    (
-        "Give another list its own --source, or add --derive-refs to replace the entries",
-        "Give another list its own source, or select “Make references” to replace the entries",
-    ),
+    ("add --derive-refs", "select “Make references”"),
     ("see --date-order", "choose a date order if you know it"),
     ("give --date-order dmy or --date-order mdy", "choose a date order"),
     ("see --sheet", "choose a sheet to read one of them"),

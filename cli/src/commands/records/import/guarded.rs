@@ -112,12 +112,12 @@ impl Job<'_> {
                     .into(),
             ));
         }
-        if guesses_references && removes_most(&preview) {
-            return Err(CliError::Failed(
-                "the file has no reference column and would remove most entries of its source; nothing was imported. \
-                 Give another list its own --source, or add --derive-refs to replace the entries"
-                    .into(),
-            ));
+        let rejected = pass.as_ref().map_or(0, |pass| pass.summary.rejected);
+        if let Some(doubt) = doubtful_removal(&preview, rejected).filter(|_| guesses_references) {
+            return Err(CliError::Failed(format!(
+                "the file has no reference column, and {doubt}; nothing was imported. To remove the entries anyway, add \
+                 --derive-refs"
+            )));
         }
         // A new source has no pass.
         removes_nothing |= pass.is_none() && names_all(&preview);
@@ -259,9 +259,14 @@ fn names_all(preview: &v1::PreviewResponse) -> bool {
     preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
 }
 
-/// Whether more entries would go than stay, as when the file is another list or has lost its references.
-fn removes_most(preview: &v1::PreviewResponse) -> bool {
-    preview.change.as_ref().is_some_and(|change| change.removed > change.updated + change.unchanged)
+/// Why the removals of a file without references may be wrong.
+fn doubtful_removal(preview: &v1::PreviewResponse, rejected: u64) -> Option<&'static str> {
+    let change = preview.change.as_ref().filter(|change| change.removed > 0)?;
+    if change.removed > change.updated + change.unchanged {
+        return Some("would remove most entries of its source (give another list its own --source)");
+    }
+    // The faulty value may be part of the derived reference, which then protects no stored record.
+    (rejected > 0).then_some("may remove the entries of its rejected rows (correct those rows)")
 }
 
 fn held(text: String) -> CliError {
@@ -330,12 +335,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_correction_does_not_remove_most_entries_but_another_list_does() {
-        for (removed, unchanged, expected) in [(0, 0, false), (1, 1, false), (1, 0, true), (3, 2, true)] {
+    fn a_correction_may_remove_an_entry_but_another_list_or_a_rejected_row_may_not() {
+        for (removed, unchanged, rejected, is_doubtful) in
+            [(0, 0, 1, false), (1, 1, 0, false), (1, 0, 0, true), (3, 2, 0, true), (1, 9, 1, true)]
+        {
             let mut preview = v1::PreviewResponse::default();
             let change = preview.change.get_or_insert_default();
             (change.removed, change.unchanged) = (removed, unchanged);
-            assert_eq!(removes_most(&preview), expected, "{removed} removed, {unchanged} unchanged");
+            assert_eq!(doubtful_removal(&preview, rejected).is_some(), is_doubtful, "{removed} {unchanged} {rejected}");
         }
     }
 }

@@ -80,6 +80,8 @@ impl Job<'_> {
         };
         findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
         first.preview().iter().for_each(|line| self.observer.note(line));
+        let guesses_references =
+            first.format() == Format::Csv && !self.options.derive_refs && !finish.fields.iter().any(|it| it == "ref");
         let mut unread = Some(first);
         let mut reader = async || match unread.take() {
             Some(reader) => Ok(reader),
@@ -109,6 +111,13 @@ impl Job<'_> {
                  add --assume-complete"
                     .into(),
             ));
+        }
+        let rejected = pass.as_ref().map_or(0, |pass| pass.summary.rejected);
+        if let Some(doubt) = doubtful_removal(&preview, rejected).filter(|_| guesses_references) {
+            return Err(CliError::Failed(format!(
+                "the file has no reference column, and {doubt}; nothing was imported. To remove the entries anyway, add \
+                 --derive-refs"
+            )));
         }
         // A new source has no pass.
         removes_nothing |= pass.is_none() && names_all(&preview);
@@ -250,6 +259,16 @@ fn names_all(preview: &v1::PreviewResponse) -> bool {
     preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
 }
 
+/// Why the removals of a file without references may be wrong.
+fn doubtful_removal(preview: &v1::PreviewResponse, rejected: u64) -> Option<&'static str> {
+    let change = preview.change.as_ref().filter(|change| change.removed > 0)?;
+    if change.removed > change.updated + change.unchanged {
+        return Some("would remove most entries of its source (give another list its own --source)");
+    }
+    // The faulty value may be part of the derived reference, which then protects no stored record.
+    (rejected > 0).then_some("may remove the entries of its rejected rows (correct those rows)")
+}
+
 fn held(text: String) -> CliError {
     let code = RefusalCode::ImportHeld.code().to_string();
     ClientError { kind: ErrorKind::Refused, code, field: None, text, outcome_unknown: false, request_id: None }.into()
@@ -309,4 +328,21 @@ fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observ
     }
     pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
     Ok(Report { summary: pass.summary, is_complete, failure })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_correction_may_remove_an_entry_but_another_list_or_a_rejected_row_may_not() {
+        for (removed, unchanged, rejected, is_doubtful) in
+            [(0, 0, 1, false), (1, 1, 0, false), (1, 0, 0, true), (3, 2, 0, true), (1, 9, 1, true)]
+        {
+            let mut preview = v1::PreviewResponse::default();
+            let change = preview.change.get_or_insert_default();
+            (change.removed, change.unchanged) = (removed, unchanged);
+            assert_eq!(doubtful_removal(&preview, rejected).is_some(), is_doubtful, "{removed} {unchanged} {rejected}");
+        }
+    }
 }

@@ -108,7 +108,7 @@ pub(crate) struct Comparison {
     pub held: Own,
     /// One is a limited company and the other a joint-stock company.
     pub forms_differ: bool,
-    /// The query has no legal form, trade or place, and has a person's name that the other lacks.
+    /// Only the listed name has a legal form, trade or place, and the query has a person's name that the other lacks.
     pub may_be_person: bool,
 }
 
@@ -212,7 +212,9 @@ impl Comparison {
             asked: asked.own(),
             held: held.own(),
             forms_differ: differ("llc", "jsc") || differ("jsc", "llc"),
-            may_be_person: !asked.words.iter().any(is_of_firms) && asked.words.iter().enumerate().any(is_own_name),
+            may_be_person: held.words.iter().any(is_of_firms)
+                && !asked.words.iter().any(is_of_firms)
+                && asked.words.iter().enumerate().any(is_own_name),
         }
     }
 }

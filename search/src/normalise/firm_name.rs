@@ -2,14 +2,13 @@
 //! English words, so that they agree across languages and never pass for the distinctive part.
 //!
 //! A second reading adds guesses: it expands abbreviations, separates a legal form that is joined to a word, keeps only
-//! the quoted name, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
+//! the quoted name, drops `Group`, and is in Latin letters. A wrong guess loses no match, because the first reading stays.
 //!
 //! A third reading leaves trades and places as written, because the other name may have them joined to a word, or in a
 //! spelling that the tables lack.
 
 use crate::normalise::firm_pieces::{Piece, is_unspaced, lookup_form, pieces, push_lookup_form};
 use crate::normalise::script::{self, Script};
-use crate::normalise::text::is_among;
 use crate::normalise::tokens::{self, MakeToken, Plain, Token, Word};
 use crate::normalise::vessels;
 use crate::tables::firm_words::{Certainty, Meaning, Role};
@@ -24,27 +23,8 @@ const JOINED_FORMS: [&str; 18] = [
 ];
 const JOINED_REST_MIN: usize = 3;
 /// Legal forms that are nobody's name, as are those of this many words.
-const UNMISTAKABLE_FORMS: [&str; 19] = [
-    "llc",
-    "llp",
-    "ltd",
-    "limited",
-    "inc",
-    "corp",
-    "corporation",
-    "plc",
-    "gmbh",
-    "sarl",
-    "fze",
-    "fzco",
-    "jsc",
-    "ojsc",
-    "pjsc",
-    "cjsc",
-    "ooo",
-    "oao",
-    "شركه",
-];
+const UNMISTAKABLE_FORMS: &str =
+    "llc llp ltd limited inc corp corporation plc gmbh sarl fze fzco jsc ojsc pjsc cjsc ooo oao شركه";
 const UNMISTAKABLE_WORDS: usize = 3;
 const PERSONAL_INITIALS_MAX: usize = 2;
 /// A shorter filler at the start is rather an abbreviated trade: `PO Sevmash`.
@@ -79,6 +59,11 @@ impl Part {
     /// Its first word, or the value of that if it is a number.
     fn text(&self) -> String {
         vessels::digits(&self.piece.text).map_or_else(|| self.piece.text.clone(), |number| number.to_string())
+    }
+
+    /// `Wagner Group` is also called `Wagner`.
+    fn is_group(&self) -> bool {
+        self.meaning.is_some_and(|meaning| meaning.english().all(|word| matches!(word, "group" | "holding")))
     }
 
     fn is_distinctive(&self) -> bool {
@@ -144,7 +129,7 @@ pub(crate) fn has_legal_form(name: &str, tables: &Tables) -> bool {
     let is_unmistakable = |part: &Part| {
         let form = lookup_form(&part.piece.text, tables);
         part.words >= UNMISTAKABLE_WORDS
-            || is_among(&form, &UNMISTAKABLE_FORMS)
+            || UNMISTAKABLE_FORMS.split(' ').any(|it| it == form)
             || form.ends_with(is_unspaced) && form.chars().count() > 1
     };
     let parts = FirmName::of(name, tables).parts;
@@ -219,6 +204,7 @@ impl<'a> FirmName<'a> {
             let is_like_form = self.tables.legal_form(&part.piece.text).is_some();
             part.is_of_firm()
                 || is_guess
+                || part.is_group()
                 || is_like_form
                 || part.piece.is_quoted
                 || part.piece.text.starts_with(is_unspaced)
@@ -257,7 +243,8 @@ impl<'a> FirmName<'a> {
         let has_quoted_name = self.parts.iter().any(|part| part.piece.is_quoted && part.is_distinctive());
         let is_dropped = |part: &Part| {
             let is_number = part.piece.text.contains(|c: char| c.is_ascii_digit());
-            has_quoted_name && !part.piece.is_quoted && part.is_distinctive() && !is_number
+            has_distinctive && part.is_group()
+                || has_quoted_name && !part.piece.is_quoted && part.is_distinctive() && !is_number
         };
         let kept = self.parts.iter().enumerate().filter(|(_, part)| !is_dropped(part));
         self.words(kept.map(|(at, part)| {

@@ -28,8 +28,9 @@ const TRADE: (i32, u32) = (90, 5);
 const PLACE: (i32, u32) = (105, 2);
 const NUMBER: (i32, u32) = (150, 1);
 const ABBREVIATED: (i32, u32) = (40, 6);
-/// The names share only trades and places.
+/// The names share only trades and places, and no more than this many.
 const NOTHING_DISTINCTIVE: i32 = -80;
+const KNOWN_WORDS_MAX: u32 = 2;
 const OTHER_FORM: i32 = -300;
 const OTHER_TRADE: i32 = -120;
 const OTHER_LETTER: i32 = -100;
@@ -136,8 +137,9 @@ fn evidence(names: &Comparison) -> i32 {
     let Comparison { shared, asked, held, forms_differ, may_be_person } = names;
     let each = |count: u32, (bits, most): (i32, u32)| bits * count.min(most) as i32;
     let distinctive = shared.distinctive.min(shared.rarest + FURTHER_DISTINCTIVE_MAX) as i32;
+    let is_only_known = shared.distinctive + shared.common + shared.numbers + shared.abbreviated == 0;
     let against = [
-        (shared.distinctive + shared.common + shared.numbers + shared.abbreviated == 0, NOTHING_DISTINCTIVE),
+        (is_only_known && shared.trades + shared.places <= KNOWN_WORDS_MAX, NOTHING_DISTINCTIVE),
         (*forms_differ, OTHER_FORM),
         (both(names, |own| own.trades), OTHER_TRADE),
         (both(names, |own| own.letters), OTHER_LETTER),

@@ -51,6 +51,10 @@ fn a_legal_form_may_be_left_out_shortened_moved_joined_or_translated() {
         ("UAB Nemuno Grudai", "Nemuno Grūdai"),
         ("NPO Kelmarion AO", "Kelmarion Research and Production Association Joint Stock Company"),
         ("Kelmarion Shipping Ltd", "Kelmarion"),
+        ("Wagner Group", "Wagner"),
+        ("Mahan Air", "Mahan Airlines"),
+        ("Central Bank of the Islamic Republic of Iran", "Central Bank of Iran"),
+        ("Korea Mining Development Trading Corporation", "Korea Mining Development Corp"),
         ("Kelmarion Shipping Ltd", "Kelmarion Shpg. Limited"),
         ("Kelmarion Shipping Ltd", "Kelmaroin Shipping Ltd"),
         ("Zzyxian Qorvath Ulmek \"Vorlanda\"", "Vorlanda"),
@@ -145,6 +149,12 @@ fn a_long_abbreviation_hits_and_a_short_one_is_possible() {
     assert_eq!(grade("Vorlanda Kelmarion Metallurgical Repair Plant JSC", "VKMRP LLC"), Grade::Hit);
     assert_eq!(grade("Vorlanda Kelmarion Repair Plant", "VKRP"), Grade::Possible(Doubt::OtherFirm));
     assert_eq!(grade("Vorlanda Kelmarion Metallurgical Repair Plant", "VKMRB"), Grade::Nothing);
+}
+
+#[test]
+fn a_given_name_hides_no_organisation_but_tells_a_person_from_a_company() {
+    assert_eq!(grade(&listed(SubjectKind::Business, "Hezbollah"), named("Hezbollah Ali")), Grade::Hit);
+    assert_eq!(grade(&listed(SubjectKind::Business, "Ignatia LLC"), named("Ignatia Daniels")), Grade::Nothing);
 }
 
 #[test]

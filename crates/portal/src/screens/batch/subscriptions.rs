@@ -56,8 +56,10 @@ async fn subscribe(cx: &Cx) -> Result<String, Error> {
     Ok(cx.client()?.subscribe(v1::CreateSubscriptionRequest { request_id, name, until, rows: 0 }, rows).await?.id)
 }
 
+/// Decodes one of [`Traveller::queries`], without the header that may follow it.
 pub fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
-    v1::ScreenRequest::decode(&*STANDARD.decode(text).map_err(Error::internal)?).map_err(Error::internal)
+    let encoded = text.split(' ').next().unwrap_or_default();
+    v1::ScreenRequest::decode(&*STANDARD.decode(encoded).map_err(Error::internal)?).map_err(Error::internal)
 }
 
 pub async fn show(cx: Cx, error: Option<Error>) -> Reply {
@@ -91,5 +93,19 @@ async fn back(cx: Cx, outcome: Result<Value, Error>, message: &str) -> Reply {
         Ok(_) => cx.done(&format!("/batch/subscriptions/{}", id(&cx)?), message),
         Err(error) if error.interrupts() => Err(error),
         Err(error) => show(cx, Some(error)).await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_query_is_read_with_or_without_its_column() {
+        let request = v1::ScreenRequest { name: "Bo Roe".into(), ..Default::default() };
+        let encoded = STANDARD.encode(request.encode_to_vec());
+        for text in [format!("{encoded} Agent name"), encoded] {
+            assert_eq!(query(&text).ok().as_ref(), Some(&request), "{text}");
+        }
     }
 }

@@ -57,7 +57,27 @@ fn a_row_that_identifies_nobody_is_refused_by_field() {
     let field = |queries: &[RowQuery], reference| Row::read(queries, reference, NOW).err().map(|it| it.field);
     assert_eq!(field(std::slice::from_ref(&name), " ").as_deref(), Some("reference"));
     assert_eq!(field(&[], "1").as_deref(), Some("queries"));
-    assert_eq!(field(&vec![name; 17], "1").as_deref(), Some("queries"));
+    assert_eq!(field(&vec![name.clone(); 96], "1"), None);
+    assert_eq!(field(&vec![name; 129], "1").as_deref(), Some("queries"));
+}
+
+#[test]
+fn side_columns_do_not_make_two_parties_one() {
+    let query = |name: &str, birth_date: &str, document: &str| RowQuery {
+        name: name.into(),
+        birth_date: birth_date.into(),
+        document: document.into(),
+        ..RowQuery::default()
+    };
+    let identity =
+        |queries: &[RowQuery], reference: &str| Row::read(queries, reference, NOW).expect("reads").identity().to_vec();
+    for shared in [query("", "", "BR123456"), query("Jose Ali", "1998-05-06", "")] {
+        let queries = [query("Jose Ali", "", ""), shared];
+        assert_ne!(identity(&queries, "1"), identity(&queries, "2"));
+    }
+    let couple = |own: &str, spouse: &str| identity(&[query(own, "1980-05-06", ""), query(spouse, "", "")], "1");
+    assert_ne!(couple("Jose Ali", "Ana Ali"), couple("Ana Ali", "Jose Ali"));
+    assert_ne!(couple("Jose Ali", "Ana Ali"), couple("Jose Ali", "Eva Ali"));
 }
 
 #[test]

@@ -10,7 +10,8 @@ use crate::identity::{mrz, written};
 use crate::records::lookout::Lookout;
 use crate::screening::overrides::{may_be_born_on, name_words, whole_day};
 
-const QUERIES_MAX: usize = 16;
+/// Those of a row's own values and of its side columns.
+const QUERIES_MAX: usize = 128;
 const QUERY_BYTES_MAX: usize = 8 << 10;
 const REFERENCE_BYTES_MAX: usize = 512;
 /// A shorter number is shared by many.
@@ -36,29 +37,35 @@ pub struct Row {
 }
 
 impl Row {
-    /// Reads a row. Its reference counts only if nothing else tells it from a namesake.
+    /// Reads a row. Its reference counts unless its first query tells it from a namesake. Later queries may hold the
+    /// numbers and dates of side columns, which many rows can share.
     pub fn read(queries: &[RowQuery], reference: &str, at: UnixMillis) -> Result<Self, Invalid> {
         bounded("queries", queries.len(), QUERIES_MAX)?;
         bounded("reference", reference.len(), REFERENCE_BYTES_MAX)?;
-        let (mut facts, mut birth_days, mut numbers) = (Facts::default(), Vec::new(), Vec::new());
-        let mut has_own_number = false;
-        for query in queries {
+        let (mut facts, mut birth_days, mut numbers) = (Facts::default(), Vec::<PartialDate>::new(), Vec::new());
+        let mut is_told_apart = false;
+        for (place, query) in queries.iter().enumerate() {
             let RowQuery { name, birth_date, nationality, document, plate, registration, mrz: zone } = query;
             let fields = [name, birth_date, nationality, document, plate, registration, zone];
             if fields.iter().map(|field| field.len()).sum::<usize>() > QUERY_BYTES_MAX {
                 return Err(Invalid::new("queries", format!("one has over {QUERY_BYTES_MAX} bytes")));
             }
-            facts.add("name", &[&name_words(name).join(" ")]);
-            facts.add("birth_date", &[birth_date.trim()]);
-            facts.add("nationality", &[&nationality.trim().to_uppercase()]);
-            facts.add("document", &[&normalise_number(document)]);
-            facts.add("plate", &[&normalise_number(plate)]);
-            facts.add("registration", &[&normalise_number(registration)]);
-            facts.add("mrz", &[&zone.split_whitespace().collect::<String>().to_uppercase()]);
+            // One fact for each query, so that a birth date or number stays with its name.
+            let parts = [
+                name_words(name).join(" "),
+                birth_date.trim().to_owned(),
+                nationality.trim().to_uppercase(),
+                normalise_number(document),
+                normalise_number(plate),
+                normalise_number(registration),
+                zone.split_whitespace().collect::<String>().to_uppercase(),
+            ];
+            facts.add("query", &parts.each_ref().map(String::as_str));
 
             let scanned = mrz::read(zone, at).ok();
             birth_days.extend(birth_date.trim().parse::<BirthDate>().ok().and_then(whole_day));
             birth_days.extend(scanned.as_ref().and_then(|it| it.birth_date).filter(|date| date.day().is_some()));
+            is_told_apart |= place == 0 && birth_days.iter().any(is_birthday);
             let all = [
                 (NumberKind::Document, written::number_in(document).to_owned()),
                 (NumberKind::Document, scanned.and_then(|it| it.number).unwrap_or_default()),
@@ -66,16 +73,14 @@ impl Row {
                 (NumberKind::Registration, written::number_in(registration).to_owned()),
             ];
             for (kind, text) in all.into_iter().filter(|(_, text)| !text.is_empty()) {
-                has_own_number |= is_distinctive(&text);
+                is_told_apart |= place == 0 && is_distinctive(&text);
                 numbers.push(Number::new(kind, &text));
             }
         }
         if facts.0.is_empty() {
             return Err(Invalid::new("queries", "must have a name or a number".into()));
         }
-        // 1 January often stands for an unknown day.
-        let has_birthday = birth_days.iter().any(|day| (day.month(), day.day()) != (Some(1), Some(1)));
-        if !has_own_number && !has_birthday {
+        if !is_told_apart {
             if reference.trim().is_empty() {
                 let reason = "is needed, because the row has neither a full date of birth nor a number";
                 return Err(Invalid::new("reference", reason.into()));
@@ -97,6 +102,11 @@ impl Row {
         shares_number
             || self.birth_days.iter().any(|day| lookout.birth_dates.iter().any(|own| may_be_born_on(*own, *day)))
     }
+}
+
+/// 1 January often stands for an unknown day.
+fn is_birthday(day: &PartialDate) -> bool {
+    (day.month(), day.day()) != (Some(1), Some(1))
 }
 
 /// Whether a number can stand for one party. `000000` and `unknown` cannot.

@@ -106,6 +106,7 @@ fn only_a_change_of_identity_makes_a_lookout_another() {
     assert!(is_same(|it| (it.reason, it.remarks, it.programs) = ("Other".into(), Some("New".into()), Vec::new())));
     assert!(!is_same(|it| it.names[1].full = "Abu Umar".into()));
     assert!(!is_same(|it| it.birth_dates.clear()));
+    assert!(!is_same(|it| it.remarks = Some("New; Address: 12 Quill Road".into())));
     assert!(!is_same(|it| it.birth_places.push("Homs".into())));
     assert!(!is_same(|it| it.countries[0].code = "EGY".into()));
     assert!(!is_same(|it| it.documents[0].number = "N1".into()));
@@ -133,6 +134,8 @@ fn a_close_match_needs_a_second_person_to_hold_for_others() {
 fn listed_fields_are_masked_and_bounded() {
     let mut lookout = listed();
     lookout.documents.push(document(DocumentKind::SocialSecurity, "123-45-6789"));
+    lookout.documents.push(document(DocumentKind::Other, "1Qui11ExampLeWa77etAddressXy9zKmT4"));
+    lookout.remarks = Some("Sells tyres; Address: 12 Quill Road".into());
     lookout.birth_places = (1..=12).map(|number| number.to_string()).collect();
     let shown = listed_fields(&lookout).into_iter().map(|it| format!("{}: {}", it.field, it.values.join(", ")));
     let expected = [
@@ -140,7 +143,8 @@ fn listed_fields_are_masked_and_bounded() {
         "birth_date: 1961-03-04",
         "birth_place: 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, and 2 more",
         "nationality: SYR",
-        "document: passport L898902C3 (SYR), social security ***-**-6789 (SYR)",
+        "address: 12 Quill Road",
+        "document: passport L898902C3 (SYR), social security ***-**-6789 (SYR), wallet 1Qui11ExampLeWa77etAddressXy9zKmT4",
         "programme: SDGT",
     ];
     assert_eq!(Vec::from_iter(shown), expected);

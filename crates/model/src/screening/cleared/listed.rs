@@ -1,12 +1,14 @@
 //! Who a lookout is about: for comparing its versions, and for a reviewer to read.
 
 use super::Facts;
-use crate::records::lookout::{CountryRole, Document, Lookout, Plate};
+use crate::identity::{ssn, wallet};
+use crate::records::addresses;
+use crate::records::lookout::{CountryRole, Document, DocumentKind, Lookout, Plate};
 
 /// Values that are shown of one field.
 const VALUES_MAX: usize = 10;
 
-/// Equal for two versions of a lookout that identify the same party, whatever their order, action, reason and remarks.
+/// Equal for two versions of a lookout that identify the same party, whatever their order, action, reason and other remarks.
 pub fn listed_identity(lookout: &Lookout) -> Vec<u8> {
     let mut facts = Facts::default();
     facts.add("subject", &[lookout.subject.code()]);
@@ -33,7 +35,14 @@ pub fn listed_identity(lookout: &Lookout) -> Vec<u8> {
     for registration in &lookout.registrations {
         facts.add("registration", &[registration.kind.code(), &registration.number]);
     }
+    for address in addresses_of(lookout) {
+        facts.add("address", &[address]);
+    }
     facts.encode()
+}
+
+fn addresses_of(lookout: &Lookout) -> impl Iterator<Item = &str> {
+    addresses::in_remarks(lookout.remarks.as_deref().unwrap_or_default())
 }
 
 /// One field of a lookout, in words.
@@ -53,13 +62,14 @@ pub fn listed_fields(lookout: &Lookout) -> Vec<ListedField> {
         }
     }
     let registrations = lookout.registrations.iter().map(|it| format!("{} {}", words(it.kind.code()), it.number));
-    let fields: [(&'static str, Vec<String>); 10] = [
+    let fields: [(&'static str, Vec<String>); 11] = [
         ("type", vec![lookout.subject.to_string()]),
         ("birth_date", lookout.birth_dates.iter().map(ToString::to_string).collect()),
         ("birth_place", lookout.birth_places.clone()),
         ("sex", lookout.sex.iter().map(ToString::to_string).collect()),
         ("nationality", nationalities),
         ("country", countries),
+        ("address", addresses_of(lookout).map(ssn::guarded_text).collect()),
         ("document", lookout.documents.iter().map(document).collect()),
         ("plate", lookout.plates.iter().map(plate).collect()),
         ("registration", registrations.collect()),
@@ -74,6 +84,9 @@ fn words(code: &str) -> String {
 }
 
 fn document(document: &Document) -> String {
+    if document.kind == DocumentKind::Other && wallet::is_address(&document.number) {
+        return format!("wallet {}", document.number);
+    }
     let country = document.country.as_ref().map(|country| format!(" ({country})")).unwrap_or_default();
     let state = document.state.map(|state| format!(", {state}")).unwrap_or_default();
     format!("{} {}{country}{state}", words(document.kind.code()), document.shown())

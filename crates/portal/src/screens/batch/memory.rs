@@ -2,7 +2,7 @@
 
 use client::{Client, ClientError, ErrorKind, v1};
 use model::screening::cleared::References;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::job::Job;
 use super::results::{Decision, Row};
@@ -54,17 +54,26 @@ pub async fn recall(client: &Client, parties: &[Party], rows: &mut [Row]) {
     let matches = Vec::from_iter(parties.iter().zip(rows.iter()).map(|(party, row)| party.matches(row)));
     let reviews = client.review_rows(matches).await;
     for (row, review) in rows.iter_mut().zip(reviews) {
-        for (id, found) in &review {
-            let cleared = &found["cleared"];
-            if cleared["applies"] == true {
-                let [note, by, at] = ["note", "by", "at"].map(|it| cleared[it].as_str().unwrap_or_default().to_owned());
-                row.decisions
-                    .insert(id.clone(), Decision { confirmed: false, note, by, at, version: 1, earlier: true });
-            }
+        take_over(row, review);
+    }
+}
+
+/// A row with more hits than it shows takes over nothing: a new entry may be among the others.
+fn take_over(row: &mut Row, mut review: Map<String, Value>) {
+    if row.screened.answer["more_hits"] == true {
+        for found in review.values_mut().filter_map(Value::as_object_mut) {
+            found.remove("cleared");
         }
-        if !review.is_empty() {
-            row.screened.answer["review"] = Value::Object(review);
+    }
+    for (id, found) in &review {
+        let cleared = &found["cleared"];
+        if cleared["applies"] == true {
+            let [note, by, at] = ["note", "by", "at"].map(|it| cleared[it].as_str().unwrap_or_default().to_owned());
+            row.decisions.insert(id.clone(), Decision { confirmed: false, note, by, at, version: 1, earlier: true });
         }
+    }
+    if !review.is_empty() {
+        row.screened.answer["review"] = Value::Object(review);
     }
 }
 
@@ -93,17 +102,42 @@ fn why_not_remembered(error: &ClientError) -> Option<&'static str> {
     }
 }
 
-/// Withdraws the agency's decision on a match, if there may be one. A colleague may have made it after this job began.
+/// Withdraws the agency's decision on a match, whether or not a review shows one. A review shows none on a node that is
+/// behind, or while the entry has a change that may be undone.
 pub async fn forget(client: &Client, found: v1::RowMatch) -> Result<(), Error> {
-    let known = match client.review_matches(v1::ReviewMatchesRequest { matches: vec![found.clone()] }).await {
-        Ok(known) => known,
-        // Nothing can have been remembered.
-        Err(error) if error.is_unknown_call() || error.kind == ErrorKind::Invalid => return Ok(()),
-        Err(error) => return Err(error.into()),
-    };
-    if known.partial || known.matches.iter().any(|it| it.cleared.is_some()) {
-        let request = v1::WithdrawClearedMatchRequest { request_id: String::new(), row: Some(found) };
-        client.withdraw_cleared_match(request).await?;
+    let request = v1::WithdrawClearedMatchRequest { request_id: String::new(), row: Some(found) };
+    match client.withdraw_cleared_match(request).await {
+        Err(error) if !leaves_no_decision(&error) => Err(error.into()),
+        _ => Ok(()),
     }
-    Ok(())
+}
+
+/// Whether a withdrawal failed because nothing can have been remembered, or the lookout is gone.
+fn leaves_no_decision(error: &ClientError) -> bool {
+    error.is_unknown_call()
+        || error.code == "level-refused"
+        || matches!(error.kind, ErrorKind::Invalid | ErrorKind::NotFound)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::super::results::Filter;
+    use super::*;
+
+    #[test]
+    fn a_row_with_more_hits_than_it_shows_stays_open() {
+        for more_hits in [false, true] {
+            let screened = json!({
+                "number": 1, "file_row": 2, "name": "Ali", "cells": [], "outcome": "hit", "gaps": null, "notes": [],
+                "matches": [["a", "Ali"]], "has_reported_document": false, "answer": { "more_hits": more_hits },
+            });
+            let screened = serde_json::from_value(screened).expect("a row");
+            let mut row = Row { screened, decisions: Default::default() };
+            take_over(&mut row, Map::from_iter([("a".to_string(), json!({ "cleared": { "applies": true } }))]));
+            assert_eq!(row.is(Filter::Undecided), more_hits);
+            assert_eq!(row.screened.answer["review"]["a"]["cleared"].is_null(), more_hits);
+        }
+    }
 }

@@ -154,13 +154,10 @@ impl Doubt {
         }
     }
 
-    /// Lowers a score and adds this doubt to its evidence.
+    /// Lowers a score and adds this doubt to its evidence. A lane also reads it for a hidden lookout, whose sex is withheld.
     pub fn apply(self, scored: &mut Scored) {
         let before = scored.score.parts();
         let note = match self {
-            Self::WeakName if particulars::has_other_sex(&scored.evidence) => {
-                "different sex, and only part of the name agrees"
-            }
             Self::OtherFirm if firm_numbers::has_other_number(&scored.evidence) => "different registration number",
             _ => self.text(),
         };

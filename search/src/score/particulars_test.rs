@@ -65,7 +65,7 @@ fn another_sex_or_place_never_lowers_a_strong_match_or_its_score() {
 }
 
 #[test]
-fn another_sex_makes_a_weak_hit_possible_and_says_so() {
+fn another_sex_makes_a_weak_hit_possible_and_the_doubt_does_not_name_it() {
     let case = Case::new("Zawahiri", "1970", "Ayman Zawahiri");
     for sex in [None, Some(Sex::Male), Some(Sex::Unspecified)] {
         assert_eq!(case.judge(sex, Some("Oslo")).0, Grade::Hit, "{sex:?}");
@@ -73,7 +73,7 @@ fn another_sex_makes_a_weak_hit_possible_and_says_so() {
     let (grade, mut scored) = case.judge(Some(Sex::Female), None);
     assert_eq!(grade, Grade::Possible(Doubt::WeakName));
     Doubt::WeakName.apply(&mut scored);
-    assert_eq!(scored.evidence.last().expect("a doubt").note, "different sex, and only part of the name agrees");
+    assert_eq!(scored.evidence.last().expect("a doubt").note, Doubt::WeakName.text());
 }
 
 #[test]

@@ -156,6 +156,7 @@ impl Core {
             shards: shards.clone(),
             consultations: consultations.clone(),
             matching: Arc::default(),
+            screening_agency: Arc::default(),
         });
         let crossings = Arc::new(CrossingReader {
             gate: parts.gate.clone(),

@@ -109,6 +109,9 @@ impl InquiryService {
         if kinds.contains(&Kind::Record(RecordKind::Lookout)) {
             findings.rows.extend(hits.pop().into_iter().flatten().map(Row::from));
             findings.unchecked.extend(shortened.map(|_| MORE_LOOKOUTS));
+            findings
+                .unchecked_input
+                .extend(self.searcher.list_gap(admitted)?.map(|gap| format!("lists: {}", gap.cause())));
         }
         let others = move |service: Self, admitted: Admitted| async move {
             for question in asked.iter() {

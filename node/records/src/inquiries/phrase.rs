@@ -6,8 +6,10 @@ use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
+use model::base::ids::GroupId;
 use model::base::text::text;
 use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use model::identity::ssn;
 use model::records::case::CaseState;
 use model::records::lookout::Lookout;
@@ -37,6 +39,8 @@ const ADDRESS_CHARS_MAX: usize = 500;
 const ADDRESS_WORDS_MAX: usize = 64;
 /// As the only kind of a request, it selects addresses instead of narratives.
 const ADDRESS: &str = "address";
+/// Nodes of earlier releases index no addresses, and find nothing without saying so.
+const OLDER_NODES: &str = "addresses on nodes that are not upgraded: the feature level is below 15";
 /// The newest records of each scope that are read.
 const CANDIDATES_MAX: usize = 1_000;
 /// Records that are read at a time.
@@ -102,6 +106,13 @@ impl InquiryService {
         let mut findings = Findings::default();
         let newest = if is_address { "the newest addresses" } else { "the newest narratives" };
         findings.unless_missing(newest, self.shards.current(admitted).await)?;
+        if is_address {
+            findings
+                .unchecked_input
+                .extend(self.searcher.list_gap(admitted)?.map(|gap| format!("lists: {}", gap.cause())));
+            let level = self.groups.get(GroupId::Directory)?.machine().level();
+            findings.unchecked.extend((level < Level::INTEGRITY).then_some(OLDER_NODES));
+        }
         let scopes = self.text_scopes(&viewer, &kinds, from);
         let (search, begun) = (Search { required: words.len(), words, scopes, ..Search::default() }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {

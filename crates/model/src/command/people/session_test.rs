@@ -3,6 +3,7 @@
 use crate::access::function::Function;
 use crate::access::people::profile::Cause;
 use crate::access::principal::Category;
+use crate::access::screening_profile::NO_PORT;
 use crate::access::session::{IDLE_MAX_MS, LogOnPath, banner_digest};
 use crate::base::error::RefusalCode;
 use crate::base::ids::PortId;
@@ -15,6 +16,7 @@ use crate::command::testing::*;
 use crate::command::{Command, Outcome};
 use crate::crypto::merkle::Hash;
 use crate::storage::tables::{PROFILES, SESSIONS};
+use crate::storage::view::View;
 
 fn begin(number: u8, station: &str, banner: Hash) -> Command {
     Command::BeginSession(BeginSession {
@@ -57,6 +59,15 @@ fn r08_r14_a_session_begins_with_the_banner_in_force_and_at_a_station_of_ones_ow
     assert_eq!((session.user.as_str(), session.banner, session.epoch), ("officer", banner_digest(), 0));
     assert_eq!(world.account("officer").last_activity, session.begun);
     assert!(matches!(log_on(&mut world, 1), Outcome::Refused(_)), "a handle is good once");
+}
+
+#[test]
+fn a_cluster_has_the_screening_profile_if_all_its_national_officers_have() {
+    let mut world = with_station();
+    for (officer, expected) in [("root", None), ("second", Some(agency("CBP")))] {
+        world.edit(officer, |it| it.stations = [PortId::new(NO_PORT).expect("code")].into());
+        assert_eq!(View::state(&world).screening_agency().expect("reads"), expected);
+    }
 }
 
 #[test]

@@ -8,6 +8,7 @@ use crate::access::people::{
 };
 use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
 use crate::access::principal::Principal;
+use crate::access::screening_profile;
 use crate::access::session::Session;
 use crate::audit::disclosure::{Accounting, DisclosureCase};
 use crate::base::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, UserId};
@@ -30,6 +31,21 @@ impl State<'_> {
     /// An agency.
     pub fn agency(&self, id: &AgencyId) -> Result<Option<Agency>> {
         AGENCIES.get(self, id)
+    }
+
+    /// The operating agency, if all its national control officers are under the screening profile.
+    #[doc(hidden)]
+    pub fn screening_agency(&self) -> Result<Option<AgencyId>> {
+        let agencies = AGENCIES.scan(self).values(usize::MAX)?;
+        let Some(operator) = agencies.into_iter().find(|it| it.operator && !it.national.is_empty()) else {
+            return Ok(None);
+        };
+        for user in &operator.national {
+            if !self.profile(user)?.is_some_and(|it| screening_profile::applies_to(&it.stations)) {
+                return Ok(None);
+            }
+        }
+        Ok(Some(operator.id))
     }
 
     /// Agencies after one, in order of id.

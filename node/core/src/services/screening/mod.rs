@@ -13,15 +13,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::function::Function;
-use model::access::screening_profile;
 use model::audit::beside::{Beside, Inspected};
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
 use model::base::error::{Refusal, RefusalCode};
-use model::base::ids::GroupId;
 use model::base::known_bugs::{KnownBug, planted};
 use model::identity::mrz::DocumentCheck;
-use model::records::source::coverage::ListGap;
 use model::screening::overrides::{Mark, MarkTold};
 use model::screening::primary::{of_document, of_hits};
 use model::screening::screen::{Evidence, Hit, Score, WordMet};
@@ -152,11 +149,7 @@ impl ScreeningService {
 
     /// Under the screening profile the lists are all that is checked, so a missing or stale one would clear anybody.
     fn require_current_lists(&self, admitted: &Admitted) -> Result<(), ApiError> {
-        if !screening_profile::applies_at(admitted.caller.port.as_str()) {
-            return Ok(());
-        }
-        let sources = self.groups.get(GroupId::Directory)?.read(|state| state.sources())?;
-        let Some(gap) = ListGap::find(&sources, &admitted.caller.agency, admitted.at) else { return Ok(()) };
+        let Some(gap) = self.searcher.list_gap(admitted)? else { return Ok(()) };
         let text = format!("not screened, because {}. {}", gap.cause(), gap.next_step());
         Err(Refusal::new(RefusalCode::WrongState, text).into())
     }

@@ -12,9 +12,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use model::access::screening_profile;
 use model::audit::denied::Denied;
 use model::audit::event::Position;
-use model::base::ids::{GroupId, Purpose};
+use model::base::ids::{AgencyId, GroupId, Purpose};
+use model::records::source::coverage::ListGap;
 use model::screening::calibration::ListSize;
 use model::screening::policy::Policies;
 use model::screening::primary::shorten_both;
@@ -61,6 +63,7 @@ pub struct Searcher {
     pub(crate) shards: Arc<Shards>,
     pub(crate) consultations: Arc<Consultations>,
     pub(crate) matching: Arc<Cached<(Policies, ListSize)>>,
+    pub(crate) screening_agency: Arc<Cached<Option<AgencyId>>>,
 }
 
 impl Searcher {
@@ -283,5 +286,15 @@ impl Searcher {
         let cached = &self.matching;
         let read = cached.read(directory, |state| Ok((state.policies()?.unwrap_or_default(), state.list_size()?)))?;
         Ok(Rules { policies: read.0.clone(), purpose, list_size: Some(read.1) })
+    }
+
+    /// Under the screening profile, why the lists cannot clear anybody. It also covers systems, which have no station.
+    pub fn list_gap(&self, admitted: &Admitted) -> Result<Option<ListGap>, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let operator = self.screening_agency.read(directory, |state| state.screening_agency())?;
+        let own = screening_profile::applies_at(admitted.caller.port.as_str()).then_some(&admitted.caller.agency);
+        let Some(agency) = Option::as_ref(&*operator).or(own) else { return Ok(None) };
+        let sources = directory.read(|state| state.sources())?;
+        Ok(ListGap::find(&sources, agency, admitted.at))
     }
 }

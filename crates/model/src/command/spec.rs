@@ -5,6 +5,7 @@ use self::Retry::{Reapplied, Remembered};
 use crate::access::function::Function;
 use crate::access::interface::Declaration;
 use crate::access::proposal::Bundle;
+use crate::access::screening_profile::needs_no_attestation;
 use crate::audit::event::EventDraft;
 use crate::cluster::level::Level;
 use crate::command::Command;
@@ -292,6 +293,8 @@ fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
         Bundle::TrustRoots(_) => Level::NATIONAL,
+        // Earlier releases verify another signed text.
+        Bundle::Accounts(accounts) if accounts.iter().any(needs_no_attestation) => Level::INTEGRITY,
         Bundle::Change(_) | Bundle::Replacement(_) | Bundle::Passkeys(_) => Level::INTEGRITY,
         _ => Level::REPAIR,
     }

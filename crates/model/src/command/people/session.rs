@@ -13,6 +13,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::{PortId, RecordId, UserId};
 use crate::base::limits::SEEN_MAX;
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -84,7 +85,9 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
         return Err(unfit(RefusalCode::Inactive, text));
     }
     let current = banner_digest();
-    may_begin(&principal, &command.station, Some(command.banner), current).map_err(|denial| match denial {
+    // Replicas of earlier releases refuse the banner of the screening profile.
+    let banner = (command.banner == current || view.level()? >= Level::INTEGRITY).then_some(command.banner);
+    may_begin(&principal, &command.station, banner, current).map_err(|denial| match denial {
         Denial::Consent => refuse(denial, "the banner in force was not acknowledged; read it and log on again"),
         _ => refuse(denial, "this is no station of the account's"),
     })?;

@@ -3,11 +3,12 @@
 use crate::access::function::Function;
 use crate::access::people::profile::Cause;
 use crate::access::principal::Category;
-use crate::access::screening_profile::NO_PORT;
+use crate::access::screening_profile::{NO_PORT, banner_digest_at};
 use crate::access::session::{IDLE_MAX_MS, LogOnPath, banner_digest};
 use crate::base::error::RefusalCode;
 use crate::base::ids::PortId;
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::envelope::Envelope;
 use crate::command::people::session::{BeginSession, EndSession, SeenSessions};
 use crate::command::people::testing::*;
@@ -15,7 +16,7 @@ use crate::command::people::user::UserChange;
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
 use crate::crypto::merkle::Hash;
-use crate::storage::tables::{PROFILES, SESSIONS};
+use crate::storage::tables::{LEVEL, PROFILES, SESSIONS};
 use crate::storage::view::View;
 
 fn begin(number: u8, station: &str, banner: Hash) -> Command {
@@ -68,6 +69,15 @@ fn a_cluster_has_the_screening_profile_if_all_its_national_officers_have() {
         world.edit(officer, |it| it.stations = [PortId::new(NO_PORT).expect("code")].into());
         assert_eq!(View::state(&world).screening_agency().expect("reads"), expected);
     }
+}
+
+#[test]
+fn the_banner_of_the_screening_profile_counts_from_its_level() {
+    let mut world = with_station();
+    world.edit("officer", |it| it.stations = [PortId::new(NO_PORT).expect("code")].into());
+    assert!(matches!(world.ask("officer", begin(1, NO_PORT, banner_digest_at(NO_PORT))), Outcome::Changed(_)));
+    world.set(LEVEL, (), Level::NATIONAL);
+    assert_eq!(rule(&world.ask("officer", begin(2, NO_PORT, banner_digest_at(NO_PORT)))), "not-entitled R08 CONSENT");
 }
 
 #[test]

@@ -36,14 +36,16 @@ impl Client {
     pub async fn subscribe(
         &self,
         mut request: v1::CreateSubscriptionRequest,
-        rows: Vec<v1::SubscriptionRow>,
+        mut rows: Vec<v1::SubscriptionRow>,
     ) -> Result<v1::ChangeResponse, ClientError> {
         request.rows = u32::try_from(rows.len()).unwrap_or(u32::MAX);
+        let shortened = Vec::from_iter(rows.iter_mut().filter_map(fit_into_a_part));
         let (first, parts) = (settle(self, &mut request.request_id)?, parts_of(rows));
         if parts.len() > PARTS_MAX {
             return Err(ClientError::invalid("rows", "need more queries than one subscription takes; split the file"));
         }
         let mut created = self.create_subscription(request).await?;
+        created.warnings.extend(shortened);
         for (number, rows) in (1_u128..).zip(parts) {
             let request_id = format!("{:032x}", u128::from_be_bytes(first.0) ^ number);
             let part = v1::AddSubscriptionRowsRequest { request_id, subscription: created.id.clone(), rows };
@@ -51,6 +53,17 @@ impl Client {
         }
         Ok(created)
     }
+}
+
+/// Keeps the first queries of a row that has too many, and marks it as incomplete.
+fn fit_into_a_part(row: &mut v1::SubscriptionRow) -> Option<v1::Warning> {
+    if row.queries.len() <= PART_QUERIES_MAX {
+        return None;
+    }
+    row.queries.truncate(PART_QUERIES_MAX);
+    row.incomplete = true;
+    let text = format!("only its first {PART_QUERIES_MAX} queries are kept; ignore the columns that identify nobody");
+    Some(v1::Warning { field: format!("row {}", row.row), text })
 }
 
 fn parts_of(rows: Vec<v1::SubscriptionRow>) -> Vec<Vec<v1::SubscriptionRow>> {
@@ -93,6 +106,15 @@ mod tests {
         let row = |queries| v1::SubscriptionRow { queries: vec![Default::default(); queries], ..Default::default() };
         let parts = parts_of([16, 16, 16, 15, 0, 1, 16].map(row).into());
         assert_eq!(Vec::from_iter(parts.iter().map(Vec::len)), [5, 2]);
+    }
+
+    #[test]
+    fn a_row_with_too_many_queries_is_kept_as_incomplete() {
+        for (queries, is_cut) in [(PART_QUERIES_MAX, false), (PART_QUERIES_MAX + 1, true)] {
+            let mut row = v1::SubscriptionRow { queries: vec![Default::default(); queries], ..Default::default() };
+            assert_eq!(fit_into_a_part(&mut row).is_some(), is_cut);
+            assert_eq!((row.queries.len(), row.incomplete), (PART_QUERIES_MAX, is_cut));
+        }
     }
 
     #[test]

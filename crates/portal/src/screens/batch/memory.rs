@@ -114,9 +114,8 @@ pub async fn forget(client: &Client, found: v1::RowMatch) -> Result<(), Error> {
 
 /// Whether a withdrawal failed because nothing can have been remembered, or the lookout is gone.
 fn leaves_no_decision(error: &ClientError) -> bool {
-    error.is_unknown_call()
-        || error.code == "level-refused"
-        || matches!(error.kind, ErrorKind::Invalid | ErrorKind::NotFound)
+    let lacks_level = error.kind == ErrorKind::Refused && error.text.contains("needs feature level");
+    error.is_unknown_call() || lacks_level || matches!(error.kind, ErrorKind::Invalid | ErrorKind::NotFound)
 }
 
 #[cfg(test)]
@@ -125,6 +124,21 @@ mod tests {
 
     use super::super::results::Filter;
     use super::*;
+
+    #[test]
+    fn a_confirmation_fails_if_a_decision_may_remain() {
+        let error = |kind, text: &str| ClientError {
+            kind,
+            code: String::new(),
+            field: None,
+            text: text.into(),
+            outcome_unknown: false,
+            request_id: None,
+        };
+        assert!(leaves_no_decision(&error(ErrorKind::Refused, "this needs feature level 9, and the cluster is at 8")));
+        assert!(!leaves_no_decision(&error(ErrorKind::Refused, "it is under a legal hold")));
+        assert!(!leaves_no_decision(&error(ErrorKind::Unavailable, "no answer")));
+    }
 
     #[test]
     fn a_row_with_more_hits_than_it_shows_stays_open() {

@@ -36,6 +36,8 @@ RARER_THAN_NAME = 700
 RARE_NAME = 1600
 PEOPLE_UNSEEN = 1500
 """In hundredths of a bit. The table also lowers the weight of people's names, so it takes few of them."""
+LISTED_ONLY = 1200
+"""A word that is common only on sanctions lists may be the brand of a large group, so it stays distinctive."""
 PAPERS = re.compile(
     r"\d|\b(class|shares?|ordinary|preferred|adr|ads|units?|depositary|cumulative|warrants?|notes?|stock|dl|series"
     r"|etf|fund|trust|certificates?|registered|fixed)\b",
@@ -135,7 +137,9 @@ def main() -> None:
         if entry := form_entry(text, is_abbreviation, people):
             forms.setdefault(entry, kind)
     rare_names = dict.fromkeys(latin_words(gzip.decompress(args.people.read_bytes()).decode()), RARE_NAME)
-    table = rarities([firms_of_list(args.listed), *map(firms_of_names, args.names)], rare_names | people)
+    table = rarities(map(firms_of_names, args.names), rare_names | people)
+    for word, rarity in rarities([firms_of_list(args.listed)], rare_names | people).items():
+        table[word] = min(rarity, table[word]) if word in table else max(rarity, LISTED_ONLY)
     for file in ("legal_forms.txt", "particles.txt"):
         for name in re.findall(r"(\w+)\?", (args.data / file).read_text(encoding="utf-8")):
             table.pop(name, None)

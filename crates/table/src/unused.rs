@@ -28,6 +28,7 @@ const REMARK_WORDS: &str = "is|are|was|were|not|for|from|with|without|this|that|
 const NAME_WORDS_MAX: usize = 16;
 /// The passports of a family can be consecutive, but not so many.
 const RUN_MIN: u64 = 10;
+const WALLET_CHARS_MIN: usize = 26;
 
 /// What the header and values of a column look like.
 #[derive(Default)]
@@ -42,6 +43,8 @@ pub(crate) struct Looks {
     pub(crate) is_for_own_numbers: bool,
     /// Whether it is for a relative or companion, who may have the traveller's name.
     pub(crate) is_for_others: bool,
+    /// Whether it is for addresses, which may be those of cryptocurrency wallets.
+    is_for_addresses: bool,
     flags: u64,
     /// Cells that are not empty, flags or the numbers that the header announces.
     values: u64,
@@ -84,11 +87,24 @@ impl Looks {
         let is_for_own_numbers = by_header.is_none() && harmless::announces_own_numbers(&words);
         let is_for_others = has(COMPANIONS) || has("father|mother|son|daughter|child|kin");
         let harmless = harmless && !is_for_kinds && !is_for_own_numbers;
-        Self { harmless, is_for_kinds, is_for_own_numbers, is_for_others, may_count, by_header, ..Self::default() }
+        let is_for_addresses = has("address|addresses");
+        Self {
+            harmless,
+            is_for_addresses,
+            is_for_kinds,
+            is_for_own_numbers,
+            is_for_others,
+            may_count,
+            by_header,
+            ..Self::default()
+        }
     }
 
     /// Takes the next cell of the column.
     pub(crate) fn add(&mut self, text: &str) {
+        if self.is_for_addresses && is_like_wallet(text) {
+            (self.harmless, self.by_header) = (false, Some(Suspicion::Number));
+        }
         if self.harmless || cell::is_placeholder(text, Kind::Name) {
             return;
         }
@@ -166,6 +182,12 @@ impl Looks {
             Suspicion::Number => text.contains("<<") || text.contains(char::is_numeric) && !date::is_date(text),
         }
     }
+}
+
+fn is_like_wallet(text: &str) -> bool {
+    text.len() >= WALLET_CHARS_MIN
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        && text.contains(char::is_numeric)
 }
 
 /// Whether a part of a header speaks of something besides a traveller's name, birth date or number.

@@ -224,7 +224,8 @@ pub(crate) fn align_with<T: Borrow<Token>>(
         let mut with = taken.clone();
         with.push(join);
         let other = assign(likenesses, width, &with, Vec::new());
-        if total(&other) > total(&met) {
+        // An exact join explains more than a resemblance to one of its parts.
+        if total(&other) + if join.likeness.cost == 0 { JOINED } else { 0 } > total(&met) {
             met = other;
             taken = with;
         }

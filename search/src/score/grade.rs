@@ -146,7 +146,7 @@ impl Doubt {
         match self {
             Self::OtherBirthDate => "different birth date",
             Self::OtherFamilyName => "different family name",
-            Self::OtherFirm => "the distinctive words differ",
+            Self::OtherFirm => "may be another firm",
             Self::OtherIssuer => "different issuing country",
             Self::OtherKind => "different kind of document",
             Self::SimilarNumber => "the number only looks alike",
@@ -154,13 +154,9 @@ impl Doubt {
         }
     }
 
-    /// Lowers a score and adds this doubt to its evidence. A lane also reads it for a hidden lookout, whose sex is withheld.
+    /// Lowers a score and adds this doubt to its evidence. A lane also reads it for a hidden lookout, so it names no sex or number.
     pub fn apply(self, scored: &mut Scored) {
         let before = scored.score.parts();
-        let note = match self {
-            Self::OtherFirm if firm_numbers::has_other_number(&scored.evidence) => "different registration number",
-            _ => self.text(),
-        };
         scored.score = as_possible(scored.score);
         scored.document_state = None;
         scored.evidence.push(Evidence {
@@ -169,7 +165,7 @@ impl Doubt {
             found: String::new(),
             agreement: Score::default(),
             weight: scored.score.parts() as i32 - before as i32,
-            note: note.to_string(),
+            note: self.text().to_string(),
             words: Vec::new(),
         });
     }
@@ -381,7 +377,7 @@ impl Grader<'_> {
 
     /// Whether the query's birth date is 1 January, which many countries give to all who know only the year.
     fn has_nominal_date(&self) -> bool {
-        self.prepared.birth_dates.iter().any(|date| (date.from.month(), date.from.day()) == (Some(1), Some(1)))
+        self.prepared.birth_dates.iter().all(|date| (date.from.month(), date.from.day()) == (Some(1), Some(1)))
     }
 
     /// Whether the name as written, starting at any word, is within `edits` edits of a listed name. This finds typos in

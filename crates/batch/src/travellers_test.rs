@@ -83,7 +83,7 @@ fn a_wallet_is_screened_as_written_and_a_shortened_one_is_never_clear() {
         let traveller = first(&format!("Name,{header}\nAnn Lee,{wallet}\n"));
         assert_eq!((traveller.queries[0].document.as_str(), traveller.gaps.len()), (wallet, 0), "{header}");
     }
-    let traveller = first(&format!("Name,Address\nAnn Lee,{wallet}\n"));
+    let traveller = first(&format!("Name,Pay to\nAnn Lee,{wallet}\n"));
     assert!(traveller.queries.iter().any(|query| query.document == wallet), "{:?}", traveller.gaps);
     assert!(first("Name,Wallet\nAnn Lee,1Qui11...KmT4\n").gaps[0].starts_with("wallet: is not the whole"));
 }

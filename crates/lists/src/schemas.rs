@@ -25,7 +25,7 @@ pub const LIST: &[Field] = &[
     PLATE.many(),
     REGISTRATION,
     Field::new("action", Kind::Keyword, "action required|required action|action to take"),
-    Field::new("reason", Kind::Line, "reasons|reason for listing|listing reason|grounds"),
+    Field::new("reason", Kind::Line, "reasons|reason for listing|listing reason|why listed|grounds"),
     Field::new("remarks", Kind::Text, "remark").or_else("notes|note|comments|comment"),
     // The last `ONLY_OF_LOOKOUTS` fields, which `watch_list` reads.
     WALLET,

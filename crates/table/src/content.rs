@@ -5,7 +5,7 @@ use crate::grid::Grid;
 use crate::header::{Vocabulary, among, words};
 use crate::side::SideKind;
 use crate::topic::Topic;
-use crate::{Kind, Purpose, Record, cell, date, harmless, number, unused, wording};
+use crate::{Kind, Purpose, Record, Schema, cell, date, harmless, name, number, unused, wording};
 
 /// Says whether a text is the name or code of a country.
 pub type IsCountry = fn(&str) -> bool;
@@ -36,7 +36,7 @@ impl Profile {
             values: values.len(),
             distinct: 0,
             names: count(&is_any_name),
-            single_words: count(&|text| !text.contains(' ')),
+            single_words: count(&name::is_one_word),
             countries: count(&is_country),
             figures: count(&is_figure),
         };
@@ -92,6 +92,7 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
             (column.field, column.side) = (None, Some(kind));
         }
     }
+    widen_given_name(columns, &profiles, schema);
     let free = Vec::from_iter(searched.filter(|at| columns[*at].is_unused()));
     // A zone has its own name, which the name of a query would replace.
     let names_somebody = |kind: Kind| kind.is_name() && kind != Kind::Alias || kind == Kind::Zone;
@@ -140,6 +141,20 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
                 column.side = Some(SideKind::Country);
             }
             _ => column.looks.harmless &= !(is_unannounced && named.contains(&at)),
+        }
+    }
+}
+
+/// `Имя` and `Nombres` head a given name or a whole one. Without a family name beside it, several words are the whole.
+fn widen_given_name(columns: &mut [Column], profiles: &[Profile], schema: &Schema) {
+    let has = |kind| columns.iter().any(|column| column.field(schema).is_some_and(|field| field.kind == kind));
+    if has(Kind::Name) || has(Kind::FamilyName) {
+        return;
+    }
+    for (column, profile) in columns.iter_mut().zip(profiles) {
+        let is_given = column.field(schema).is_some_and(|field| field.kind == Kind::GivenName);
+        if is_given && profile.values > 0 && 10 * profile.single_words <= profile.values {
+            column.field = schema.position(Kind::Name);
         }
     }
 }

@@ -22,7 +22,7 @@ pub(crate) const HEADS: [(&str, Kind, &str); 7] = [
     (
         "given names",
         Kind::GivenName,
-        "prenume|keresztnév|etunimi|nama depan|primer nombre|primeiro nome|الاسم الأول|שם פרטי",
+        "personal name|personal names|prenume|keresztnév|etunimi|nama depan|primer nombre|primeiro nome|الاسم الأول|שם פרטי",
     ),
     ("middle names", Kind::MiddleName, "по батькові|segundo nombre"),
     (
@@ -79,5 +79,5 @@ pub(crate) const PARTIES: &str = "\
     entity|organisation|organization|firma|firmen|empfänger|empfängers|zahlungsempfänger|begünstigter|\
     begünstigten|auftraggeber|lieferant|lieferanten|bénéficiaire|fournisseur|société|entreprise|\
     destinataire|beneficiario|destinatario|proveedor|empresa|fornecedor|fornitore|azienda|begunstigde|\
-    bedrijfs|odbiorcy|firmy|alıcı|şirket|получателя|отправителя|плательщика|контрагента|организации|\
+    bedrijfs|odbiorcy|firmy|alıcı|şirket|perusahaan|получателя|отправителя|плательщика|контрагента|организации|\
     компании|المستفيد|الشركة|收款人|受益人|公司|企业|会社|회사";

@@ -56,3 +56,9 @@ fn covers(name: &str, other: &str) -> bool {
     };
     words(name).is_superset(&words(other))
 }
+
+/// Whether a text may be just a given or a family name. Chinese and Korean write a whole name without spaces.
+pub(crate) fn is_one_word(text: &str) -> bool {
+    let syllables = text.chars().filter(|c| matches!(c, '\u{3400}'..='\u{9fff}' | '\u{ac00}'..='\u{d7a3}')).count();
+    !text.contains(' ') && syllables <= 2
+}

@@ -6,7 +6,9 @@ use crate::survey::Survey;
 use crate::{Kind, ProblemKind, Purpose, Row, Suspicion, cell, date, fields, harmless, name, number, unused};
 
 /// A name of only such words finds nobody.
-const TITLES: &str = "mr|mrs|ms|miss|mx|dr|prof|sir|rev|herr|frau|mme|mlle|sr|sra|jr";
+const TITLES: &str = "mr|mrs|ms|miss|mx|mister|master|mstr|dr|doctor|doktor|docteur|prof|professor|professeur|profesor|\
+    sir|madam|madame|monsieur|senor|senora|rev|reverend|herr|frau|mme|mlle|sr|sra|srta|jr|esq|phd|engr|capt|captain|lt|\
+    lieutenant|sgt|sergeant|cpl|corporal|col|colonel|brig|brigadier|cmdr|commander|adt|chd|inf|infant|hr|fr|and|or";
 /// Parts of one name are at most this many columns apart.
 const PART_DISTANCE_MAX: usize = 2;
 /// Further parts are not joined. A row with so many is beyond what a caller screens.
@@ -109,7 +111,7 @@ impl Row {
                 _ => {}
             }
             let is_name = is_own || column.side == Some(SideKind::Name);
-            let is_part = column.is_name_part || is_own && !text.contains(' ');
+            let is_part = column.is_name_part || is_own && name::is_one_word(text);
             if is_name && is_part && is_searchable(text) && parts.len() < PARTS_MAX {
                 parts.push(Part { at, text: single_line(text), is_own, column });
             }
@@ -135,7 +137,7 @@ impl Row {
                 return;
             }
         }
-        let is_address = !text.contains(' ') && (text.contains('@') || text.contains("://"));
+        let is_address = !text.contains(' ') && (text.contains(['@', '=']) || text.contains("://"));
         let is_repeat = column.field.is_none() && !column.looks.is_for_others && self.has_name(text);
         if is_address || is_repeat || date::is_date(text) {
             return;
@@ -163,7 +165,10 @@ impl Row {
         } else if number::is_identifier(text) && !number::is_scientific(text) && !text.contains('<') {
             for value in cell::values(text, &fields::NATIONAL_ID) {
                 let parts = number::possible_parts(&value);
-                [value].into_iter().chain(parts).for_each(|it| self.add_side(SideKind::Number, it, column));
+                [value.replace([',', ';'], " ")]
+                    .into_iter()
+                    .chain(parts)
+                    .for_each(|it| self.add_side(SideKind::Number, it, column));
             }
         } else if column.looks.fits(Suspicion::Number, text) {
             self.doubt(column, &Suspicion::Number.reason());

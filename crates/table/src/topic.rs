@@ -21,8 +21,8 @@ const THINGS: &str = "city|town|street|address|location|headquarters|hq|province
     ticker|symbol|exchange|product|amount|price|total|balance|salary|revenue|revenues|profit|profits|sales|income|\
     assets|cap|ebitda|volume|quantity|population|height|weight|currency|death|died|deceased|joined|hired|founded|added|\
     created|updated|stadt|ort|wohnort|straße|strasse|adresse|plz|anrede|titel|beruf|branche|betrag|umsatz|beschreibung|\
-    ville|rue|civilité|secteur|montant|ciudad|dirección|provincia|importe|descripción|cidade|endereço|città|indirizzo|\
-    woonplaats|miasto|adres|şehir|город|адрес|должность|сумма|отрасль|описание|المدينة|العنوان|城市|地址|金额|行业|住所|주소";
+    ville|rue|civilité|secteur|montant|ciudad|dirección|provincia|importe|descripción|cidade|endereço|logradouro|bairro|cep|titles|città|indirizzo|\
+    woonplaats|miasto|adres|şehir|город|адрес|должность|сумма|отрасль|описание|المدينة|العنوان|城市|地址|住址|金额|行业|住所|주소";
 
 /// The subject of a header. The likeliest to hold the row's own name is the least.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -28,7 +28,7 @@ const REMARK_WORDS: &str = "is|are|was|were|not|for|from|with|without|this|that|
 const NAME_WORDS_MAX: usize = 16;
 /// The passports of a family can be consecutive, but not so many.
 const RUN_MIN: u64 = 10;
-const WALLET_CHARS_MIN: usize = 26;
+const WALLET_CHARS: std::ops::RangeInclusive<usize> = 26..=64;
 
 /// What the header and values of a column look like.
 #[derive(Default)]
@@ -43,8 +43,6 @@ pub(crate) struct Looks {
     pub(crate) is_for_own_numbers: bool,
     /// Whether it is for a relative or companion, who may have the traveller's name.
     pub(crate) is_for_others: bool,
-    /// Whether it is for addresses, which may be those of cryptocurrency wallets.
-    is_for_addresses: bool,
     flags: u64,
     /// Cells that are not empty, flags or the numbers that the header announces.
     values: u64,
@@ -87,22 +85,12 @@ impl Looks {
         let is_for_own_numbers = by_header.is_none() && harmless::announces_own_numbers(&words);
         let is_for_others = has(COMPANIONS) || has("father|mother|son|daughter|child|kin");
         let harmless = harmless && !is_for_kinds && !is_for_own_numbers;
-        let is_for_addresses = has("address|addresses");
-        Self {
-            harmless,
-            is_for_addresses,
-            is_for_kinds,
-            is_for_own_numbers,
-            is_for_others,
-            may_count,
-            by_header,
-            ..Self::default()
-        }
+        Self { harmless, is_for_kinds, is_for_own_numbers, is_for_others, may_count, by_header, ..Self::default() }
     }
 
     /// Takes the next cell of the column.
     pub(crate) fn add(&mut self, text: &str) {
-        if self.is_for_addresses && is_like_wallet(text) {
+        if is_like_wallet(text) {
             (self.harmless, self.by_header) = (false, Some(Suspicion::Number));
         }
         if self.harmless || cell::is_placeholder(text, Kind::Name) {
@@ -184,8 +172,9 @@ impl Looks {
     }
 }
 
+/// A cryptocurrency wallet may stand under any header: `Address`, `Pay to`.
 fn is_like_wallet(text: &str) -> bool {
-    text.len() >= WALLET_CHARS_MIN
+    WALLET_CHARS.contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && text.contains(char::is_numeric)
 }

@@ -18,6 +18,7 @@ use crate::normalise::text::equal;
 use crate::normalise::tokens::{Derived, Token};
 use crate::tables::channel::{Channel, Source};
 use crate::tables::frozen::{Class, Tables};
+use crate::tables::learned::RARITY_MAX;
 
 /// The cost of the same spelling, and of another one on top of the channel's cost: nine in ten spellings are the same.
 const SAME: u32 = 30;
@@ -73,6 +74,9 @@ const UNATTESTED_TYPO: u32 = 250;
 /// The highest weight of a Latin word that is not close ([`QueryWord::is_close_to`]). As one of two words it just
 /// misses the default threshold, so most such words are never compared (`lookup::near`).
 pub const FAR_MAX: u32 = 1_600;
+
+/// The fewest consonants by which an unknown word matches its spelling without vowels.
+const COINED_CONSONANTS: usize = 4;
 
 /// The scripts for which a query word stays prepared.
 const SOURCES_KEPT: usize = 3;
@@ -216,7 +220,11 @@ pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Li
         Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
     });
     let is_reading = native.script == Script::Han && tables.han_readings.is_reading(&native.text, &latin.text);
-    if !is_reading || !near(query, listed, tables) {
+    // The channel learned vowels from people's names, and a coined word may have any.
+    let is_unvowelled = matches!(native.script, Script::Arabic | Script::Hebrew)
+        && latin.skeleton.len() >= COINED_CONSONANTS
+        && [native, latin].iter().all(|word| word.letters_rarity > RARITY_MAX);
+    if !(is_reading || is_unvowelled) || !near(query, listed, tables) {
         return learned;
     }
     let bits = rarity.min(latin.rarity.into()).saturating_sub(READING_LOSS).max(TYPO);

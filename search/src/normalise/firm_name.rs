@@ -216,7 +216,7 @@ impl<'a> FirmName<'a> {
         if !is_foreign && rewritten.is_none() && !self.parts.iter().any(is_marked) {
             return Vec::new();
         }
-        let (certain, guessed) = (self.certain_words(), rewritten.as_ref().unwrap_or(self).guessed_words());
+        let (certain, guessed) = (self.certain_words(), rewritten.as_ref().unwrap_or(self).guessed_words(side));
         let guessed = Some(guessed).filter(|guessed| *guessed != certain);
         let written = Some(self.written_words()).filter(|written| *written != certain);
         let all = std::iter::once(certain).chain(guessed).chain(written);
@@ -238,7 +238,7 @@ impl<'a> FirmName<'a> {
         }))
     }
 
-    fn guessed_words(&self) -> Vec<Word> {
+    fn guessed_words(&self, side: Side) -> Vec<Word> {
         let (has_distinctive, last) = (self.has_distinctive_word(), self.parts.len().saturating_sub(1));
         let has_quoted_name = self.parts.iter().any(|part| part.piece.is_quoted && part.is_distinctive());
         let is_dropped = |part: &Part| {
@@ -249,7 +249,7 @@ impl<'a> FirmName<'a> {
         let kept = self.parts.iter().enumerate().filter(|(_, part)| !is_dropped(part));
         self.words(kept.map(|(at, part)| {
             let is_name = part.has(Role::Form, Certainty::Guess) && !(has_distinctive && (at == 0 || at == last));
-            (in_latin(&part.piece.text), part.meaning.filter(|_| !is_name))
+            (in_latin(&part.piece.text, side), part.meaning.filter(|_| !is_name))
         }))
     }
 
@@ -333,8 +333,10 @@ fn is_romanised(c: char) -> bool {
     matches!(Script::of(c), Script::Cyrillic | Script::Greek)
 }
 
-fn in_latin(text: &str) -> String {
-    if text.contains(|c: char| c.is_ascii_alphabetic()) || !text.contains(is_romanised) {
+/// Only a listed Chinese name is put in Pinyin, since two names in Pinyin would hide their different characters.
+fn in_latin(text: &str, side: Side) -> String {
+    let is_chinese = side == Side::Listed && text.chars().all(script::han);
+    if text.contains(|c: char| c.is_ascii_alphabetic()) || !(is_chinese || text.contains(is_romanised)) {
         return text.to_string();
     }
     let mut latin = String::with_capacity(text.len());

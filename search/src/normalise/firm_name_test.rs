@@ -11,7 +11,7 @@ fn a_name_becomes_its_form_trades_places_and_distinctive_words() {
     for (name, expected) in [
         ("Общество с ограниченной ответственностью Туманград", "llc туманград | llc tumangrad"),
         ("OBSHCHESTVO S OGRANICHENNOI OTVETSTVENNOSTIU TUMANGRAD", "llc tumangrad"),
-        ("上海市澄岳貿易有限公司", "shanghai 澄岳 trading llc"),
+        ("上海市澄岳貿易有限公司", "shanghai 澄岳 trading llc | shanghai chengyue trading llc"),
         ("㈱ユキワリ商事", "jsc ゆきわり trading"),
         ("شركة نورس تجارت", "company نورس trading | company نورس تجارت"),
         ("Công ty TNHH Thương mại Dịch vụ Lam Sơn", "company trading service lam son"),

@@ -16,7 +16,7 @@ use model::identity::number::{normalise_number, plate_with_state};
 use model::identity::written;
 use model::identity::{birth_date, number_readings, reader, wallet};
 use model::records::crossing::is_enhanced;
-use model::records::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
+use model::records::lookout::{DocumentKind, RegistrationKind, SubjectKind, name_letters, number, text};
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
 use model::screening::primary::{Checklist, LANE_HITS};
 use model::screening::screen::Query;
@@ -161,6 +161,7 @@ impl Presented {
         let typed_kind = TravelDocumentKind::from_code(document_kind.trim());
         this.list_documents(scan.as_ref(), licence.as_ref(), typed_kind);
         this.add_alien_numbers(scan.as_ref(), typed_kind);
+        this.add_company_number();
         if this.is_empty() && this.errors.is_empty() || !this.main.is_empty() {
             this.check_breadth();
         }
@@ -243,6 +244,17 @@ impl Presented {
             if self.others.iter().all(|other| other.query != query) {
                 self.others.push(Probe { issued: issued.clone(), ..query.into() });
             }
+        }
+    }
+
+    /// Probes a registration as a firm's number too, which lookouts hold among their documents.
+    fn add_company_number(&mut self) {
+        let is_vin = |number: &&String| check_digit::kind_by_shape(number) == Some(RegistrationKind::Vin);
+        let Query { registration, document, .. } = &self.main.query;
+        if let Some(number) = registration.as_ref().filter(|it| !is_vin(it) && document.as_ref() != Some(it)) {
+            let query = Query { document: Some(number.clone()), ..Query::default() };
+            let issued = Issued { kind: Some(DocumentKind::CompanyRegistration), countries: Vec::new() };
+            self.others.push(Probe { issued, ..query.into() });
         }
     }
 
@@ -436,6 +448,8 @@ impl Presented {
             self.checklist.fail(field, ROUNDED);
         } else if text.contains(['?', '*', '\u{fffd}']) {
             self.checklist.fail(field, UNREADABLE);
+        } else if is_cut_wallet(text) {
+            self.checklist.fail(field, "is not the whole address of a wallet");
         }
         if text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
             return;
@@ -570,6 +584,12 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
     };
     let near = country::all().map(|(code, _)| code).filter(is_near);
     std::iter::once(issuer.as_str()).chain(near).map(str::to_string).collect()
+}
+
+/// A hexadecimal address has 40 digits or more.
+fn is_cut_wallet(text: &str) -> bool {
+    text.strip_prefix("0x")
+        .is_some_and(|hex| (16..40).contains(&hex.len()) && hex.bytes().all(|it| it.is_ascii_hexdigit()))
 }
 
 #[cfg(test)]

@@ -490,3 +490,18 @@ fn an_alien_number_is_found_in_each_spelling_but_a_passport_keeps_its_letter() {
     }
     assert_eq!(read(shown("A58214697", "passport")).documents.len(), 1);
 }
+
+#[test]
+fn a_registration_finds_a_firm_s_number_but_no_passport() {
+    let input = Input { registration: "HE345678", ..Input::default() };
+    let firm = listed(SubjectKind::Business, "Kestrelia Ltd", "", "company-registration:HE 345678");
+    assert_eq!(grade(&firm, input), Grade::Hit);
+    assert_ne!(grade(&person("Ilse Marquardt", "", "passport:HE345678"), input), Grade::Hit);
+}
+
+#[test]
+fn a_shortened_wallet_is_not_checked() {
+    let wallet = format!("0x{}", "5a".repeat(20));
+    let unchecked = |number| read(typed("", "", number)).checklist.unchecked().count();
+    assert_eq!([unchecked(&wallet), unchecked(&wallet[..40])], [0, 1]);
+}

@@ -48,6 +48,7 @@ fn a_legal_form_may_be_left_out_shortened_moved_joined_or_translated() {
         ("주식회사 한빛정밀", "(주)한빛정밀"),
         ("บริษัททองสมุทรจำกัด", "ทองสมุทร"),
         ("شركة النورس للتجارة ذ.م.م", "النورس للتجارة"),
+        ("شركة الزمردة للتجارة ذ.م.م", "Al Zumurruda Trading LLC"),
         ("UAB Nemuno Grudai", "Nemuno Grūdai"),
         ("NPO Kelmarion AO", "Kelmarion Research and Production Association Joint Stock Company"),
         ("Kelmarion Shipping Ltd", "Kelmarion"),
@@ -184,4 +185,11 @@ fn another_number_of_the_same_scheme_makes_a_hit_possible() {
     vessel.registrations = vec![Registration { kind: RegistrationKind::Imo, number: "IMO 9074729".into() }];
     let with_imo = |number: &str| grade(&vessel, Query { registration: Some(number.into()), ..named("Oskara Star") });
     assert_eq!([with_imo("9176187"), with_imo("9074729")], [possible, Grade::Hit]);
+}
+
+#[test]
+fn a_chinese_name_is_found_in_pinyin_without_its_place() {
+    let lookout = listed(SubjectKind::Business, "宁波瀚澜船务有限公司");
+    assert_eq!(grade(&lookout, named("Hanlan Shipping Co Ltd")), Grade::Hit);
+    assert_ne!(grade(&lookout, named("Ningbo Hanlan Marine Co")), Grade::Nothing);
 }

@@ -12,7 +12,7 @@ use model::identity::alien_number;
 use model::identity::country::may_be_one_issuer;
 use model::identity::licence::LicenceKind;
 use model::identity::number::NumberKind;
-use model::records::lookout::{Document, DocumentKind, Lookout};
+use model::records::lookout::{Document, DocumentKind, Lookout, SubjectKind};
 use model::screening::calibration::ListSize;
 use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 
@@ -91,7 +91,7 @@ impl Issued {
         }
     }
 
-    fn doubt(&self, held: &Document) -> Option<Doubt> {
+    fn doubt(&self, held: &Document, is_firm: bool) -> Option<Doubt> {
         use DocumentKind as Kind;
         if let Some(licence) = self.licence() {
             let is_other_issuer = held.country.as_deref().is_some_and(|held| !licence.may_be_issued_by(held));
@@ -113,6 +113,17 @@ impl Issued {
         }
         // A listed number without a kind is stored as a passport, so only the other kinds can contradict.
         let is_other_kind = match (self.kind, held.kind) {
+            (Some(Kind::CompanyRegistration), held) => {
+                !matches!(
+                    held,
+                    Kind::CompanyRegistration
+                        | Kind::TaxId
+                        | Kind::ImporterNumber
+                        | Kind::Duns
+                        | Kind::Lei
+                        | Kind::Other
+                ) && !is_firm
+            }
             (
                 Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit),
                 Kind::TaxId | Kind::SocialSecurity | Kind::DriverLicence | Kind::FbiNumber | Kind::NcicNumber,
@@ -292,8 +303,12 @@ impl Grader<'_> {
             let is_asked = |held: &&Document| {
                 held.readings().any(|held| self.prepared.numbers.iter().any(|it| it.likeness(&held).is_some()))
             };
-            let doubts: Option<Vec<Doubt>> =
-                lookout.documents.iter().filter(is_asked).map(|held| self.issued.doubt(held)).collect();
+            let doubts: Option<Vec<Doubt>> = lookout
+                .documents
+                .iter()
+                .filter(is_asked)
+                .map(|held| self.issued.doubt(held, lookout.subject == SubjectKind::Business))
+                .collect();
             if let Some(doubt) = doubts.iter().flatten().next() {
                 return Grade::Possible(*doubt);
             }

@@ -161,3 +161,22 @@ fn fuzz_no_table_loses_a_row() {
         }
     });
 }
+
+#[test]
+fn side_values_that_name_nobody_leave_the_row_checked() {
+    assert_eq!(sides("Name,Extra\nAnn Lee,Sergeant\nBo Roe,Cy Poe", SideKind::Name), [""; 0]);
+    assert_eq!(sides("Name,Extra\nAnn Lee,profile.php?id=a\nBo Roe,Cy Poe", SideKind::Name), [""; 0]);
+    assert_eq!(sides("Name,Extra\nAnn Lee,\"1240,A27-300\"", SideKind::Number), ["Extra=1240 A27-300"]);
+    assert_eq!(
+        sides("公司名稱,董事長,發言人\n瀚澜船务,張安平,葉毓君", SideKind::Name),
+        ["董事長=張安平", "發言人=葉毓君"]
+    );
+}
+
+#[test]
+fn a_given_name_of_several_words_is_the_whole_name_if_no_family_name_has_a_column() {
+    let mut whole = table("Позиция,Имя\n1,Кравец Олег\n2,Лысак Анна");
+    assert_eq!(whole.read().unwrap().unwrap().problems, []);
+    assert_ne!(table("Имя\nОлег\nАнна").read().unwrap().unwrap().problems, []);
+    assert_eq!(column(table("Family name,Personal name\nLee,Ann"), "name"), ["Ann Lee"]);
+}

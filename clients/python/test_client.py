@@ -191,6 +191,13 @@ class Answers(unittest.TestCase):
         self.assertFalse(Screening.of(GO | {"unchecked": ["name: is garbled"]}).is_clear)
         self.assertFalse(Inspection.of(GO | {"partial": True, "travellers": [GO]}).travellers[0].is_clear)
 
+    def test_compare_and_unknown_states_are_not_clear(self) -> None:
+        for state in "compare", "unknown":
+            answer = GO | {"verdict": {"advice": "go", "state": state}}
+            party = Inspection.of(answer | {"travellers": [answer]})
+            for read in Screening.of(answer), party, party.travellers[0]:
+                self.assertEqual((read.advice, read.state, read.is_clear), (Advice.GO, state, False))
+
     def test_an_incomplete_referral_stays_a_referral(self):
         answer = Inspection.of({"advice": "refer", "partial": True, "safety": ["armed-and-dangerous"]})
         self.assertEqual((answer.advice, answer.safety), (Advice.REFER, ["armed-and-dangerous"]))

@@ -31,7 +31,8 @@ class Verdict:
 
     @property
     def is_clear(self) -> bool:
-        return self.advice is Advice.GO
+        """True only in the state `go`. The state `compare` and unknown states are not clear."""
+        return self.advice is Advice.GO and self.state == "go"
 
     def __bool__(self) -> NoReturn:
         raise TypeError("an answer is neither true nor false: use is_clear")

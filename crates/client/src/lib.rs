@@ -8,6 +8,7 @@ mod audit;
 mod batch;
 mod call;
 mod cases;
+mod clearance;
 mod cleared_matches;
 mod cluster;
 mod cluster_clock;
@@ -79,6 +80,7 @@ use model::base::ids::RequestId;
 use model::base::time::{Clock, Entropy, UnixMillis};
 use tonic::transport::Channel;
 
+pub use clearance::Clearance;
 pub use completeness::Completeness;
 pub use config::{Config, ConfigError};
 pub use discovery::Discovery;

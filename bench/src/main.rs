@@ -1,4 +1,4 @@
-//! `portcullis-bench`: what a local cluster of three nodes does, how fast, and what bounds it. See docs/reference/performance.md.
+//! `portcullis-bench`: what a local cluster of three nodes does, how fast, and what bounds it. See bench/README.md.
 
 mod args;
 mod bounds;

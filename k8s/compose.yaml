@@ -1,4 +1,4 @@
-# Three nodes and the portal on one machine. docs/operate/compose.md fills the volumes with `init` and `join`.
+# Three nodes and the portal on one machine. docs/operate/install.md#docker-compose fills the volumes with `init` and `join`.
 name: portcullis
 
 x-portcullis: &portcullis

@@ -1,4 +1,4 @@
-# The defaults are the overlay one-region; each other overlay has a values.yaml. See docs/operate/helm.md.
+# The defaults are the overlay one-region; each other overlay has a values.yaml. See docs/operate/kubernetes.md#helm.
 image:
   repository: registry.example/portcullis
   tag: 0.1.0

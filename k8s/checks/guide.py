@@ -1,5 +1,5 @@
-"""Runs the `sh` blocks of docs/operate/install-by-hand.md and kubernetes.md. The desk is a set of namespaces, with which all that it starts ends; stand-ins/ has what
-plays ssh, systemd and Kubernetes there."""
+"""Runs the `sh` blocks of "Installing by hand" in docs/operate/install.md, and of kubernetes.md. They run in namespaces, which end
+every process that they started; stand-ins/ emulates ssh, systemd and Kubernetes there."""
 
 import json
 import os
@@ -12,7 +12,7 @@ from . import live
 from .common import BIN, K8S, ROOT, Failed, Skipped, eventually, need, need_programs, none, run, scratch
 from .manifests import need_kustomize
 
-BY_HAND, PODS = "install-by-hand.md", "kubernetes.md"
+BY_HAND, PODS = "install.md", "kubernetes.md"
 APART = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 # In memory, since the upper layer of a machine cannot lie within its lower one.
 DESK = """
@@ -29,7 +29,7 @@ mkdir "$WORLD/desk"
 
 def lines(page, *sections):
     text = (ROOT / "docs/operate" / page).read_text()
-    parts = dict(re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", text, re.M | re.S))
+    parts = dict(re.findall(r"^###? (.*?)\n(.*?)(?=^###? |\Z)", text, re.M | re.S))
     blocks = [re.findall(r"^```sh\n(.*?)^```", parts.get(section, ""), re.M | re.S) for section in sections]
     if not all(blocks):
         raise Failed(f"docs/operate/{page} lacks lines in one of {sections}")
@@ -84,7 +84,7 @@ def pods():
 def on_machines():
     for name in ("node-1", "node-2", "node-3", "watch"):
         run("machine", name)
-    follow(lines(BY_HAND, "Prepare", "Three machines", "Bootstrap", "Finish"))
+    follow(lines(BY_HAND, "Prepare", "Start three machines", "Bootstrap", "Finish"))
     # These appear with the first write or denial since a node's start, and the guide has neither after its restarts.
     unused = ("portcullis_index_records{", "portcullis_group_outbox_delivered_total", "portcullis_denied_total")
     # The guide installs no gateway; the check `live` covers its series.

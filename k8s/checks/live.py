@@ -27,7 +27,7 @@ UNPROVOKED = (
 )
 SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
 REFERENCE = ROOT / "docs/reference/metrics.md"
-GUIDES = [ROOT / "docs" / page for page in ("operate/running-nodes.md", "reference/errors.md", "security/witnesses.md")]
+GUIDES = [ROOT / "docs" / page for page in ("operate/running-nodes.md", "reference/errors.md", "security/audit-log.md")]
 
 
 def get(url):

@@ -237,7 +237,9 @@ def names():
     lines = [line for unit in K8S.glob("systemd/*.service")
              for line in re.findall(r"^ExecStart=\S*/(.*)", unit.read_text().replace("\\\n", ""), re.M)]
     lines += [" ".join(it["command"] + it["args"]) for name in CLIENTS for it in client_pod(name)["containers"]]
-    pages = [(ROOT / "docs/operate" / page).read_text() for page in ("runbooks.md", "install-by-hand.md", "kubernetes.md")]
+    runbooks, install, pods = ((ROOT / "docs/operate" / page).read_text() for page in ("runbooks.md", "install.md", "kubernetes.md"))
+    # In these parts, a bare flag is the node's.
+    pages = [runbooks, install[install.index("\n## Installing by hand\n") :], pods[: pods.index("\n## Helm\n")]]
     lines += [line for page in pages for line in re.findall(r"`(portcullis(?:-node)?\s[^`]*)`", page)]
     lines += [f"portcullis-node {flag}" for page in pages for flag in re.findall(r"`(--[a-z-]+)[^`]*`", page)]
     program = (BIN / "portcullis-node").read_bytes()

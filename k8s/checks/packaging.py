@@ -154,15 +154,15 @@ def compose() -> str:
 
 
 def commands() -> str:
-    """Those of the Compose page and of the chart's restore."""
+    """Those of the Compose guide and of the chart's restore."""
     need("helm")
     need_programs()
-    page = (ROOT / "docs/operate/compose.md").read_text().replace("\\\n", "")
+    page = (ROOT / "docs/operate/install.md").read_text().replace("\\\n", "")
     found = re.findall(r"docker compose run .*?\b(?:cli|node-\S+) ([^|\n#]+)", page)
     # `unknown` expects global flags after the command.
     lines = ["portcullis " + re.sub(r"^(--as \S+) (.*)", r"\2 \1", line) for line in found]
     with scratch() as work:
         jobs = [job for flags in RESTORES for job in of_kind(rendered(work, *flags), "Job")]
     lines += [" ".join(it["command"] + it["args"]) for job in jobs for it in template(job)["spec"]["containers"]]
-    none([fault for line in lines for fault in unknown(line)] + ([] if found else ["compose.md has no commands"]))
+    none([fault for line in lines for fault in unknown(line)] + ([] if found else ["install.md has no Compose commands"]))
     return f"the programs know the commands and flags of {len(lines)} lines"

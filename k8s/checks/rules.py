@@ -76,7 +76,7 @@ def runbooks():
     for rule in all_alerts():
         if rule["annotations"].get("runbook") != f"docs/operate/runbooks.md#{rule['alert'].lower()}":
             faults.append(f"{rule['alert']} does not name its runbook")
-    for page in (book, ROOT / "docs/operate/install-by-hand.md", ROOT / "docs/operate/kubernetes.md", K8S / "README.md"):
+    for page in (book, ROOT / "docs/operate/install.md", ROOT / "docs/operate/kubernetes.md", K8S / "README.md"):
         for path, anchor in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", page.read_text()):
             target = page.parent / path if path else page
             if not target.exists() or anchor and anchor not in anchors(target):

@@ -1,4 +1,4 @@
-# For a Prometheus without the operator: the three machines of docs/operate/install-by-hand.md.
+# For a Prometheus without the operator: the three machines of docs/operate/install.md#installing-by-hand.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

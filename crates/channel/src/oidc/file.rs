@@ -287,7 +287,7 @@ mod tests {
 
     #[test]
     fn the_manuals_providers_files_are_accepted() {
-        let manual = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/single-sign-on.md");
+        let manual = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/portal.md");
         let manual = std::fs::read_to_string(manual).expect("the page");
         let kinds = manual.split("```json").skip(1).map(|rest| {
             let file = File::parse(rest.split("```").next().unwrap_or_default()).expect("parses");

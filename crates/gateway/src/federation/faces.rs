@@ -1,4 +1,4 @@
-//! Carries face comparisons to one partner, by the contract of docs/integrate/face-comparison.md.
+//! Carries face comparisons to one partner, by the contract of docs/integrate/federation.md#contract-of-a-face-adapter.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

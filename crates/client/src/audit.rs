@@ -5,17 +5,17 @@ use proto::{rpc, v1};
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Events, opened.
+    /// Reads decrypted events.
     pub async fn read_audit(&self, message: v1::ReadAuditRequest) -> Result<v1::ReadAuditResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::READ).await
     }
 
-    /// Events by who, what, where and when.
+    /// Searches events by user, action, place and time.
     pub async fn search_audit(&self, message: v1::SearchAuditRequest) -> Result<v1::SearchAuditResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::SEARCH).await
     }
 
-    /// Signs of misuse, by rules.
+    /// Runs the misuse detection rules.
     pub async fn findings(&self, message: v1::FindingsRequest) -> Result<v1::FindingsResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::FINDINGS).await
     }
@@ -36,7 +36,7 @@ impl Client {
         self.unary(self.read(), message, rpc::finding_queue::REVIEW).await
     }
 
-    /// Leaves as they are stored, to be verified here.
+    /// Exports leaves as stored, for local verification.
     pub async fn export_audit(&self, message: v1::ExportAuditRequest) -> Result<v1::ExportAuditResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::EXPORT).await
     }
@@ -46,17 +46,17 @@ impl Client {
         self.unary(self.read(), message, rpc::audit::PUBLISHED).await
     }
 
-    /// A leaf with the proof that it stands in the log.
+    /// A leaf with its inclusion proof.
     pub async fn prove_event(&self, message: v1::ProveRequest) -> Result<v1::ProveResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::PROVE).await
     }
 
-    /// Leaves of a year, each with the proof that it stands in the tree that the year had at a size.
+    /// Leaves of a year, each with its inclusion proof for that year's tree at a given size.
     pub async fn prove_events(&self, message: v1::ProveAllRequest) -> Result<v1::ProveAllResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::PROVE_ALL).await
     }
 
-    /// What an answer showed, built once more from its event.
+    /// Reconstructs what a response showed from its audit event.
     pub async fn shown(&self, message: v1::ShownRequest) -> Result<v1::ShownResponse, ClientError> {
         self.unary(self.read(), message, rpc::audit::SHOWN).await
     }

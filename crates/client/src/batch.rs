@@ -1,8 +1,7 @@
-//! Many questions over one stream, as when a file is vetted: each is answered, and recorded, by itself, in the order of
-//! the questions.
+//! Sends many queries over one stream, for example to vet a file. Each is answered and audited separately, in order.
 //!
-//! When the stream breaks it is begun again at the next endpoint with the questions that have no answer yet. One whose
-//! answer was lost on its way is then asked, and recorded, a second time.
+//! A broken stream is reopened at the next endpoint with the unanswered queries. A query whose response was lost in
+//! transit is therefore run and audited twice.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -20,15 +19,15 @@ use crate::session::SESSION_NEEDED;
 use crate::stream::broken_off;
 use crate::{Client, ClientError, ErrorKind};
 
-/// Without an answer for so many times the deadline of a call a batch ends: nodes may hang one after the other.
+/// A batch fails after this many call deadlines without a response. Several nodes may hang in succession.
 const GIVEN_UP_AFTER: u32 = 4;
 
-/// An endpoint and what it answers.
+/// An endpoint's index and its response stream.
 type Answers = (usize, Streaming<v1::BatchResponse>);
 
 impl Client {
-    /// Asks these questions, and tells of each, in their order and as it comes, what was answered or why it was
-    /// refused. The rest fails when for long no answer comes from anywhere.
+    /// Runs the queries and reports each response or refusal in order, as it arrives. The remaining queries fail if no
+    /// endpoint responds for a long time.
     pub async fn batch(
         &self,
         questions: Vec<v1::ScreenRequest>,
@@ -63,7 +62,7 @@ impl Client {
         Ok(())
     }
 
-    /// Sends rows to an endpoint over a stream of their own.
+    /// Sends rows to an endpoint over a new stream.
     async fn ask(&self, at: usize, rows: &VecDeque<v1::BatchRequest>) -> Result<Answers, Failure> {
         let (address, channel) = self.shared.endpoints.get(at);
         let attempt = self.shared.config.attempt_write;
@@ -78,7 +77,7 @@ impl Client {
     }
 }
 
-/// What a stream says of its next row.
+/// Reads the result of the stream's next row.
 async fn next(
     answers: &mut Streaming<v1::BatchResponse>,
     row: u64,
@@ -86,7 +85,7 @@ async fn next(
     address: &str,
 ) -> Result<Result<v1::ScreenResponse, ClientError>, Failure> {
     match tokio::time::timeout(within, answers.message()).await {
-        // A session that has ended is begun again with the stream.
+        // An expired session is renewed when the stream is reopened.
         Ok(Ok(Some(answer))) if answer.row == row && answer.code != SESSION_NEEDED => Ok(answer_of(answer)),
         Ok(Ok(_)) => Err(broken_off()),
         Ok(Err(status)) => Err(Failure::of(&status, address)),
@@ -114,7 +113,7 @@ mod tests {
     use crate::fake::{Fake, client};
 
     #[tokio::test]
-    async fn a_batch_that_breaks_off_goes_on_elsewhere_with_the_rows_that_have_no_answer() {
+    async fn a_broken_batch_resumes_unanswered_rows_at_another_node() {
         let fake = Fake::new([&[BreakAfter(2)], &[Down], &[Work]]);
         let questions = vec![v1::ScreenRequest::default(); 5];
         let (client, mut answered) = (client(&fake, Duration::from_secs(5)), 0);

@@ -1,4 +1,4 @@
-//! One call: attempts over the endpoints until one is answered or the deadline has passed.
+//! The retry loop: tries endpoints until one responds or the deadline passes.
 
 use std::time::Duration;
 
@@ -22,28 +22,29 @@ use crate::error::{BUSY, ClientError, DEADLINE, Failure, GROUP_DOWN, SLOW_DOWN};
 use crate::round::Round;
 use crate::session::{RENEWALS_MAX, SESSION_NEEDED, STEP_UP_NEEDED};
 
-/// Bytes of an answer that are taken: a node's messages are bounded, and a margin covers their frame.
+/// Maximum response size: the node's message limit plus a margin for framing.
 pub(crate) const ANSWER_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 
-/// Endpoints that are asked after one that answered, but not with all that it should know. Few, so that a part of the cluster
-/// that nobody reaches does not multiply the questions to the rest.
+/// Maximum number of other endpoints to try after a partial response. It is small so that an unreachable part of the
+/// cluster does not multiply the load on the rest.
 const ELSEWHERE_MAX: usize = 2;
 
-/// How long a connected node is looked for once an island has answered: its officer waits.
+/// How long to look for a connected node after an island has responded. It is short because an officer is waiting.
 const ISLAND_PATIENCE: Duration = Duration::from_millis(300);
 
-/// What an answer is worth.
+/// How complete a response is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Worth {
     Whole,
-    /// Of a node without a quorum. Where the client is cut off with it there is no better one, and none is waited for.
+    /// From a node without a quorum. If the client is cut off too, no better response exists, so it does not wait for
+    /// one.
     Island,
-    /// It lacks what a group has.
+    /// Lacks the data of at least one group.
     Part,
 }
 
 impl Worth {
-    /// Of an answer at primary.
+    /// Classifies a primary inspection response.
     pub(crate) fn of(partial: bool, as_of: &Option<v1::AsOf>) -> Self {
         match as_of {
             _ if partial => Self::Part,
@@ -53,7 +54,7 @@ impl Worth {
     }
 }
 
-/// Decodes an answer and keeps it under a number.
+/// Decodes and stores a response, and returns its index.
 type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Worth), DecodeError> + Send);
 
 /// One attempt at one endpoint. Also returns the members' addresses, if the node named them.
@@ -73,32 +74,32 @@ pub(crate) async fn send(
 /// How a call is carried out.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Plan {
-    /// One attempt at most.
+    /// Timeout of one attempt.
     pub attempt: Duration,
-    /// All attempts at most.
+    /// Timeout of the whole call, including retries.
     pub deadline: Duration,
     pub effect: Effect,
     pub kind: Kind,
-    /// Whether it is asked in a session; one is begun first where there is none.
+    /// Whether the call needs a session. One is started first if there is none.
     pub session: bool,
-    /// The caller's, under what he asks for, where it gives rights.
+    /// The caller's signature of the request, if the request grants privileges.
     pub signature: Option<Signature>,
     /// Whether no earlier call has sent its request id, so that the caller can replace one that was certainly not applied.
     pub has_new_id: bool,
 }
 
-/// What an attempt that may have been carried out means for the call.
+/// Whether a call can be retried after an attempt that may have been executed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effect {
-    /// It changes nothing, so it is repeated and its outcome is never unknown.
+    /// Read-only: safe to retry, and the outcome is never unknown.
     Question,
-    /// It is repeated under its request id, with which it happens once.
+    /// Retried with the same request id, which makes it idempotent.
     Write(RequestId),
-    /// Nothing makes it happen once, so what may have been done is not repeated.
+    /// Not idempotent: an attempt that may have been executed is not retried.
     Change,
 }
 
-/// What a call has gone through, so that its end says the truth about the outcome.
+/// Tracks whether any attempt may have taken effect, so that the final error reports the outcome correctly.
 struct Course {
     effect: Effect,
     maybe_done: bool,
@@ -114,8 +115,8 @@ impl Course {
     }
 }
 
-/// The pause that a node asked for, longer each time that it asks again, and up to half more so that those who were told the
-/// same do not come back together.
+/// The delay that a node requested, doubled on each of the first two repeats, plus up to 50% jitter so that clients do
+/// not retry together.
 fn come_again(ms: u64, told_before: u32, random: u8) -> Duration {
     let asked = Duration::from_millis(ms) * 2_u32.pow(told_before.min(2));
     asked + asked / 2 * u32::from(random) / 255
@@ -132,7 +133,7 @@ impl Backoff {
         Self { next: first, max }
     }
 
-    /// Half of the pause is fixed and half drawn, so that clients that failed together do not come back together.
+    /// Half of the delay is fixed and half random, so that clients that failed together do not retry together.
     pub(crate) fn pause(&mut self, random: u8) -> Duration {
         let pause = self.next / 2 + self.next / 2 * u32::from(random) / 255;
         self.next = (self.next * 2).min(self.max);
@@ -141,7 +142,7 @@ impl Backoff {
 }
 
 impl Client {
-    /// The plan of reading.
+    /// The plan for a read.
     pub(crate) fn read(&self) -> Plan {
         let config = &self.shared.config;
         let (effect, kind) = (Effect::Question, Kind::Reading);
@@ -149,35 +150,35 @@ impl Client {
         Plan { attempt, deadline, effect, kind, session: true, signature: None, has_new_id: false }
     }
 
-    /// The plan of a look at the cluster, without a session: how it stands must be seen when none could begin.
+    /// The plan for a status call. It needs no session, because the status must be visible when none can be started.
     pub(crate) fn look(&self) -> Plan {
         Plan { session: false, kind: Kind::Control, ..self.read() }
     }
 
-    /// The plan of a question about somebody.
+    /// The plan for a query about a person.
     pub(crate) fn question(&self) -> Plan {
         Plan { kind: if self.gives_way { Kind::Batch } else { Kind::Question }, ..self.read() }
     }
 
-    /// The same for a large entity: one attempt may take all the time.
+    /// The same for a large entity: one attempt may use the whole deadline.
     pub(crate) fn long_question(&self) -> Plan {
         Plan { attempt: self.shared.config.deadline, ..self.question() }
     }
 
-    /// The plan of a write.
+    /// The plan for a write.
     pub(crate) fn write(&self, id: RequestId) -> Plan {
         let config = &self.shared.config;
         let (effect, kind) = (Effect::Write(id), Kind::Write);
         Plan { attempt: config.attempt_write, effect, kind, ..self.read() }
     }
 
-    /// The plan of a change of the cluster: it takes what the slowest group takes.
+    /// The plan for a cluster change, which takes as long as the slowest group.
     pub(crate) fn change(&self) -> Plan {
         let deadline = Duration::from_millis(model::base::limits::DEADLINE_MAX_MS);
         Plan { attempt: deadline, deadline, effect: Effect::Change, kind: Kind::Control, ..self.read() }
     }
 
-    /// A request with who asks and until when.
+    /// Builds a request with the caller's identity and a timeout.
     pub(crate) fn request<M>(&self, message: M, timeout: Duration) -> Request<M> {
         let identity = &self.shared.identity;
         let mut request = Request::new(message);
@@ -201,7 +202,8 @@ impl Client {
         request
     }
 
-    /// Remembers an endpoint that failed slowly and without a word. One that refuses connections at once costs no time.
+    /// Records an endpoint that failed slowly without responding. An immediate connection refusal costs no time and is
+    /// ignored.
     pub(crate) fn note_silence(&self, at: usize, failure: &Failure, begun: Instant) {
         let slow = self.shared.config.connect.min(self.shared.config.attempt) / 2;
         if failure.said || begun.elapsed() >= slow {
@@ -209,7 +211,7 @@ impl Client {
         }
     }
 
-    /// Sends a message until it is answered, or must not be repeated.
+    /// Sends a message, retrying until it is answered or must not be retried.
     pub(crate) async fn unary<M: Message, R: Answer + Message + Default>(
         &self,
         plan: Plan,
@@ -219,9 +221,9 @@ impl Client {
         self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Worth::Whole).await
     }
 
-    /// As [`Self::unary`]; an answer that is not whole is given only when, within the time of one more attempt, no other
-    /// endpoint has a whole one: a node that just started, or that is slow, lacks what its neighbours have. An island's is given
-    /// when no connected node is found at once.
+    /// Like [`Self::unary`], but returns a partial response only if no other endpoint gives a complete one within one
+    /// more attempt timeout: a slow or newly started node may lack data that its peers have. An island's response is
+    /// returned unless a connected node is found quickly.
     pub(crate) async fn unary_whole<M: Message, R: Answer + Message + Default>(
         &self,
         plan: Plan,
@@ -282,16 +284,16 @@ impl Client {
         let mut course = Course { effect: plan.effect, maybe_done: false };
         let mut at = endpoints.current();
         let mut round = Round::default();
-        // What a node said last: of several failures the one that explains.
+        // The last error that a node returned. It is more informative than a transport failure.
         let mut said: Option<ClientError> = None;
         // The last failure of each endpoint that gave no answer.
         let mut unanswered = std::collections::BTreeMap::new();
-        // The first answer that was not whole, and how many endpoints were asked since.
+        // The first incomplete response, and the number of endpoints tried since.
         let mut part: Option<usize> = None;
         let mut elsewhere = 0;
-        // The endpoint of that answer, if it is an island's.
+        // The endpoint of that response, if it is an island.
         let mut island: Option<usize> = None;
-        // The endpoints for which a session was begun: one of an island is good there alone.
+        // The endpoints at which the session was renewed. An island's session is valid only on that island.
         let (mut renewed, mut proved) = (Vec::new(), false);
         let mut told_to_wait = 0;
         loop {
@@ -302,7 +304,7 @@ impl Client {
             }
             let turn = match endpoints.turn(at, kind, until).await {
                 Ok(turn) => turn,
-                // All have said that they are too busy, this call's attempts or those of others: nobody is asked before.
+                // Every endpoint has reported overload, to this call or another, and may not be retried in time.
                 Err(again) => {
                     if let Some(part) = part.take() {
                         return Ok(part);
@@ -315,7 +317,7 @@ impl Client {
             let left = until.saturating_duration_since(Instant::now());
             let timeout = plan.attempt.min(left);
             let (address, channel) = endpoints.get(at);
-            // The node gives up a little earlier than we do, so that its own error is heard rather than silence.
+            // The node times out slightly before the client, so that its own error arrives instead of a timeout.
             let mut request = self.request(message.clone(), timeout);
             if let Some(signature) = plan.signature.and_then(|signature| signature.to_string().parse().ok()) {
                 request.metadata_mut().insert(metadata::SIGNATURE, signature);
@@ -349,7 +351,7 @@ impl Client {
                     if worth == Worth::Island {
                         until = until.min(Instant::now() + ISLAND_PATIENCE);
                         (part, island) = (Some(answer), Some(at));
-                        // Not always the next one first: it may be the one that never answers.
+                        // Pick at random, because the next endpoint may be the one that never responds.
                         let skipped = usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
                         at = endpoints.step(at, skipped);
                     } else if part.is_none() {
@@ -370,19 +372,19 @@ impl Client {
             let random = self.shared.entropy.sixteen()[0];
             let again = |told_before| failure.wait_ms.map(|ms| come_again(ms, told_before, random));
             match again(0).filter(|_| failure.error.code == BUSY) {
-                // What this call was told again and again is not what others must wait.
+                // Other calls wait for the node's hint only, not for this call's increased delay.
                 Some(hint) => turn.found_none(Instant::now() + hint),
                 None if failure.said && failure.error.code != BUSY => turn.found_room(),
                 None => drop(turn),
             }
             let again = again(told_to_wait);
-            // What an earlier attempt may have done stays so, whatever comes of the session.
+            // An earlier attempt may have taken effect, whether or not the session can be renewed.
             let may_renew = plan.session && renewed.iter().filter(|endpoint| **endpoint == at).count() < RENEWALS_MAX;
             if failure.error.code == SESSION_NEEDED && may_renew {
                 renewed.push(at);
                 endpoints.move_to(at);
                 if island.is_some() {
-                    // A connected node is worth a log-on.
+                    // Allow time to log on at a connected node.
                     until = end.min(Instant::now() + plan.attempt);
                 }
                 match self.renew(session, failure.error, until).await {
@@ -409,7 +411,8 @@ impl Client {
             if !failure.retry || needs_another_id {
                 return Err(course.finish(failure.error, failure.settles));
             }
-            // Whoever gives a change again is not to meet the same dead node; who asks too much asks no other node instead.
+            // Move on, so that a repeated change does not hit the same dead node. A rate-limited caller stays at its
+            // node.
             let mut round_is_over = false;
             if failure.error.code != SLOW_DOWN {
                 (at, round_is_over) = round.after_failure(endpoints, at);
@@ -417,7 +420,7 @@ impl Client {
             if course.maybe_done && plan.effect == Effect::Change {
                 return Err(course.finish(failure.error, failure.settles));
             }
-            // The last attempt has only what is left of the deadline: that this was too little explains nothing.
+            // The last attempt gets only the rest of the deadline, so its timeout must not hide an earlier error.
             let cut_short = failure.error.code == DEADLINE && timeout < plan.attempt;
             if failure.said && !(cut_short && said.is_some()) {
                 said = Some(failure.error.clone());

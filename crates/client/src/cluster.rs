@@ -1,4 +1,4 @@
-//! Calls that look after the cluster.
+//! Cluster management calls.
 
 use proto::{rpc, v1};
 
@@ -12,22 +12,22 @@ impl Client {
         self.unary(plan, message, rpc::cluster::STATUS).await
     }
 
-    /// Takes a node into the cluster.
+    /// Adds a node to the cluster.
     pub async fn add_node(&self, message: v1::AddNodeRequest) -> Result<v1::MembershipResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::ADD_NODE).await
     }
 
-    /// Brings a damaged or removed node back. Repeat it until the answer waits for nothing.
+    /// Readmits a damaged or removed node. Repeat it until the response has nothing pending.
     pub async fn readmit_node(&self, message: v1::ReadmitNodeRequest) -> Result<v1::ReadmitNodeResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::READMIT_NODE).await
     }
 
-    /// Takes a node out of the cluster.
+    /// Removes a node from the cluster.
     pub async fn remove_node(&self, message: v1::RemoveNodeRequest) -> Result<v1::MembershipResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::REMOVE_NODE).await
     }
 
-    /// Hands the lead of a group to a node.
+    /// Transfers a group's leadership to a node.
     pub async fn transfer_leader(
         &self,
         message: v1::TransferLeaderRequest,
@@ -40,19 +40,19 @@ impl Client {
         self.unary(self.change(), message, rpc::cluster::SNAPSHOT).await
     }
 
-    /// The keys of data.
+    /// Lists the data encryption keys.
     pub async fn list_keys(&self) -> Result<v1::KeysResponse, ClientError> {
         let message = v1::ListKeysRequest {};
         let plan = self.look();
         self.unary(plan, message, rpc::cluster::LIST_KEYS).await
     }
 
-    /// Puts a newer root key in force.
+    /// Activates a newer root key.
     pub async fn rotate_root(&self, message: v1::RotateRootRequest) -> Result<v1::KeysResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::ROTATE_ROOT).await
     }
 
-    /// Replaces keys of data.
+    /// Rotates data encryption keys.
     pub async fn rotate_keys(&self, message: v1::RotateKeysRequest) -> Result<v1::KeysResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::ROTATE_KEYS).await
     }

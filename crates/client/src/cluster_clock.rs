@@ -1,4 +1,4 @@
-//! The cluster's time as its answers tell it, for a client whose own clock is far off.
+//! The cluster's time as reported in responses, for a client whose own clock is badly skewed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -9,7 +9,7 @@ use tonic::metadata::MetadataMap;
 
 pub(crate) struct ClusterClock {
     own: Arc<dyn Clock>,
-    /// How far the cluster was ahead at its last answer. Zero unless that was far.
+    /// How far the cluster's clock was ahead in the last response. Zero unless the skew was large.
     ahead_ms: AtomicI64,
 }
 

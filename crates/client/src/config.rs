@@ -1,4 +1,4 @@
-//! What a client is configured with, checked once.
+//! The client's configuration and its validation.
 
 use std::time::Duration;
 
@@ -9,34 +9,36 @@ use model::base::limits::{DEADLINE_DEFAULT_MS, DEADLINE_MAX_MS};
 use proto::metadata;
 use tonic::metadata::{Ascii, MetadataValue};
 
-/// Where the cluster is, who asks, and how long is waited.
+/// The cluster's endpoints, the caller's identity, and timeouts.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// `host:port` of every node that may be asked.
+    /// `host:port` of every node that may be called.
     pub endpoints: Vec<String>,
     pub user: String,
     pub agency: String,
     pub port: String,
     pub purpose: String,
-    /// SHA-256 of the banner that the user has read and acknowledges at each log-on, in hexadecimal digits. Without it no
-    /// session is begun by itself.
+    /// Hex SHA-256 of the banner that the user has read and acknowledges at each log-on. Without it, no session is
+    /// started automatically.
     pub acknowledges: Option<String>,
-    /// The key by which the user signs what gives rights. Without it he gives none where signatures are demanded.
+    /// The key that signs requests which grant privileges. Without it, the user cannot grant any where signatures are
+    /// required.
     pub signing_key: Option<SignerKey>,
-    /// A call is over after this time, with all its attempts.
+    /// Timeout of a whole call, including retries.
     pub deadline: Duration,
-    /// One attempt of a question is over after this time, so that a dead node costs little.
+    /// Timeout of one query attempt, which limits the cost of a dead node.
     pub attempt: Duration,
-    /// One attempt of a write: longer, since a second attempt meets the first one's entry in the log.
+    /// Timeout of one write attempt. It is longer, because a retry would only find the first attempt's entry in the
+    /// log.
     pub attempt_write: Duration,
-    /// Waiting for a connection.
+    /// Connection timeout.
     pub connect: Duration,
-    /// Pauses between rounds over all endpoints grow from the first to the second.
+    /// The initial and maximum delay between rounds over all endpoints.
     pub backoff: (Duration, Duration),
 }
 
 impl Config {
-    /// A configuration with the usual times.
+    /// A configuration with the default timeouts.
     pub fn new(endpoints: Vec<String>, user: &str, agency: &str, port: &str, purpose: &str) -> Self {
         Self {
             endpoints,

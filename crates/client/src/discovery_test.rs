@@ -18,7 +18,7 @@ fn address(node: u64) -> String {
     format!("n{node}:1")
 }
 
-/// Five nodes that work, of which these are the members.
+/// Five working nodes, of which the given ones are members.
 fn cluster(members: &[u64]) -> Fake {
     let fake = Fake::new([&[Work], &[Work], &[Work], &[Work], &[Work]]);
     set_members(&fake, members);

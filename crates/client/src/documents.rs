@@ -45,7 +45,7 @@ impl Client {
         self.unary(self.read(), message, rpc::documents::FIND).await
     }
 
-    /// How a document stands that somebody shows.
+    /// Checks the status of a presented document.
     pub async fn check_document(
         &self,
         message: v1::CheckDocumentRequest,

@@ -17,15 +17,15 @@ use crate::config::{Config, ConfigError};
 use crate::discovery::{Discovery, Probed, probe_all};
 use crate::learned::Learned;
 
-/// How long a client that found no connected node does not look for one.
+/// How long a client that found no connected node waits before looking again.
 const STAY_WITH_ISLAND: Duration = Duration::from_secs(5);
 
-/// How long a call alone asks a node that was busy, before another one tries in its stead: it may hang.
+/// How long a single call may probe an overloaded node before another is let through, in case the first hangs.
 const ASKED_BY_ONE: Duration = Duration::from_millis(250);
-/// Where more calls than so many may ask a node that was busy, and not all do, nobody is held up any longer.
+/// A hold is lifted once its window exceeds this size and is not fully used.
 const HELD_MAX: usize = 32;
 
-/// How long an endpoint that was silent is tried last, unless it answers meanwhile.
+/// How long an unresponsive endpoint is tried last, unless it responds in the meantime.
 const SILENT_FOR: Duration = Duration::from_secs(60);
 /// The shortest time between two probes of the endpoints.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
@@ -55,57 +55,59 @@ pub(crate) struct Endpoints {
     connector: Connector,
     /// A random number that spreads clients over the nodes.
     start: usize,
-    /// The endpoint that worked last. Every call begins there, and all move on together when it fails.
+    /// The endpoint that worked last. Every call starts there, and all calls move on together when it fails.
     current: AtomicUsize,
-    /// Endpoints that were too busy for calls of a kind: a refusal costs them work, too.
+    /// Endpoints that reported overload, by kind of call. Calls are held back because even a rejection costs the node
+    /// work.
     busy: Mutex<BTreeMap<(usize, Kind), Hold>>,
     /// When endpoints last kept a call waiting and gave no answer.
     silent: Mutex<BTreeMap<usize, Instant>>,
     /// When the endpoints were last probed.
     probed: Mutex<Option<Instant>>,
-    /// Refusals so far: each begins a hold of its own, and calls of an earlier one say nothing about it.
+    /// Counts overload rejections. Each starts a new hold, which ignores the results of calls from earlier holds.
     refusals: AtomicU64,
-    /// Since when an island's answers are taken as they come: no connected node was found then.
+    /// When the search for a connected node last failed. For a while after that, an island's responses are accepted
+    /// directly.
     stays: Mutex<Option<Instant>>,
-    /// A call of a kind ended that had been held up.
+    /// Notified, by kind, when a call that was admitted by a hold ends.
     ended: [Notify; Kind::COUNT],
 }
 
-/// How calls come back to a node that was too busy for them: nobody for a while, then one, then one more for each that found room.
-/// Together they would find none.
+/// Slow start for an overloaded node: no calls for a while, then one, then one more for each success. Retrying all at
+/// once would overload it again.
 struct Hold {
     number: u64,
-    /// Nobody asks before.
+    /// No call is sent before this time.
     until: Instant,
-    /// Calls that may ask at a time, and those that do.
+    /// The number of concurrent calls allowed, and the number in flight.
     window: usize,
     asking: usize,
-    /// When the last of them began.
+    /// When the latest call started.
     since: Instant,
 }
 
 impl Hold {
-    /// When the next call may ask.
+    /// When the next call may be sent.
     fn next(&self) -> Instant {
         if self.asking < self.window { self.until } else { self.until.max(self.since + ASKED_BY_ONE) }
     }
 }
 
-/// A call at an endpoint. Dropped without a word, it says nothing about the room there.
+/// A permit to call an endpoint. Dropping it without reporting a result does not change the endpoint's load estimate.
 pub(crate) struct Turn<'a> {
     endpoints: &'a Endpoints,
     at: usize,
     kind: Kind,
-    /// The number of the hold that let it ask, if there was one.
+    /// The number of the hold that admitted the call, if any.
     held: Option<u64>,
 }
 
-/// Calls that find room, or none, together.
+/// Classes of calls that a node admits or rejects together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
-    /// A question at the lane or at the desk.
+    /// A primary inspection or subject query.
     Question,
-    /// A question that gives way.
+    /// A low-priority query.
     Batch,
     /// Records, lists and the audit.
     Reading,
@@ -159,7 +161,7 @@ impl Endpoints {
         Self::of(self.seeds.clone(), self.connector.clone(), self.start, discovery)
     }
 
-    /// One endpoint, and never another.
+    /// A single endpoint without failover.
     pub(crate) fn alone(&self, endpoint: (Arc<str>, Channel)) -> Self {
         Self::of(vec![endpoint], self.connector.clone(), 0, Discovery::Off)
     }
@@ -199,8 +201,8 @@ impl Endpoints {
         self.seeds.len() + self.fallbacks().len()
     }
 
-    /// The endpoint some steps on, in the search for a better answer. From a learned one the seeds are skipped, since
-    /// they have failed.
+    /// The endpoint `steps` further on, when looking for a better response. From a learned endpoint the seeds are
+    /// skipped, since they have failed.
     pub(crate) fn step(&self, at: usize, steps: usize) -> usize {
         let mut ring = self.fallbacks();
         if at < self.seeds.len() || ring.len() < 2 {
@@ -213,7 +215,7 @@ impl Endpoints {
         self.current.load(Ordering::Relaxed)
     }
 
-    /// Address and channel of an endpoint. A seed stands in for a learned one that has just been forgotten.
+    /// Address and channel of an endpoint. Falls back to a seed if a learned endpoint has just been removed.
     pub(crate) fn get(&self, at: usize) -> (Arc<str>, Channel) {
         let learned = at.checked_sub(self.seeds.len()).and_then(|at| self.learned.as_ref()?.get(at));
         learned.unwrap_or_else(|| self.seeds[at % self.seeds.len()].clone())
@@ -224,7 +226,7 @@ impl Endpoints {
         self.learned.as_ref().is_some_and(Learned::is_due)
     }
 
-    /// Takes the answer to that request. Ports, nodes that are cut off and older versions name nobody.
+    /// Stores the addresses from a response. Ports, partitioned nodes and older versions send none.
     pub(crate) fn learn(&self, members: Option<&str>) {
         let Some(learned) = &self.learned else { return };
         learned.note_asked();
@@ -255,7 +257,7 @@ impl Endpoints {
         }
     }
 
-    /// Takes one result of that probe. A seed that serves is preferred to any learned endpoint.
+    /// Records one probe result. A serving seed is preferred to any learned endpoint.
     pub(crate) fn note_probe(&self, address: &str, found: Probed) {
         let seed = self.seeds.iter().position(|(seed, _)| **seed == *address);
         match (seed, &self.learned) {
@@ -310,8 +312,8 @@ impl Endpoints {
         others
     }
 
-    /// The endpoint after one that failed, skipping those already tried. When many calls fail at once, the first moves all and
-    /// none moves twice.
+    /// The endpoint after one that failed, skipping those already tried. When many calls fail at once, only the first
+    /// advances the current endpoint.
     pub(crate) fn after_failure_of(self: &Arc<Self>, failed: usize, tried: &[usize]) -> usize {
         self.prepare_fallbacks();
         let next = self.others(failed).into_iter().find(|at| !tried.contains(at)).unwrap_or(failed);
@@ -338,13 +340,13 @@ impl Endpoints {
         self.worked(at);
     }
 
-    /// Goes on with an island, since no connected node was found.
+    /// Keeps using an island, since no connected node was found.
     pub(crate) fn stay_with_island(self: &Arc<Self>, at: usize) {
         self.worked(at);
         *self.stays.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
-    /// Whether that was so lately that none is looked for again.
+    /// Whether the last search for a connected node failed too recently to repeat it.
     pub(crate) fn stays_with_island(&self) -> bool {
         self.stays
             .lock()
@@ -352,11 +354,11 @@ impl Endpoints {
             .is_some_and(|since| since.elapsed() < STAY_WITH_ISLAND)
     }
 
-    /// A turn at the first endpoint from this one on that may be asked, as soon as there is one. Error: when there would be one, where
-    /// that is too late.
+    /// Waits for a permit at the first available endpoint, starting at `from`. If none is available before `until`, the
+    /// error is the time at which one would be.
     pub(crate) async fn turn(&self, from: usize, kind: Kind, until: Instant) -> Result<Turn<'_>, Instant> {
         loop {
-            // Whoever ends between the look and the wait is heard.
+            // Register first, so that a call that ends between the check and the wait is not missed.
             let mut ended = pin!(self.ended[kind as usize].notified());
             ended.as_mut().enable();
             match self.turn_from(from, kind, Instant::now()) {
@@ -390,19 +392,19 @@ impl Endpoints {
 }
 
 impl Turn<'_> {
-    /// The endpoint whose turn it is.
+    /// The index of the endpoint.
     pub(crate) fn at(&self) -> usize {
         self.at
     }
 
-    /// It answered, so there was room: of those who wait, more and more come back.
+    /// Reports that the node accepted the call, which widens the window for waiting calls.
     pub(crate) fn found_room(self) {
         if let Some(hold) = self.hold(&mut self.endpoints.busy()) {
             hold.window += 1;
         }
     }
 
-    /// It said that it is too busy, until then.
+    /// Reports that the node is overloaded until the given time.
     pub(crate) fn found_none(self, until: Instant) {
         let mut busy = self.endpoints.busy();
         let number = self.endpoints.refusals.fetch_add(1, Ordering::Relaxed);
@@ -410,7 +412,8 @@ impl Turn<'_> {
         busy.insert((self.at, self.kind), Hold { number, until, window: 1, asking: 0, since: until });
     }
 
-    /// The hold that let it ask, if it still stands: who was let in before the node refused others says nothing about now.
+    /// The hold that admitted this call, if it is still current. A call admitted before a later rejection says nothing
+    /// about the current load.
     fn hold<'a>(&self, busy: &'a mut BTreeMap<(usize, Kind), Hold>) -> Option<&'a mut Hold> {
         let number = self.held?;
         busy.get_mut(&(self.at, self.kind)).filter(|hold| hold.number == number)
@@ -428,7 +431,7 @@ impl Drop for Turn<'_> {
             busy.remove(&(self.at, self.kind));
             ended.notify_waiters();
         } else {
-            // A window that grew by one leaves two turns.
+            // Growing the window by one frees two permits.
             (hold.asking..hold.window).take(2).for_each(|_| ended.notify_one());
         }
     }
@@ -455,21 +458,21 @@ mod tests {
         endpoints.turn_from(0, kind, now).expect("a turn")
     }
 
-    /// How many turns there are at once, taken and dropped without a word.
+    /// Counts the permits available at once, dropping them without a result.
     fn turns(endpoints: &Endpoints, now: Instant) -> usize {
         let taken: Vec<_> = (0..100).map_while(|_| endpoints.turn_from(0, Kind::Question, now).ok()).collect();
         taken.len()
     }
 
     #[tokio::test]
-    async fn calls_come_back_one_by_one_and_one_more_for_each_that_found_room() {
+    async fn the_window_starts_at_one_and_grows_with_each_success() {
         let (endpoints, now) = (endpoints(), Instant::now());
         assert_eq!(turns(&endpoints, now), 100, "nobody is held up");
         let early = turn(&endpoints, now);
         turn(&endpoints, now).found_none(now + SECOND);
         assert_eq!(turns(&endpoints, now), 0);
         assert!(endpoints.turn_from(0, Kind::Batch, now).is_ok(), "another kind");
-        // An answer that was on its way says nothing of the room there is now.
+        // A response that was already in flight says nothing about the current load.
         early.found_room();
         assert_eq!(turns(&endpoints, now), 0);
         for window in 1..=HELD_MAX {
@@ -481,13 +484,13 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_is_refused_again_holds_all_up_again_and_one_that_hangs_for_a_moment() {
+    async fn a_new_rejection_restarts_the_hold_and_a_hung_call_blocks_only_briefly() {
         let (endpoints, now) = (endpoints(), Instant::now());
         turn(&endpoints, now).found_none(now);
         (0..4).for_each(|_| turn(&endpoints, now).found_room());
         turn(&endpoints, now).found_none(now + SECOND);
         assert_eq!((turns(&endpoints, now), turns(&endpoints, now + SECOND)), (0, 1));
-        // However many were let in before the refusal and are answered after it.
+        // This holds however many calls were admitted before the rejection and succeed after it.
         let before: Vec<_> = (0..8).map_while(|_| endpoints.turn_from(0, Kind::Reading, now).ok()).collect();
         turn_of(&endpoints, Kind::Reading, now).found_none(now);
         drop(before);
@@ -512,10 +515,10 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_call_that_waits_for_its_turn_hears_of_one_that_ended() {
+    async fn a_waiting_call_is_woken_when_another_ends() {
         let (endpoints, now) = (endpoints(), Instant::now());
         turn(&endpoints, now).found_none(now);
-        // It began in a time to come, so that nobody asks in its stead soon.
+        // Start it in the future, so that no other call is let through soon.
         let first = turn(&endpoints, now + 60 * SECOND);
         let waits = endpoints.turn(0, Kind::Question, now + 120 * SECOND);
         let (second, ()) = tokio::join!(waits, async { first.found_room() });

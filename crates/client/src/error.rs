@@ -1,4 +1,4 @@
-//! What a call can end with other than an answer.
+//! Errors of a call.
 
 use model::access::denial::Denial;
 use model::base::error::{Invalid, RefusalCode};
@@ -7,13 +7,13 @@ use model::base::wording::plain_error;
 use proto::metadata;
 use tonic::{Code, ConnectError, Status};
 
-/// The code of a node that is asked too much by one user or agency.
+/// The error code for a user or agency that exceeds its rate limit.
 pub const SLOW_DOWN: &str = "slow-down";
 
-/// The code of a node that has no room for a request.
+/// The error code of an overloaded node.
 pub(crate) const BUSY: &str = "busy";
 
-/// The code of a node that was not done when the time of the attempt was over.
+/// The error code of a node that did not finish within the attempt's timeout.
 pub(crate) const DEADLINE: &str = "deadline";
 
 /// The code of a node that proposed nothing, because the group that the request id chooses is down.
@@ -22,14 +22,14 @@ pub(crate) const GROUP_DOWN: &str = "group-down";
 /// An error names at most this many endpoints.
 const ENDPOINTS_NAMED_MAX: usize = 8;
 
-/// What an error asks of the caller.
+/// The category of an error, which tells the caller how to react.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
     /// The request itself is wrong.
     Invalid,
     /// There is no such record, or none that the caller may see.
     NotFound,
-    /// A rule refuses the request as things stand now, such as a stale version.
+    /// A rule refuses the request in the current state, for example because of a stale version.
     Refused,
     /// No endpoint answered in time, or the cluster cannot serve now.
     Unavailable,
@@ -46,7 +46,8 @@ pub struct ClientError {
     /// The field at fault.
     pub field: Option<String>,
     pub text: String,
-    /// A write may or may not have taken place: the same request id settles it. A change of the cluster has none.
+    /// A write may or may not have been applied. Retry with the same request id to find out; cluster changes have no
+    /// id.
     pub outcome_unknown: bool,
     /// The request id of a write.
     pub request_id: Option<RequestId>,
@@ -126,13 +127,13 @@ impl ClientError {
         }
     }
 
-    /// Every node asked for patience that lasts longer than the call.
+    /// Every node asked for a retry delay that exceeds the call's deadline.
     pub(crate) fn busy(again: std::time::Duration) -> Self {
         let text = format!("the cluster is busy; retry after {} ms", again.as_millis());
         Self { code: BUSY.to_string(), ..Self::unavailable(text) }
     }
 
-    /// What a status says, without what only the caller of the attempt knows.
+    /// Converts a status, without the context that only the caller of the attempt has.
     pub(crate) fn of(status: &Status) -> Self {
         let kind = match status.code() {
             Code::InvalidArgument | Code::OutOfRange => ErrorKind::Invalid,
@@ -172,22 +173,22 @@ pub(crate) struct Failure {
     pub error: ClientError,
     /// Another attempt may succeed.
     pub retry: bool,
-    /// A node said it, so it tells more than that another one is away.
+    /// The error came from a node, so it is more informative than a connection failure.
     pub said: bool,
-    /// What a write asked for may have happened.
+    /// The write may have been applied.
     pub maybe_done: bool,
-    /// The verdict is about this request id and final, so that it settles earlier attempts too.
+    /// The refusal is final for this request id, so it also settles the outcome of earlier attempts.
     pub settles: bool,
-    /// Milliseconds that the node asks to wait.
+    /// The retry delay that the node requested, in milliseconds.
     pub wait_ms: Option<u64>,
 }
 
 impl Failure {
-    /// Judges the status of an attempt at an endpoint.
+    /// Classifies the status of an attempt at an endpoint.
     pub(crate) fn of(status: &Status, address: &str) -> Self {
         let mut error = ClientError::of(status);
-        // Only a node sets a code. Without one the status was made on the way, and what the node did is not known, unless
-        // there was no connection to send anything over.
+        // Only a node sets a code. A status without one comes from the transport, so the outcome is unknown unless no
+        // connection was made.
         let verdict = value(status, metadata::CODE);
         let connected = !was_not_connected(status);
         if verdict.is_none() {
@@ -201,14 +202,14 @@ impl Failure {
             _ => false,
         };
         if verdict.is_none() && retry && error.kind == ErrorKind::Internal {
-            // A connection that broke is no mistake of anybody's program.
+            // A broken connection is not an internal error.
             (error.kind, error.code) = (ErrorKind::Unavailable, "unavailable".to_string());
         }
-        // A node whose deadline passed, or that failed within, may have proposed the write before.
+        // A node that timed out or failed internally may already have proposed the write.
         let broke = late || status.code() == Code::Internal;
         let refusal = verdict.as_deref().and_then(RefusalCode::from_code);
-        // A node repeats a proposal by itself, and whoever asks may do so a day later: what is too old to be remembered may
-        // have taken place before.
+        // Nodes retry proposals, and a caller may retry a day later, so a request that is too old for deduplication may
+        // already have been applied.
         let forgotten = refusal == Some(RefusalCode::RequestTooOld);
         let maybe_done = error.outcome_unknown || broke || forgotten || (verdict.is_none() && connected && retry);
         let settles = !retry && refusal.is_some_and(is_final);
@@ -216,15 +217,15 @@ impl Failure {
         Self { error, retry, said: verdict.is_some(), maybe_done, settles, wait_ms }
     }
 
-    /// An attempt that was not answered in its time.
+    /// An attempt that timed out.
     pub(crate) fn timed_out(address: &str, after: std::time::Duration) -> Self {
         let error = ClientError::unavailable(format!("{address} did not answer within {} ms", after.as_millis()));
         Self { error, retry: true, said: false, maybe_done: true, settles: false, wait_ms: None }
     }
 }
 
-/// Whether a refusal says that no attempt under this request id took place, nor will. One that is too old to be remembered
-/// may have.
+/// Whether a refusal proves that no attempt with this request id was or will be applied. A request that is too old for
+/// deduplication may have been.
 fn is_final(refusal: RefusalCode) -> bool {
     !matches!(
         refusal,
@@ -260,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_made_on_the_way_leaves_the_outcome_open_and_a_verdict_does_not() {
+    fn a_transport_error_leaves_the_outcome_unknown_and_a_refusal_does_not() {
         let lost = Failure::of(&Status::unknown("transport error"), "n1:1");
         assert!(lost.retry && lost.maybe_done && !lost.settles);
         assert_eq!((lost.error.kind, lost.error.code.as_str()), (ErrorKind::Unavailable, "unavailable"));

@@ -1,4 +1,4 @@
-//! What a client does when nodes are down, hang, refuse and break off.
+//! Client behaviour when nodes are down, hang, refuse requests or drop streams.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn with_code(mut status: Status, code: &'static str) -> Status {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_question_goes_past_nodes_that_are_down_or_hang_and_the_next_one_begins_where_it_worked() {
+async fn a_query_skips_dead_and_hung_nodes_and_the_next_starts_at_the_working_one() {
     let fake = Fake::new([&[Down], &[Hang], &[Work]]);
     let client = client(&fake, LONG);
     client.screen(v1::ScreenRequest::default()).await.expect("answered");
@@ -28,7 +28,7 @@ async fn a_question_goes_past_nodes_that_are_down_or_hang_and_the_next_one_begin
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_partial_answer_is_given_only_when_neighbours_have_no_whole_one_in_time() {
+async fn a_partial_answer_is_returned_only_if_no_peer_has_a_complete_one_in_time() {
     let asked = |fake: &Fake| ["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len());
     for (scripts, partial, expected) in [
         ([[Part], [Down], [Work], [Work]], false, [1, 0, 1, 0]),
@@ -83,7 +83,7 @@ async fn a_lookout_gets_another_request_id_only_if_no_attempt_can_have_been_appl
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_that_may_have_reached_a_node_ends_as_unknown_and_one_that_did_not_does_not() {
+async fn a_write_has_an_unknown_outcome_only_if_it_may_have_reached_a_node() {
     let hanging = Fake::new([&[Hang], &[Down]]);
     let message = v1::CreateLookoutRequest { request_id: "07".repeat(16), ..Default::default() };
     let error = client(&hanging, SHORT).create_lookout(message.clone()).await.expect_err("nobody answers");
@@ -96,7 +96,7 @@ async fn a_write_that_may_have_reached_a_node_ends_as_unknown_and_one_that_did_n
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_write_that_may_have_been_done_is_settled_by_a_later_attempt_that_knows_of_it_alone() {
+async fn an_uncertain_write_is_settled_only_by_an_attempt_that_knows_of_it() {
     let refused = |code| Fail(with_code(Status::failed_precondition("no"), code));
     for (later, unknown) in [
         (refused("stale-version"), false),
@@ -128,7 +128,7 @@ async fn a_change_of_the_cluster_that_may_have_been_done_is_not_repeated_and_giv
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_of_the_cluster_that_was_surely_not_begun_is_tried_at_the_next_node() {
+async fn a_cluster_change_that_never_started_is_retried_at_the_next_node() {
     for first in [Down, Fail(with_code(Status::unavailable("no leader"), "unavailable"))] {
         let fake = Fake::new([&[first], &[Work]]);
         client(&fake, LONG).remove_node(v1::RemoveNodeRequest { node: 3 }).await.expect("done");
@@ -151,14 +151,14 @@ async fn a_client_of_one_endpoint_asks_no_other() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_question_never_has_an_unknown_outcome() {
+async fn a_query_never_has_an_unknown_outcome() {
     let fake = Fake::new([&[Hang]]);
     let error = client(&fake, SHORT).screen(v1::ScreenRequest::default()).await.expect_err("nobody answers");
     assert!(!error.outcome_unknown && error.request_id.is_none());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_asks_for_patience_gets_it() {
+async fn a_requested_retry_delay_is_honoured() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "150".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(busy), Work]]);
@@ -168,7 +168,7 @@ async fn a_node_that_asks_for_patience_gets_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_node_that_is_busy_is_asked_by_none_of_a_clients_calls_before_it_may_be() {
+async fn no_call_reaches_a_busy_node_before_its_retry_delay_ends() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "60000".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(busy.clone())][..], &[Fail(busy)]]);
@@ -180,13 +180,13 @@ async fn a_node_that_is_busy_is_asked_by_none_of_a_clients_calls_before_it_may_b
     }
     assert!(started.elapsed() < LONG, "what would come too late is said at once");
     assert_eq!((fake.calls("n1:1").len(), fake.calls("n2:1").len()), (1, 1), "each node refused once");
-    // What gives way is another matter to a node, and so is a write.
+    // Low-priority queries and writes are held back separately.
     client.giving_way().screen(v1::ScreenRequest::default()).await.expect_err("nobody has room");
     assert_eq!(fake.calls("n1:1").len() + fake.calls("n2:1").len(), 3);
 }
 
 #[tokio::test(start_paused = true)]
-async fn whatever_else_a_node_says_it_is_no_longer_busy() {
+async fn any_other_response_clears_the_busy_state() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "20".parse().expect("ascii"));
     let refused = with_code(Status::failed_precondition("no"), "refused");
@@ -202,7 +202,7 @@ async fn whatever_else_a_node_says_it_is_no_longer_busy() {
     }
 }
 
-/// Asks so many questions at once; how long all answers took.
+/// Runs this many queries concurrently and returns the total time.
 async fn all_answered(client: &crate::Client, questions: usize) -> Duration {
     let started = tokio::time::Instant::now();
     let mut asked = tokio::task::JoinSet::new();
@@ -217,7 +217,7 @@ async fn all_answered(client: &crate::Client, questions: usize) -> Duration {
 }
 
 #[tokio::test(start_paused = true)]
-async fn all_calls_that_wait_for_a_busy_node_are_answered_soon_after_one_found_room_there() {
+async fn calls_waiting_for_a_busy_node_finish_soon_after_the_first_success() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "50".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(busy.clone()), Fail(busy), Work]]);
@@ -229,7 +229,7 @@ async fn all_calls_that_wait_for_a_busy_node_are_answered_soon_after_one_found_r
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_call_that_hangs_at_a_node_that_was_busy_holds_up_the_others_for_a_moment_alone() {
+async fn a_hung_call_at_a_busy_node_delays_the_others_only_briefly() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "20".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(busy), Hang, Work]]);
@@ -238,7 +238,7 @@ async fn a_call_that_hangs_at_a_node_that_was_busy_holds_up_the_others_for_a_mom
 }
 
 #[tokio::test(start_paused = true)]
-async fn who_is_told_to_slow_down_waits_and_asks_no_other_node_instead() {
+async fn a_rate_limited_caller_waits_and_does_not_fail_over() {
     let mut slower = with_code(Status::resource_exhausted("slow down"), "slow-down");
     slower.metadata_mut().insert(proto::metadata::RETRY_MS, "150".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(slower.clone()), Work][..], &[Work]]);
@@ -246,7 +246,7 @@ async fn who_is_told_to_slow_down_waits_and_asks_no_other_node_instead() {
     client(&fake, LONG).screen(v1::ScreenRequest::default()).await.expect("answered");
     assert!(started.elapsed() >= Duration::from_millis(150));
     assert_eq!((fake.calls("n1:1").len(), fake.calls("n2:1").len()), (2, 0), "the same node, twice");
-    // A hint beyond the deadline ends the call at once, with what the node said.
+    // A retry delay beyond the deadline ends the call at once with the node's error.
     slower.metadata_mut().insert(proto::metadata::RETRY_MS, "60000".parse().expect("ascii"));
     let fake = Fake::new([&[Fail(slower)][..], &[Work]]);
     let started = tokio::time::Instant::now();
@@ -269,7 +269,7 @@ fn entries(row: u64) -> Vec<v1::ImportEntry> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_broken_import_goes_on_at_the_next_node_with_what_was_not_acknowledged() {
+async fn a_broken_import_resumes_unacknowledged_batches_at_the_next_node() {
     let fake = Fake::new([&[BreakAfter(3)], &[Work]]);
     let mut session = client(&fake, LONG).begin_import("list", &"0a".repeat(16)).await.expect("begins");
     let mut acknowledged = Vec::new();
@@ -284,7 +284,7 @@ async fn a_broken_import_goes_on_at_the_next_node_with_what_was_not_acknowledged
     assert_eq!(session.finish().await.expect("finishes").removed, 9);
     let second = fake.calls("n2:1");
     assert_eq!(second.first().map(String::as_str), Some(format!("begin {}", "0a".repeat(16)).as_str()));
-    // An acknowledgement that was on its way when the stream broke may be lost; what was taken in is not sent again.
+    // An acknowledgement in flight when the stream broke may be lost. Acknowledged batches are not resent.
     let resent: Vec<String> = (1..=8).map(|row| format!("batch {row}")).collect();
     assert!(resent.ends_with(&second[1..]) && (6..8).contains(&(second.len() - 1)), "{second:?}");
 }
@@ -308,19 +308,19 @@ async fn a_call_that_asks_for_a_fresh_factor_is_repeated_once_it_was_shown() {
     let fake = Fake::new([&[Work, stale.clone(), Work, Work]]);
     ask(&fake, Some("banner")).await.expect("answered");
     assert_eq!(fake.calls("n1:1"), ["log-on", "officer", "prove", "officer"]);
-    // A session that cannot be proved anew gives way to another one.
+    // A session that cannot be re-authenticated is replaced.
     let ended = Fail(Status::not_found("there is no such session"));
     let fake = Fake::new([&[Work, stale.clone(), ended, Work, Work]]);
     ask(&fake, Some("banner")).await.expect("answered");
     assert_eq!(fake.calls("n1:1"), ["log-on", "officer", "prove", "log-on", "officer"]);
-    // Once: who asks again at once is told so. And nobody is proved who has not said that he may be.
+    // Step-up is tried once; a second demand is returned as an error. It is never done without the user's consent.
     let fake = Fake::new([&[Work, stale.clone(), Work, stale.clone()]]);
     assert_eq!(ask(&fake, Some("banner")).await.expect_err("refused"), "step-up-needed");
     let fake = Fake::new([&[stale]]);
     assert_eq!(ask(&fake, None).await.expect_err("refused"), "step-up-needed");
 }
 
-/// A session that took long to begin gave the call that needed it twice its time.
+/// Regression test: a slow log-on used to double the deadline of the call that needed it.
 #[tokio::test(start_paused = true)]
 async fn a_call_that_begins_a_session_first_takes_no_longer_than_its_deadline() {
     let mut later = with_code(Status::unavailable("no leader"), "unavailable");

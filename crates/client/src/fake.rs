@@ -1,4 +1,4 @@
-//! A cluster in memory for tests: each address is a tonic server behind a pipe, with a script of how it behaves.
+//! An in-memory cluster for tests. Each address is a tonic server behind a pipe, with scripted behaviour.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::convert::Infallible;
@@ -19,7 +19,7 @@ use tonic::server::{Grpc, NamedService, StreamingService, UnaryService};
 use tonic::{Request, Response, Status, Streaming};
 use tonic_prost::ProstCodec;
 
-/// How a node meets a call.
+/// How a node handles a call.
 #[derive(Clone)]
 pub enum Behaviour {
     /// No connection.
@@ -32,14 +32,14 @@ pub enum Behaviour {
     Fail(Status),
     /// Answers.
     Work,
-    /// Answers a question, but not with all that it should know.
+    /// Gives a partial answer to a query.
     Part,
-    /// An import: takes so many batches, acknowledges all but the last, and breaks the stream. A batch of questions:
-    /// answers so many.
+    /// For an import: accepts this many batches, acknowledges all but the last, and breaks the stream. For a query
+    /// batch: answers this many queries.
     BreakAfter(usize),
 }
 
-/// A node: what it does with each call to come, the last one repeated; and what it was asked.
+/// A node's script for future calls, whose last step repeats, and the calls that it has received.
 #[derive(Default)]
 pub struct Node {
     pub script: VecDeque<Behaviour>,
@@ -78,7 +78,7 @@ impl Fake {
         fake
     }
 
-    /// What a node was asked.
+    /// The calls that a node has received.
     pub fn calls(&self, node: &str) -> Vec<String> {
         self.nodes.lock().expect("lock")[node].calls.clone()
     }
@@ -359,7 +359,7 @@ impl StreamingService<v1::ImportRequest> for Imports {
     }
 }
 
-/// A clock that stands and randomness that is none.
+/// A fixed clock and constant entropy.
 pub struct Still;
 
 impl Clock for Still {
@@ -379,7 +379,7 @@ pub fn client(fake: &Fake, deadline: Duration) -> crate::Client {
     client_that(fake, deadline, None)
 }
 
-/// The same, which acknowledges a banner by itself.
+/// The same, but it acknowledges a banner automatically.
 pub fn client_that(fake: &Fake, deadline: Duration, acknowledges: Option<&str>) -> crate::Client {
     connect(fake, (deadline, Duration::from_millis(100)), acknowledges)
 }
@@ -400,7 +400,7 @@ pub fn client_with_ids(fake: &Fake, deadline: Duration) -> crate::Client {
     crate::Client::connect(config, Arc::new(fake.clone()), Arc::new(Still), entropy).expect("configuration")
 }
 
-/// A client that would give one attempt more than all of its deadline.
+/// A client whose attempt timeout exceeds its deadline.
 pub fn patient_client(fake: &Fake, deadline: Duration) -> crate::Client {
     connect(fake, (deadline, deadline * 2), None)
 }

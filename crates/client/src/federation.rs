@@ -15,7 +15,7 @@ use crate::{Client, ClientError};
 pub(crate) const VERIFICATION_WAIT_MS: u32 = 35_000;
 
 impl Plan {
-    /// With time for the node to wait first.
+    /// Adds the time that the node will spend waiting.
     pub(crate) fn after_waiting(self, wait_ms: u32) -> Self {
         let wait = Duration::from_millis(u64::from(wait_ms).min(DEADLINE_MAX_MS));
         Self { attempt: self.attempt.saturating_add(wait), deadline: self.deadline.saturating_add(wait), ..self }

@@ -1,4 +1,4 @@
-//! Calls by which a cluster grows and is kept: placement, upgrades, groups and their slots, backups, and what nodes report.
+//! Operations calls: placement, upgrades, groups and their slots, backups, and node reports.
 
 use proto::{rpc, v1};
 
@@ -11,12 +11,12 @@ impl Client {
         self.unary(self.change(), message, rpc::placement::PLAN).await
     }
 
-    /// Puts a placement in force; the cluster takes its steps by itself.
+    /// Applies a placement. The cluster carries out the steps in the background.
     pub async fn apply_placement(&self, message: v1::PlacementRequest) -> Result<v1::PlacementResponse, ClientError> {
         self.unary(self.change(), message, rpc::placement::APPLY).await
     }
 
-    /// How the nodes stand, and what is left of the placement that was applied last.
+    /// The state of the nodes, and the remaining steps of the last applied placement.
     pub async fn placement_status(&self) -> Result<v1::PlacementResponse, ClientError> {
         let plan = self.look();
         // It waits for every node that does not answer.
@@ -41,7 +41,7 @@ impl Client {
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::RepairStatusRequest {}, rpc::repair::STATUS).await
     }
 
-    /// Lets no further automatic move or split begin.
+    /// Prevents further automatic moves and splits from starting.
     pub async fn pause_repair(&self) -> Result<v1::RepairResponse, ClientError> {
         self.unary(self.change(), v1::PauseRepairRequest {}, rpc::repair::PAUSE).await
     }
@@ -65,12 +65,12 @@ impl Client {
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::UpgradeStatusRequest {}, rpc::upgrades::STATUS).await
     }
 
-    /// Raises the feature level, for good.
+    /// Raises the feature level. This cannot be undone.
     pub async fn raise_level(&self, message: v1::RaiseLevelRequest) -> Result<v1::UpgradeResponse, ClientError> {
         self.unary(self.change(), message, rpc::upgrades::RAISE).await
     }
 
-    /// Which group has which slots, and how far the last move is.
+    /// The assignment of slots to groups, and the progress of the last move.
     pub async fn slots_status(&self) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.look(), v1::SlotsStatusRequest {}, rpc::slots::STATUS).await
     }
@@ -80,12 +80,12 @@ impl Client {
         self.unary(self.change(), message, rpc::slots::ADD_GROUP).await
     }
 
-    /// Orders that slots go to a group; the cluster moves them by itself.
+    /// Starts moving slots to a group. The cluster completes the move in the background.
     pub async fn move_slots(&self, message: v1::MoveSlotsRequest) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.change(), message, rpc::slots::MOVE).await
     }
 
-    /// Orders that half of a group's slots go to a new group.
+    /// Starts moving half of a group's slots to a new group.
     pub async fn split_group(&self, message: v1::SplitGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.change(), message, rpc::slots::SPLIT).await
     }
@@ -95,28 +95,28 @@ impl Client {
         self.unary(self.change(), message, rpc::slots::REMOVE_GROUP).await
     }
 
-    /// Calls off what is left of the move that is under way.
+    /// Cancels the rest of the current move.
     pub async fn stop_move(&self) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.change(), v1::StopMoveRequest {}, rpc::slots::STOP).await
     }
 
-    /// How the backups stand of the node that answers; [`Self::per_endpoint`] asks a certain one.
+    /// The backup status of the responding node. Use [`Self::per_endpoint`] to choose the node.
     pub async fn backup_status(&self) -> Result<v1::BackupsResponse, ClientError> {
         self.unary(self.look(), v1::BackupStatusRequest {}, rpc::backups::STATUS).await
     }
 
-    /// Has the node that answers begin a backup.
+    /// Starts a backup on the responding node.
     pub async fn take_backup(&self) -> Result<v1::BackupsResponse, ClientError> {
         self.unary(self.change(), v1::TakeBackupRequest {}, rpc::backups::TAKE).await
     }
 
-    /// All that the node which answers tells of how it does.
+    /// The full health report of the responding node.
     pub async fn report(&self) -> Result<v1::ReportResponse, ClientError> {
         let plan = self.look();
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::ReportRequest {}, rpc::watch::REPORT).await
     }
 
-    /// What has happened to the cluster, as far as the node which answers has seen.
+    /// The cluster events that the responding node has seen.
     pub async fn events(&self, message: v1::NodeEventsRequest) -> Result<v1::NodeEventsResponse, ClientError> {
         self.unary(self.look(), message, rpc::watch::EVENTS).await
     }

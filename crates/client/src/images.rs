@@ -8,15 +8,15 @@ use crate::{Client, ClientError};
 
 calls! { images:
     reads {
-        /// What is said of the images of a record, the oldest first.
+        /// The metadata of a record's images, oldest first.
         list_images = LIST(ListImagesRequest) -> ListImagesResponse;
-        /// One of them with its bytes.
+        /// One image with its content.
         get_image = GET(GetImageRequest) -> GetImageResponse;
     }
     writes {
         /// Attaches an image to a record; an empty request id is filled in.
         attach_image = ATTACH(AttachImageRequest);
-        /// Takes it off again.
+        /// Detaches an image from a record.
         detach_image = DETACH(DetachImageRequest);
     }
 }

@@ -1,10 +1,9 @@
-//! Bringing in a source list, or what an issuer reports of travel documents: a stream of batches, a few of them on
-//! their way at a time.
+//! Imports a source list or an issuer's travel documents as a stream of batches, with a few in flight at a time.
 //!
-//! When the stream breaks it is begun again at the next endpoint, and the batches that were not acknowledged are sent
-//! once more. The cluster knows each entry by source and reference, so a batch that did arrive changes nothing the second
-//! time. What it created is then counted as unchanged, and what a first end removed is not counted at all: nobody can
-//! tell, so `ImportSession::repeated` says that the counts are a lower bound.
+//! A broken stream is reopened at the next endpoint, and unacknowledged batches are resent. The cluster identifies
+//! entries by source and reference, so a duplicate batch changes nothing. However, entries that it created the first
+//! time are then counted as unchanged, and removals by an earlier finish are not counted at all.
+//! `ImportSession::repeated` reports that the counts are a lower bound.
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -29,19 +28,19 @@ use crate::session::SESSION_NEEDED;
 use crate::stream::broken_off;
 use crate::{Client, ClientError};
 
-/// Bytes of the entries of one batch: a command in the log holds them all, sealed, and is bounded itself.
+/// Maximum bytes of entries in a batch. One log command holds them all, encrypted, and has its own size limit.
 pub const IMPORT_BATCH_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
 
-/// An entry that is streamed: of a source list, or of what an issuer reports.
+/// A streamed entry of a source list or an issuer's feed.
 pub trait Entry: prost::Message + Clone + 'static {
-    /// What its stream begins with.
+    /// The parameters that open the stream.
     type Begin: Clone + Send + Sync + 'static;
     /// A message of its stream.
     type Request: Send + 'static;
 
-    /// Its row, by which it is named where it is rejected.
+    /// The row number, which identifies the entry if it is rejected.
     fn row(&self) -> u64;
-    /// The reference that its list has for it.
+    /// The entry's reference in its list.
     fn reference(&self) -> &str;
     /// The first message.
     fn begin(begin: Self::Begin) -> Self::Request;
@@ -165,14 +164,14 @@ pub fn entry_bytes<E: Entry>(entry: &E) -> usize {
     entry.encoded_len()
 }
 
-/// Batches on their way at a time: enough that the cluster never waits for the reader, few enough to bound memory.
+/// Maximum batches in flight: enough that the cluster never waits for the reader, few enough to bound memory.
 pub(crate) const WINDOW: usize = 4;
 /// A batch is acknowledged within this time, or the stream counts as broken.
 pub(crate) const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The end of an import sweeps every records group.
 pub(crate) const FINISH_TIMEOUT: Duration = Duration::from_secs(45);
 
-/// A batch that the cluster has taken, and what came of it.
+/// A batch that the cluster has acknowledged, with its result.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Acknowledged<E = v1::ImportEntry> {
     pub entries: Vec<E>,
@@ -184,7 +183,7 @@ pub struct ImportSession<E: Entry = v1::ImportEntry> {
     client: Client,
     begin: E::Begin,
     waiting: VecDeque<Batch<E>>,
-    /// A reference that the list was said to name; a later stream names it again where nothing waits to be sent.
+    /// A reference already sent for this list. A reopened stream sends it again if no batch is pending.
     named: Option<String>,
     repeated: bool,
     stream: Option<Stream<E::Request>>,
@@ -196,8 +195,8 @@ struct Stream<M> {
     answers: Streaming<v1::ImportProgress>,
 }
 
-/// What a stream begins with. When only the answer to the end was lost, the import has ended at the nodes and begins anew
-/// there; they refuse the end of an import that named nothing, so such a stream names one entry again.
+/// The first messages of a stream. If only the response to the finish was lost, the nodes have ended the import and
+/// start a new one. They refuse to finish an import without entries, so such a stream names one entry again.
 fn opening<E: Entry>(begin: &E::Begin, waiting: &VecDeque<Batch<E>>, named: Option<&String>) -> Vec<E::Request> {
     let mut requests = vec![E::begin(begin.clone())];
     requests.extend(waiting.iter().cloned().map(E::batch));
@@ -208,20 +207,20 @@ fn opening<E: Entry>(begin: &E::Begin, waiting: &VecDeque<Batch<E>>, named: Opti
 }
 
 impl Client {
-    /// Begins an import, or goes on with one of the same source and id.
+    /// Starts an import, or resumes one with the same source and id.
     pub async fn begin_import(&self, source: &str, import_id: &str) -> Result<ImportSession, ClientError> {
         let begin = v1::ImportBegin { source: source.to_string(), import_id: import_id.to_string() };
         ImportSession::<v1::ImportEntry>::begun(self, begin).await
     }
 
-    /// Begins a load of subject records or crossings; what an earlier one of this source brought stays as it is.
+    /// Starts a load of subject records or crossings. Records from earlier loads of this source are left unchanged.
     pub async fn begin_load(&self, source: &str, import_id: &str) -> Result<ImportSession<v1::LoadEntry>, ClientError> {
         let begin = v1::ImportBegin { source: source.to_string(), import_id: import_id.to_string() };
         ImportSession::<v1::LoadEntry>::begun(self, begin).await
     }
 
-    /// Begins a feed of travel documents, or goes on with one of the same name and id: all that its issuer has, so that
-    /// at its end what it does not name is removed.
+    /// Starts a full feed of an issuer's travel documents, or resumes one with the same name and id. Documents that it
+    /// does not name are removed when it finishes.
     pub async fn feed_documents(
         &self,
         source: &str,
@@ -231,7 +230,7 @@ impl Client {
         ImportSession::<v1::DocumentEntry>::begun(self, v1::FeedBegin { source, import_id, partial: false }).await
     }
 
-    /// The same with what changed alone: nothing is removed at its end.
+    /// The same for an incremental feed: nothing is removed when it finishes.
     pub async fn feed_document_changes(
         &self,
         source: &str,
@@ -250,12 +249,12 @@ impl<E: Entry> ImportSession<E> {
         Ok(session)
     }
 
-    /// Sends a batch; first takes in an acknowledgement when enough batches are on their way.
+    /// Sends a batch. If the window is full, first waits for an acknowledgement and returns it.
     pub async fn send(&mut self, entries: Vec<E>) -> Result<Option<Acknowledged<E>>, ClientError> {
         self.batch(Batch { entries, kept: Vec::new() }).await
     }
 
-    /// Names entries that the list holds and that could not be read: what the cluster has of them stays.
+    /// Names list entries that could not be read, so that the cluster keeps its existing records of them.
     pub async fn keep(&mut self, kept: Vec<String>) -> Result<Option<Acknowledged<E>>, ClientError> {
         self.batch(Batch { entries: Vec::new(), kept }).await
     }
@@ -267,7 +266,7 @@ impl<E: Entry> ImportSession<E> {
             return Err(ClientError::invalid("entries", text));
         }
         let done = if self.waiting.len() >= WINDOW { self.acknowledged().await? } else { None };
-        // On a broken stream the batch goes out when it is made anew, with all that wait.
+        // If the stream is broken, the batch is sent with the other pending ones when it is reopened.
         if let Some(stream) = &self.stream
             && stream.requests.send(E::batch(batch.clone())).await.is_err()
         {
@@ -284,7 +283,7 @@ impl<E: Entry> ImportSession<E> {
         self.repeated
     }
 
-    /// The oldest acknowledgement that is outstanding; none when nothing is on its way.
+    /// Waits for the oldest outstanding acknowledgement. None if no batch is in flight.
     pub async fn acknowledged(&mut self) -> Result<Option<Acknowledged<E>>, ClientError> {
         if self.waiting.is_empty() {
             return Ok(None);
@@ -318,7 +317,7 @@ impl<E: Entry> ImportSession<E> {
         }
     }
 
-    /// The next answer of the stream; makes the stream anew as often as it breaks within the deadline.
+    /// The stream's next response. Reopens the stream whenever it breaks before the deadline.
     async fn answer(&mut self, timeout: Duration, finishing: bool) -> Result<v1::ImportProgress, ClientError> {
         let until = Instant::now() + timeout.max(self.client.shared.config.deadline) * 2;
         let mut backoff = Backoff::new(self.client.shared.config.backoff);
@@ -341,7 +340,7 @@ impl<E: Entry> ImportSession<E> {
             };
             self.broke();
             let pause = backoff.pause(self.client.shared.entropy.sixteen()[0]);
-            // A session that ended meanwhile is begun again with the stream.
+            // An expired session is renewed when the stream is reopened.
             let retry = failure.retry || failure.error.code == SESSION_NEEDED;
             if !retry || Instant::now() + pause >= until {
                 return Err(failure.error);
@@ -351,7 +350,7 @@ impl<E: Entry> ImportSession<E> {
         }
     }
 
-    /// Sees to it that there is a stream on which the import was begun and every waiting batch was sent.
+    /// Ensures that a stream is open, the import has begun on it, and every pending batch has been sent.
     async fn connected(&mut self) -> Result<(), ClientError> {
         if self.stream.is_none() {
             let (session, until) = (&*self, Instant::now() + self.client.shared.config.deadline);
@@ -364,10 +363,11 @@ impl<E: Entry> ImportSession<E> {
     async fn open(&self, at: usize) -> Result<Stream<E::Request>, Failure> {
         let (address, channel) = self.client.shared.endpoints.get(at);
         let attempt = self.client.shared.config.attempt_write;
-        // Begin, all that waits, one more batch or the end: none of these sends ever blocks.
+        // The capacity covers the begin message, all pending batches, and one more batch or the finish, so no send
+        // blocks.
         let (requests, receiver) = mpsc::channel(WINDOW + 3);
         let first = opening::<E>(&self.begin, &self.waiting, self.named.as_ref());
-        // The batches that wait are answered one by one; the rest is over when the stream stands.
+        // Responses to pending batches are read later, one by one. The others are read while opening the stream.
         let answered = first.len() - self.waiting.len();
         for request in first {
             requests.try_send(request).map_err(|_| broken_off())?;
@@ -416,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_made_anew_never_ends_without_naming_something() {
+    fn a_reopened_stream_always_names_an_entry() {
         let begin = v1::ImportBegin::default();
         let (named, mut waiting) = ("r1".to_string(), VecDeque::<Batch<v1::ImportEntry>>::new());
         assert_eq!(names(&opening(&begin, &waiting, None)), ["begin"]);
@@ -426,7 +426,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_sent_twice_is_said() {
+    async fn resending_is_reported() {
         for (script, repeated) in [(Work, false), (BreakAfter(1), true)] {
             let fake = Fake::new([&[script], &[Work]]);
             let mut session = client(&fake, Duration::from_secs(5)).begin_import("list", "id").await.expect("begins");

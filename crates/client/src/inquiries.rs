@@ -1,4 +1,4 @@
-//! Questions at the desk that reach across all kinds of records.
+//! Subject queries across all kinds of records.
 
 use proto::v1;
 
@@ -7,9 +7,9 @@ use crate::{Client, ClientError};
 
 calls! { inquiries:
     reads {
-        /// One page of what is known of somebody or something, in the order of evidence.
+        /// One page of the records about a person or thing, ordered by strength of evidence.
         find = FIND(FindRequest) -> FindResponse;
-        /// One page of those whom a lookout would have hit at a lane in the last days.
+        /// One page of the recent travellers whom a lookout would have matched at a lane.
         look_back = LOOK_BACK(LookBackRequest) -> FindResponse;
     }
     writes {}

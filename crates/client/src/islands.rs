@@ -8,29 +8,29 @@ use crate::{Client, ClientError};
 
 calls! { islands:
     reads {
-        /// What the answers at the caller's port lacked while it was an island, newest first.
+        /// The hits that the caller's port missed while it was an island, newest first.
         late_hits = LATE_HITS(LateHitsRequest) -> LateHitsResponse;
     }
     writes {
-        /// Lets the officers of a port be answered without a quorum until a time, or withdraws that.
+        /// Grants or withdraws a port's permission to answer its officers without a quorum until a given time.
         authorise_island = AUTHORISE(AuthoriseIslandRequest);
     }
 }
 
 impl Client {
-    /// How one node stands as an island, and what it knows of all.
+    /// One node's island status, and what it knows about other islands.
     pub async fn island_status(&self) -> Result<v1::IslandStatusResponse, ClientError> {
         self.unary(self.look(), v1::IslandStatusRequest {}, rpc::islands::STATUS).await
     }
 
-    /// Cuts the nodes of a port or region off on purpose.
+    /// Starts a drill that disconnects the nodes of a port or region.
     pub async fn start_drill(&self, message: v1::StartDrillRequest) -> Result<v1::Drill, ClientError> {
         self.unary(self.change(), message, rpc::islands::START_DRILL).await
     }
 
-    /// Ends the drill before its time.
+    /// Ends the drill early.
     pub async fn stop_drill(&self) -> Result<v1::Drill, ClientError> {
-        // It may be repeated, so a node that is cut off does not end it.
+        // The call is idempotent, so it fails over from a disconnected node.
         self.unary(self.read(), v1::StopDrillRequest {}, rpc::islands::STOP_DRILL).await
     }
 }

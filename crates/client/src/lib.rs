@@ -1,8 +1,8 @@
-//! The client library: one [`Client`] speaks to a whole cluster. It sticks with the endpoint that works, goes on to the
-//! next when one does not, repeats a write under the same request id and says when an outcome is not known.
+//! The client library. One [`Client`] talks to a whole cluster. It stays with a working endpoint, fails over to the
+//! next, retries writes with the same request id, and reports when an outcome is unknown.
 //!
-//! Assumes that clock, randomness and network are handed in, so that the same library runs in the simulation. Leaves to
-//! the caller what an answer means: a partial answer without a hit, above all, is not a clear one.
+//! The clock, entropy and network are injected, so that the same library runs in the simulation. The caller interprets
+//! responses. In particular, a partial answer without a hit does not mean clear.
 
 mod audit;
 mod batch;
@@ -108,7 +108,7 @@ pub struct Client {
     gives_way: bool,
     follows_partners: bool,
     is_background: bool,
-    /// None: nobody keeps them.
+    /// None if receipts are not kept.
     receipts: Option<Arc<dyn Receipts>>,
 }
 
@@ -122,8 +122,8 @@ struct Shared {
 }
 
 impl Client {
-    /// A client of the endpoints in the configuration. Connections are made when they are first used, so that a cluster
-    /// of which one node is up is as good as any. With several endpoints it learns the other nodes; see [`Discovery`].
+    /// Creates a client for the configured endpoints. Connections are opened on first use, so one running node is
+    /// enough. With several endpoints it discovers the other nodes; see [`Discovery`].
     pub fn connect(
         config: Config,
         network: Arc<dyn Network>,
@@ -133,7 +133,7 @@ impl Client {
         Self::connect_with(config, network, clock, entropy, Arc::new(InMemory::default()))
     }
 
-    /// The same; the handle of the session is kept where the person's other processes find it.
+    /// The same, but stores the session handle where the user's other processes can find it.
     pub fn connect_with(
         config: Config,
         network: Arc<dyn Network>,
@@ -142,7 +142,7 @@ impl Client {
         sessions: Arc<dyn SessionStore>,
     ) -> Result<Self, ConfigError> {
         let identity = config.validate()?;
-        // Clients begin at different endpoints, so that a cluster's work is spread without anybody arranging it.
+        // Clients start at random endpoints, which spreads the load without coordination.
         let start = usize::from(entropy.sixteen()[0]);
         let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
         let keeper = Arc::new(session::Keeper::new(sessions));
@@ -151,8 +151,8 @@ impl Client {
         Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
     }
 
-    /// A client of each configured endpoint alone, over the same connections and with its own deadline: what one replica says is then
-    /// told from what another says. The address is the only endpoint of its configuration.
+    /// One client for each configured endpoint, sharing the connections but with its own deadline. Use it to compare
+    /// replicas. Each client's configuration has that address as its only endpoint.
     pub fn per_endpoint(&self, deadline: Duration) -> Vec<Self> {
         self.shared.endpoints.seeds().iter().map(|endpoint| self.alone(endpoint.clone(), deadline)).collect()
     }
@@ -162,7 +162,7 @@ impl Client {
         self.over(self.shared.endpoints.alone(endpoint), config)
     }
 
-    /// The same client, whose questions can wait: nodes answer them after everybody else's.
+    /// The same client with low-priority queries, which nodes answer after all others.
     pub fn giving_way(&self) -> Self {
         Self { gives_way: true, ..self.clone() }
     }
@@ -173,7 +173,7 @@ impl Client {
         Self { follows_partners: true, ..self.clone() }
     }
 
-    /// A new request id: with it a write happens once, however often it is sent.
+    /// A new request id. A write with this id is applied once, however often it is sent.
     pub fn new_request_id(&self) -> RequestId {
         RequestId::new(self.cluster_time(), self.shared.entropy.sixteen())
     }
@@ -183,7 +183,7 @@ impl Client {
         self.shared.clock.cluster()
     }
 
-    /// What the client was configured with.
+    /// The client's configuration.
     pub fn config(&self) -> &Config {
         &self.shared.config
     }

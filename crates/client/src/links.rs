@@ -6,7 +6,7 @@ use crate::lookouts::settle;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Links two records; an empty request id is filled in. Both find the link a moment after the answer.
+    /// Links two records; an empty request id is filled in. The link is visible from both shortly after the response.
     pub async fn create_link(&self, mut message: v1::CreateLinkRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
         self.unary(self.write(id), message, rpc::links::CREATE).await

@@ -8,10 +8,10 @@ use crate::call::Plan;
 use crate::error::GROUP_DOWN;
 use crate::{Client, ClientError};
 
-/// The request ids that one new lookout is tried under.
+/// The maximum number of request ids tried for one new lookout.
 const REQUEST_IDS_MAX: usize = 32;
 
-/// The request id of a message: the caller's, or a new one that is put in.
+/// Returns the message's request id, generating one if it is empty.
 pub(crate) fn settle(client: &Client, request_id: &mut String) -> Result<RequestId, ClientError> {
     if request_id.is_empty() {
         let id = client.new_request_id();
@@ -63,7 +63,7 @@ impl Client {
         self.unary(self.write(id), message, rpc::lookouts::UPDATE).await
     }
 
-    /// Takes a lookout out of force, or asks for it where that takes two persons; its versions stay readable.
+    /// Removes a lookout, or requests its removal if that needs a second person. Its versions stay readable.
     pub async fn remove_lookout(
         &self,
         mut message: v1::RemoveLookoutRequest,
@@ -72,7 +72,7 @@ impl Client {
         self.unary(self.write(id), message, rpc::lookouts::REMOVE).await
     }
 
-    /// Takes a lookout a step of its life further.
+    /// Advances a lookout to the next state of its life cycle.
     pub async fn advance_lookout(
         &self,
         mut message: v1::AdvanceLookoutRequest,
@@ -106,7 +106,7 @@ impl Client {
         self.unary(self.write(id), message, rpc::lookout_edits::DECIDE).await
     }
 
-    /// Keeps a lookout for a matter, or lets it go.
+    /// Places or releases a legal hold on a lookout.
     pub async fn hold_lookout(&self, mut message: v1::HoldLookoutRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
         self.unary(self.write(id), message, rpc::lookouts::HOLD).await

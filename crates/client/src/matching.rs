@@ -6,17 +6,17 @@ use crate::call::Worth;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// The policies in force, or those of a version.
+    /// The current policies, or those of a given version.
     pub async fn policies(&self, message: v1::GetPoliciesRequest) -> Result<v1::PoliciesResponse, ClientError> {
         self.unary(self.read(), message, rpc::matching::GET_POLICIES).await
     }
 
-    /// Puts the next version of the policies in force.
+    /// Activates the next version of the policies.
     pub async fn put_policies(&self, message: v1::PutPoliciesRequest) -> Result<v1::PoliciesResponse, ClientError> {
         self.unary(self.change(), message, rpc::matching::PUT_POLICIES).await
     }
 
-    /// Asks one question by two sets of policies. An answer is partial only if two more nodes had no whole one.
+    /// Runs one query under two sets of policies. The answer is partial only if two more nodes had no complete one.
     pub async fn compare(&self, message: v1::CompareRequest) -> Result<v1::CompareResponse, ClientError> {
         self.unary_whole(self.read(), message, rpc::matching::COMPARE, |answer| {
             Worth::of(answer.partial, &answer.as_of)

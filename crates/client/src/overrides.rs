@@ -6,7 +6,7 @@ use crate::lookouts::settle;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Records that a person is not the one whom a lookout is about; an empty request id is filled in.
+    /// Records that a person is not the subject of a lookout; an empty request id is filled in.
     pub async fn record_override(
         &self,
         mut message: v1::RecordOverrideRequest,
@@ -30,7 +30,7 @@ impl Client {
         self.unary(self.write(id), message, rpc::overrides::END).await
     }
 
-    /// All overrides of a lookout, also those out of force.
+    /// All overrides of a lookout, including inactive ones.
     pub async fn list_overrides(
         &self,
         message: v1::ListOverridesRequest,

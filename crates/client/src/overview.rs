@@ -10,7 +10,8 @@ use crate::{Client, ClientError};
 const LEARNED_MAX: usize = 2;
 
 impl Client {
-    /// The health of the whole cluster. A node that is cut off is believed only if some others are too.
+    /// The health of the whole cluster. A disconnected node's view is used only if some other nodes are disconnected
+    /// too.
     pub async fn overview(&self) -> Result<v1::OverviewResponse, ClientError> {
         let (endpoints, answer) = (&self.shared.endpoints, self.ask_overview().await?);
         if answer.connected || endpoints.learned().is_empty() {

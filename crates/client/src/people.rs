@@ -1,4 +1,4 @@
-//! Calls about people and powers.
+//! Calls about users and privileges.
 
 use proto::v1;
 
@@ -37,11 +37,11 @@ calls! { users:
         list_users = LIST(ListUsersRequest) -> ListUsersResponse;
     }
     writes {
-        /// Asks for an account.
+        /// Requests an account.
         request_user = REQUEST(RequestUserRequest);
         /// Changes an account.
         change_user = CHANGE(ChangeUserRequest);
-        /// Records anew who stands behind an account, and who is near him.
+        /// Replaces the personal data of an account's holder and of the people close to them.
         set_personal = SET_PERSONAL(SetPersonalRequest);
     }
 }
@@ -72,7 +72,7 @@ calls! { agencies:
         list_agencies = LIST(ListAgenciesRequest) -> ListAgenciesResponse;
     }
     writes {
-        /// Makes an agency, or changes it as a whole.
+        /// Creates or replaces an agency.
         put_agency = PUT(PutAgencyRequest);
     }
 }
@@ -85,7 +85,7 @@ calls! { roles:
         list_roles = LIST(ListRolesRequest) -> ListRolesResponse;
     }
     writes {
-        /// Makes a role, or changes it as a whole.
+        /// Creates or replaces a role.
         put_role = PUT(PutRoleRequest);
     }
 }
@@ -98,9 +98,9 @@ calls! { agreements:
         list_agreements = LIST(ListAgreementsRequest) -> ListAgreementsResponse;
     }
     writes {
-        /// A new agreement, or other terms of one.
+        /// Drafts a new agreement, or new terms for an existing one.
         draft_agreement = DRAFT(DraftAgreementRequest);
-        /// The next step of an agreement.
+        /// Advances an agreement to its next state.
         advance_agreement = ADVANCE(AdvanceAgreementRequest);
     }
 }
@@ -115,24 +115,24 @@ calls! { memoranda:
     writes {
         /// A new memorandum.
         draft_memorandum = DRAFT(DraftMemorandumRequest);
-        /// The next step of a memorandum.
+        /// Advances a memorandum to its next state.
         advance_memorandum = ADVANCE(AdvanceMemorandumRequest);
     }
 }
 
 calls! { access_policies:
     reads {
-        /// The access policies in force, or of a version, and those that are proposed.
+        /// The current access policies or those of a given version, and the proposed ones.
         access_policies = GET(GetAccessPoliciesRequest) -> AccessPoliciesResponse;
-        /// The budgets of distinct records.
+        /// The daily quotas of distinct records.
         budgets = GET_BUDGETS(GetBudgetsRequest) -> BudgetsRecord;
     }
     writes {
         /// Proposes access policies.
         propose_access_policies = PROPOSE(ProposeAccessPoliciesRequest);
-        /// Puts proposed access policies in force.
+        /// Activates proposed access policies.
         approve_access_policies = APPROVE(ApproveAccessPoliciesRequest);
-        /// Puts the budgets of distinct records, as a whole.
+        /// Replaces the daily quotas of distinct records.
         put_budgets = PUT_BUDGETS(PutBudgetsRequest);
     }
 }
@@ -141,27 +141,27 @@ calls! { disclosures:
     reads {
         /// A page of the accounting of disclosures.
         list_disclosures = LIST(ListDisclosuresRequest) -> ListDisclosuresResponse;
-        /// A case of disclosure.
+        /// A disclosure case.
         disclosure_case = GET_CASE(GetDisclosureCaseRequest) -> DisclosureCaseRecord;
         /// A page of the cases.
         disclosure_cases = LIST_CASES(ListDisclosureCasesRequest) -> ListDisclosureCasesResponse;
-        /// For whom the accounting is kept.
+        /// Whose records the accounting of disclosures covers.
         disclosure_scope = GET_SCOPE(GetDisclosureScopeRequest) -> DisclosureScopeRecord;
     }
     writes {
-        /// Enters a disclosure that took place by word or letter.
+        /// Records a disclosure that was made orally or by letter.
         record_disclosure = RECORD(RecordDisclosureRequest);
-        /// Asks for a case.
+        /// Requests a disclosure case.
         request_disclosure = REQUEST(RequestDisclosureRequest);
         /// Approves or refuses a case.
         decide_disclosure = DECIDE(DecideDisclosureRequest);
-        /// Sets for whom the accounting is kept.
+        /// Sets whose records the accounting of disclosures covers.
         set_disclosure_scope = SET_SCOPE(SetDisclosureScopeRequest);
     }
 }
 
 impl Client {
-    /// Discloses the record of an approved case: once. The same request is answered again.
+    /// Discloses the record of an approved case, once. Repeating the same request returns the response again.
     pub async fn disclose(&self, mut message: v1::UseDisclosureRequest) -> Result<v1::DisclosedRecord, ClientError> {
         let id = settle(self, &mut message.request_id)?;
         self.unary(self.write(id), message, proto::rpc::disclosures::DISCLOSE).await

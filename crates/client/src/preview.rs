@@ -126,7 +126,7 @@ impl<E: Previewable> Preview<E> {
     }
 
     fn request(&self, step: Step) {
-        // The channel holds a whole window, so there is room. A stream that has ended says why in its answer.
+        // The channel holds a whole window, so it is never full. A closed stream reports the cause in its response.
         drop(self.requests.try_send(v1::PreviewRequest { step: Some(step) }));
     }
 

@@ -1,4 +1,4 @@
-//! Calls of the lane, and of the history that it leaves.
+//! Calls for primary inspection and its history.
 
 use proto::{rpc, v1};
 
@@ -29,8 +29,8 @@ calls! { primary:
 }
 
 impl Client {
-    /// Asks about everybody and everything that stands at a lane. An answer lacks records only if two more nodes lacked
-    /// some as well.
+    /// Inspects all travellers and objects at a lane. The answer is partial only if two more nodes also gave partial
+    /// ones.
     pub async fn inspect(&self, message: v1::InspectRequest) -> Result<v1::InspectResponse, ClientError> {
         self.unary_whole(self.question(), message, rpc::primary::INSPECT, |answer| {
             Worth::of(answer.partial, &answer.as_of)
@@ -50,7 +50,7 @@ impl Client {
         .await
     }
 
-    /// Records what the officer decided of them; an empty request id is filled in.
+    /// Records the officer's decision; an empty request id is filled in.
     pub async fn dispose(&self, mut message: v1::DisposeRequest) -> Result<v1::DisposeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
         self.unary(self.write(id), message, rpc::primary::DISPOSE).await
@@ -77,7 +77,7 @@ impl Client {
     }
 }
 
-/// The decision of an officer who does as the answer to his question says: for those who play a day at the border.
+/// The disposition of an officer who follows the advice. For simulating border traffic.
 pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) -> v1::DisposeRequest {
     let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = question;
     let let_go = if direction == "outbound" { "departed" } else { "admitted" };

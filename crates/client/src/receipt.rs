@@ -1,5 +1,5 @@
-//! Receipts: each answer that holds record data comes with the hash of its event's leaf. Whoever keeps it can show later that
-//! the event stands in the audit log, or that it does not. The library hands receipts on as answers come, and keeps none.
+//! Receipts. Each response with record data carries the leaf hash of its audit event, with which the holder can later
+//! prove whether the event is in the audit log. The library passes receipts on as responses arrive, and stores none.
 
 use std::sync::Arc;
 
@@ -8,7 +8,8 @@ use proto::Answer;
 
 use crate::Client;
 
-/// Calls by which the log is read to verify it: nobody needs to hold the log to that, and there are many.
+/// Calls that read the log to verify it. Their receipts are not kept, because they are numerous and not needed as
+/// evidence.
 const TO_VERIFY: [&str; 3] = ["Audit.Export", "Audit.Prove", "Audit.ProveAll"];
 
 /// The receipt of an answer.
@@ -24,19 +25,20 @@ pub struct Receipt<'a> {
     pub group: &'a str,
 }
 
-/// Where receipts are kept. The answer waits for it and does not depend on it: whoever cannot keep one has to say so himself.
+/// A store for receipts. The response waits for the store but cannot fail because of it, so an implementation must
+/// report its own errors.
 pub trait Receipts: Send + Sync {
     /// Keeps a receipt.
     fn keep(&self, receipt: &Receipt<'_>);
 }
 
 impl Client {
-    /// The same client, whose receipts are kept.
+    /// The same client, storing its receipts.
     pub fn keeping(self, receipts: Arc<dyn Receipts>) -> Self {
         Self { receipts: Some(receipts), ..self }
     }
 
-    /// Hands on the receipt of an answer, if it has one that is kept.
+    /// Passes a response's receipt to the store, if it has one that should be kept.
     pub(crate) fn keep_receipt(&self, answer: &impl Answer) {
         let Some((receipts, (call, audit))) = self.receipts.as_ref().zip(answer.evidence()) else { return };
         if !TO_VERIFY.contains(&call) {
@@ -67,7 +69,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn receipts_are_handed_on_as_answers_come_but_for_those_of_verifying() {
+    async fn receipts_are_stored_except_for_verification_calls() {
         let (fake, kept) = (Fake::new([&[Work]]), Arc::new(Kept::default()));
         let client = client(&fake, Duration::from_secs(5)).keeping(kept.clone());
         client.giving_way().screen(v1::ScreenRequest::default()).await.expect("answered");

@@ -12,12 +12,12 @@ impl Client {
         self.unary(self.read(), message, rpc::reference::LIST).await
     }
 
-    /// A reference table, or those of its codes that begin alike.
+    /// A reference table, or its codes with a given prefix.
     pub async fn table(&self, message: v1::GetTableRequest) -> Result<v1::ReferenceTable, ClientError> {
         self.unary(self.read(), message, rpc::reference::GET).await
     }
 
-    /// Puts the next version of a reference table, as a whole; an empty request id is filled in.
+    /// Replaces a reference table with its next version; an empty request id is filled in.
     pub async fn put_table(&self, mut message: v1::PutTableRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
         self.unary(self.write(id), message, rpc::reference::PUT).await

@@ -1,4 +1,4 @@
-//! What a backup reads of a replica, running or stopped: a checkpoint of its state, and the entries after it.
+//! Reads a running or stopped replica for a backup: a checkpoint of its state, and the log entries after it.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::metrics::{GroupMetrics, Registry};
 use crate::storage::{CHUNK_BYTES_MAX, Engine, Manifest, Result, StateStore, StorageError, Store, keys};
 use crate::types::{StoredEntry, StoredLogId};
 
-/// The name of the checkpoint. One that a crash has left goes with the next snapshot.
+/// The name of the checkpoint. One left by a crash is deleted with the next snapshot.
 const CHECKPOINT: &str = "backup";
 
 impl From<StoredLogId> for Mark {
@@ -27,18 +27,18 @@ pub struct Replica {
     pub(crate) log: Arc<dyn Store>,
 }
 
-/// A state as it was at one entry, kept until this is released.
+/// The state at one log entry, kept until it is released.
 pub struct Checkpoint {
-    /// Without its files.
+    /// The state's description, without its files.
     pub state: backup::State,
     pub files: Manifest,
     store: Arc<dyn StateStore>,
     _kept: Sending,
 }
 
-/// Entries that follow each other.
+/// Consecutive log entries.
 pub struct Segment {
-    /// The stored form of each, after its length in four bytes.
+    /// Each entry in its stored form, prefixed by a four-byte length.
     pub bytes: Vec<u8>,
     pub end: Mark,
 }
@@ -50,7 +50,7 @@ pub(crate) fn stopped(engine: &Arc<dyn Engine>, group: GroupId) -> Result<Machin
 }
 
 impl Replica {
-    /// Of a node that does not run.
+    /// Opens a replica of a stopped node.
     pub fn stopped(engine: &Arc<dyn Engine>, log: Arc<dyn Store>, group: GroupId) -> Result<Self> {
         Ok(Self { machine: stopped(engine, group)?, log })
     }
@@ -78,13 +78,13 @@ impl Replica {
         }
     }
 
-    /// The last entry that it has applied, and of an audit group its log then.
+    /// The last applied entry and, for an audit group, the audit tree at that entry.
     pub fn applied(&self) -> Result<(Option<Mark>, Option<Tree>)> {
         let is_audit = matches!(self.group(), GroupId::Audit(_));
         self.read(|state| Ok((state.position()?.applied.map(Mark::from), is_audit.then(|| tree(state)).transpose()?)))
     }
 
-    /// Takes a checkpoint; one at a time.
+    /// Takes a checkpoint. Only one can exist at a time.
     pub async fn checkpoint(&self) -> Result<Checkpoint> {
         let (store, kept) = (self.machine.store().clone(), self.machine.sending(CHECKPOINT));
         let position = self.machine.checkpoint(CHECKPOINT).await?;
@@ -96,7 +96,8 @@ impl Replica {
         Ok(Checkpoint { state, files: store.manifest(CHECKPOINT).await?, store, _kept: kept })
     }
 
-    /// The entries that follow one, or the first, up to an index: about a mebibyte of them. None: the log has no such entry (any more).
+    /// About one MiB of entries after `after`, or from the start, up to index `upto`. None if the log does not have
+    /// that entry.
     pub fn segment(&self, after: Option<Mark>, upto: u64) -> Result<Option<Segment>> {
         let (group, mut bytes, mut end, mut damage) = (self.group(), Vec::new(), after, None);
         let from = keys::entry(group, after.map_or(0, |after| after.index + 1));
@@ -105,7 +106,7 @@ impl Replica {
                 return false;
             };
             let mark = Mark::from(entry.id);
-            // Behind a snapshot that was installed there may be entries of a leader before it.
+            // An installed snapshot may be followed by entries from an earlier leader.
             if !end.map_or(mark.index <= 1, |end| mark.index == end.index + 1 && mark > end) {
                 return false;
             }
@@ -122,24 +123,24 @@ impl Replica {
 }
 
 impl Checkpoint {
-    /// A mebibyte at most of one of its files.
+    /// Reads up to one MiB of a checkpoint file.
     pub fn chunk(&self, file: &str, offset: u64) -> Result<Vec<u8>> {
         self.store.read_chunk(CHECKPOINT, file, offset)
     }
 
-    /// Gives back the room that it takes.
+    /// Frees the checkpoint's disk space.
     pub async fn release(&self) -> Result<()> {
         self.store.remove_checkpoint(CHECKPOINT).await
     }
 }
 
-/// An audit log as it is.
+/// The current tree of an audit log.
 pub fn tree(state: State<'_>) -> Result<Tree> {
     let size = state.shards()?.size();
     Ok(Tree { size, root: Digest(state.root_at(size)?.unwrap_or_default()) })
 }
 
-/// The stored entries of a segment; None: these bytes are none.
+/// Splits a segment into its stored entries. None if it is malformed.
 pub(crate) fn entries(mut segment: &[u8]) -> Option<Vec<&[u8]>> {
     let mut entries = Vec::new();
     while !segment.is_empty() {

@@ -1,4 +1,4 @@
-//! All groups of a node check their timers together. Waking costs an idle node more than what it then does, so timers
+//! Aligns the timers of all groups on a node. A wakeup costs an idle node more than the work that follows, so timers
 //! are rounded up to a common beat.
 
 use std::future::Future;
@@ -7,11 +7,11 @@ use std::time::Duration;
 use openraft_rt::{AsyncRuntime, Instant, OptionalSend};
 use openraft_rt_tokio::{TokioInstant, TokioRuntime};
 
-/// A shorter wait is not put off: by such a one openraft gathers what the disk reports, and writes wait for it.
+/// Shorter waits are not rounded up: openraft uses them to batch disk completions, and writes wait for them.
 const PUT_OFF_MIN: Duration = Duration::from_millis(1);
 
 tokio::task_local! {
-    /// Of a task and not of the process, which in tests and in the simulation holds several nodes.
+    /// Task-local rather than global, because a test or simulation process holds several nodes.
     static BEAT: Option<Beat>;
 }
 
@@ -23,12 +23,12 @@ pub(crate) struct Beat {
 }
 
 impl Beat {
-    /// From now on, about five times per heartbeat.
+    /// A beat that starts now and ticks about five times per heartbeat.
     pub fn of(heartbeat_ms: u64) -> Self {
         Self { first: TokioInstant::now(), period: Duration::from_millis((heartbeat_ms * 13 / 64).max(1)) }
     }
 
-    /// Whatever openraft starts within this keeps to the beat.
+    /// Runs a future so that the tasks that openraft spawns in it follow the beat.
     pub fn scope<F: Future>(self, future: F) -> impl Future<Output = F::Output> {
         BEAT.scope(Some(self), future)
     }
@@ -37,7 +37,7 @@ impl Beat {
         BEAT.try_with(|beat| *beat).ok().flatten()
     }
 
-    /// When a wait for a deadline ends: never before it, and less than a period after.
+    /// Rounds a deadline up by less than one period.
     fn end(self, now: TokioInstant, deadline: TokioInstant) -> TokioInstant {
         let past = deadline.saturating_duration_since(self.first).as_nanos() % self.period.as_nanos();
         if past == 0 || deadline < now + PUT_OFF_MIN {
@@ -47,7 +47,8 @@ impl Beat {
     }
 }
 
-/// Tokio for openraft, but that a sleep until a moment ends on the node's beat. Timeouts and pauses stay exact.
+/// The Tokio runtime for openraft, except that `sleep_until` ends on the node's beat. Timeouts and relative sleeps stay
+/// exact.
 #[derive(Debug)]
 pub struct OnBeat(TokioRuntime);
 
@@ -110,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ticks_end_on_the_next_beat_and_a_wait_for_the_disk_at_once() {
+    fn ticks_are_rounded_up_to_the_beat_but_disk_waits_are_not() {
         let beat = Beat::of(250);
         let at = |micros| beat.first + Duration::from_micros(micros);
         for (deadline, end) in

@@ -39,8 +39,8 @@ impl GuardedClock {
         Reading { time, wall, since, settings }
     }
 
-    /// The time by which certificates and an operator's standing are judged. If the node started behind its log, it is
-    /// the wall clock's, so that a log which is far ahead cannot lock out the people who would set it right.
+    /// The time used to check certificates and an operator's account status. If the node started behind its log, this
+    /// is the wall clock, so that a log that is far ahead cannot lock out the people who would correct it.
     pub fn credential_time(&self) -> UnixMillis {
         let guarded = self.with(|steady, machine| {
             let time = steady.read(machine);
@@ -61,12 +61,12 @@ impl GuardedClock {
         });
     }
 
-    /// A majority's wall clocks show this node's time.
+    /// Records that the wall clocks of a majority agree with this node's time.
     pub fn vouch(&self) {
         self.with(|steady, _| steady.vouch());
     }
 
-    /// Notes that the node has acted on so many settings of the time.
+    /// Records how many time settings the node has applied.
     pub fn note_settings(&self, settings: u64) {
         self.settings.store(settings, Ordering::SeqCst);
     }

@@ -1,5 +1,5 @@
-//! The sync rule: nothing is acknowledged before a sync that began after it was written has ended. A log that answers
-//! earlier fails here, by what a crash leaves and by what is answered while the disk is still busy.
+//! Tests the sync rule: a write is acknowledged only after a sync that started after the write has finished. They
+//! detect early acknowledgement by checking what survives a crash and what is acknowledged while the disk is busy.
 
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::storage::{Batch, Before, Engine, Op, Reader, Result, Store, keys};
 use crate::types::{Config, Entry, LeaderId, LogId, StoredVote, Vote};
 
 const GROUP: GroupId = GroupId::Records(0);
-/// A sync that was asked for begins within this time, however busy the machine is.
+/// A requested sync starts within this time, even on a busy machine.
 const SYNC_BEGINS: Duration = Duration::from_secs(30);
 
 fn entry(index: u64) -> Entry {
@@ -44,7 +44,7 @@ async fn last_index(log: &mut LogStore) -> Option<u64> {
     log.get_log_state().await.expect("reads").last_log_id.map(|id| id.index)
 }
 
-/// Appends entries; what is returned ends when the log acknowledges them.
+/// Appends entries. The returned future completes when the log acknowledges them.
 async fn append(log: &mut LogStore, indexes: &[u64]) -> Pin<Box<dyn Future<Output = ()>>> {
     let (acknowledge, acknowledged) = Config::oneshot();
     let entries: Vec<Entry> = indexes.iter().copied().map(entry).collect();
@@ -53,10 +53,10 @@ async fn append(log: &mut LogStore, indexes: &[u64]) -> Pin<Box<dyn Future<Outpu
 }
 
 #[tokio::test]
-async fn what_was_acknowledged_survives_the_loss_of_everything_unsynced() {
+async fn acknowledged_entries_survive_a_crash() {
     let engine = MemoryEngine::default();
     append(&mut open(&engine), &[1, 2]).await.await;
-    // Nothing between the acknowledgement and the loss: no later sync may have covered it.
+    // Crash right after the acknowledgement, so that no later sync can cover the write.
     engine.crash();
     let mut log = open(&engine);
     assert_eq!(last_index(&mut log).await, Some(2));
@@ -64,7 +64,7 @@ async fn what_was_acknowledged_survives_the_loss_of_everything_unsynced() {
 }
 
 #[tokio::test]
-async fn what_no_sync_has_covered_is_lost() {
+async fn unsynced_writes_are_lost_in_a_crash() {
     let engine = MemoryEngine::default();
     append(&mut open(&engine), &[1, 2]).await.await;
     let unsynced = vec![Op::Put(keys::entry(GROUP, 3), b"lost".to_vec())];
@@ -74,7 +74,7 @@ async fn what_no_sync_has_covered_is_lost() {
 }
 
 #[tokio::test]
-async fn a_vote_survives_from_the_moment_that_it_is_given() {
+async fn a_saved_vote_survives_a_crash() {
     let engine = MemoryEngine::default();
     for term in [3, 4] {
         open(&engine).save_vote(&vote(term)).await.expect("saves");
@@ -84,7 +84,7 @@ async fn a_vote_survives_from_the_moment_that_it_is_given() {
 }
 
 #[tokio::test]
-async fn a_log_that_was_cut_stays_cut() {
+async fn a_truncation_survives_a_crash() {
     let engine = MemoryEngine::default();
     let mut log = open(&engine);
     append(&mut log, &[1, 2, 3]).await.await;
@@ -108,7 +108,7 @@ async fn an_audit_log_writes_its_commit_index_with_the_next_entries_and_any_othe
     }
 }
 
-/// A store whose syncs begin at once and end one by one, as somebody lets them.
+/// A store whose syncs start at once and finish one by one when the test releases them.
 struct Gated {
     store: Arc<dyn Store>,
     /// Syncs that may end.
@@ -129,7 +129,7 @@ impl Store for Gated {
         self.store.write(batch)
     }
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        // What the sync covers is settled when it begins.
+        // A sync covers only what was written before it started.
         let sync = self.store.sync();
         self.begun.send_modify(|begun| *begun += 1);
         Box::pin(async move {
@@ -167,7 +167,7 @@ impl Disk {
     }
 }
 
-/// Must not have ended when everything else on this thread has nothing to do but wait.
+/// Asserts that the future is still pending once everything else on this thread is idle.
 async fn waits(what: &str, future: &mut (impl Future + Unpin)) {
     let mut idle = pin!(async {
         for _ in 0..1_000 {
@@ -214,7 +214,7 @@ async fn appends_that_wait_together_share_a_sync() {
 }
 
 #[tokio::test]
-async fn a_vote_is_not_given_and_a_cut_not_done_before_its_sync_has_ended() {
+async fn votes_and_truncations_wait_for_their_sync() {
     let (mut disk, mut log) = Disk::gated();
     let mut voter = log.clone();
     let its_vote = vote(5);

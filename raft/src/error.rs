@@ -1,4 +1,4 @@
-//! What can go wrong with a group, for those who ask it something.
+//! Errors of requests to a group.
 
 use model::base::ids::{GroupId, NodeId};
 use openraft::errors::Fatal;
@@ -6,7 +6,7 @@ use openraft::errors::Fatal;
 use crate::storage::StorageError;
 use crate::types::Config;
 
-/// What a caller reads of a storage failure.
+/// The message that callers see for a storage failure.
 pub(crate) const STORAGE_FAILED: &str = "a node's storage failed: see its log";
 
 /// Why a replica has stopped, without the keys and paths that a storage failure names.
@@ -20,16 +20,16 @@ pub enum GroupError {
     /// Nothing was proposed; ask the leader, if one is known.
     #[error("{group} is led by another node")]
     NotLeader { group: GroupId, leader: Option<NodeId> },
-    /// It may or may not take place; the same request id settles it.
+    /// The write may or may not be applied. Retry with the same request id to find out.
     #[error("the outcome of a write to {group} is not known: {reason}")]
     Unknown { group: GroupId, reason: String },
     /// Nothing was proposed, or nothing read.
     #[error("{group} is not available: {reason}")]
     Unavailable { group: GroupId, reason: String },
-    /// Nothing was proposed; come again.
+    /// Nothing was proposed; retry later.
     #[error("{group} is overloaded; retry later")]
     Busy { group: GroupId },
-    /// Nothing was proposed: what is left of a member's disk is kept for what cannot wait.
+    /// Nothing was proposed: a member's remaining disk space is reserved for urgent writes.
     #[error(
         "the disk of node {node} is nearly full: imports, loads, images and moves are refused until space is \
          freed or the node is removed"

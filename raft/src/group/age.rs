@@ -1,4 +1,4 @@
-//! How old a replica's copy is, and what the others were seen to have.
+//! The staleness of a replica, and what other members have acknowledged.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, PoisonError, Weak};
@@ -15,30 +15,31 @@ use super::lease::LeaseEnd;
 use super::{Group, Inner, Status};
 use crate::types::{LogId, Metrics};
 
-/// Messages of a leader that wait until their commit is applied here.
+/// Maximum number of leader messages waiting for their commit index to be applied here.
 const HEARD_MAX: usize = 256;
 /// The past commit indexes that are kept, and the least time between two. They span more than a local read may be stale.
 const PAST_MAX: usize = 64;
 const PAST_STEP: Duration = Duration::from_millis(100);
 
-/// The most staleness that is put down to distance. An island must open before its replica is too old to decide on access.
+/// The most staleness attributed to network distance. An island must open before its replica is too stale for access
+/// decisions.
 const DISTANCE_MAX: Duration =
     Duration::from_millis(model::base::limits::DECISION_VALID_MS - model::cluster::island::ALONE_MS);
 
-/// A group that may be gone.
+/// A weak reference to a group.
 pub(crate) struct WeakGroup(Weak<Inner>);
 
 impl WeakGroup {
-    /// The group, while it is there.
+    /// The group, unless it has been dropped.
     pub fn upgrade(&self) -> Option<Group> {
         self.0.upgrade().map(Group)
     }
 
-    /// What a message of this leader says of the age of the receiver's copy.
+    /// The freshness information that this leader attaches to a message for `receiver`.
     pub fn freshness(&self, receiver: NodeId, round_trip: Duration) -> Option<peer::Freshness> {
         let group = self.upgrade()?;
-        // Its own commit, and not the one in openraft's message: that was made earlier, and may know less than the quorum's
-        // word that the age is counted from.
+        // Use the current commit index. The one in openraft's message is older, and may predate the quorum
+        // acknowledgement from which staleness is measured.
         let (confirmed, committed) = group.led()?;
         let before = if planted(KnownBug::UnconfirmedLeaderBelieved) { Instant::now() } else { confirmed };
         let echo = group.0.router.stamps().echo(receiver, before)?;
@@ -74,21 +75,21 @@ impl WeakGroup {
     }
 }
 
-/// What a leader's messages say of the age of this copy.
+/// What the leader's messages imply about this replica's staleness.
 #[derive(Default)]
 pub(super) struct Heard {
-    /// Messages whose commit is not applied here yet: when they were sent at the earliest, and what was committed then.
+    /// Messages whose commit index is not applied here yet: the earliest possible send time, and the commit index then.
     waiting: VecDeque<(Instant, u64)>,
-    /// When the newest message was sent whose commit is applied here.
+    /// The send time of the newest message whose commit index is applied here.
     fresh: Option<Instant>,
-    /// Recent moments, oldest first, each with an index beyond which nothing was committed then.
+    /// Recent times, oldest first, each with an upper bound on the commit index at that time.
     past: VecDeque<(Instant, u64)>,
-    /// To the leader, as it measured it.
+    /// The round-trip time to the leader, as the leader measured it.
     round_trip: Duration,
 }
 
 impl Heard {
-    /// Until `at` nothing was committed beyond this index.
+    /// Records that nothing beyond `committed` was committed until `at`.
     fn heard(&mut self, at: Instant, committed: u64, applied: u64) {
         match self.past.back_mut() {
             Some(last) if last.1 == committed => last.0 = last.0.max(at),
@@ -99,14 +100,14 @@ impl Heard {
         let full = self.waiting.len() >= HEARD_MAX;
         match self.waiting.back_mut() {
             Some(last) if last.1 == committed => last.0 = last.0.max(at),
-            // Left out while too many wait, which makes the copy look older than it is and never younger.
+            // Dropped when the queue is full, which can only overestimate staleness.
             _ if full => {}
             _ => self.waiting.push_back((at, committed)),
         }
         self.take(applied);
     }
 
-    /// An index beyond which nothing was committed at `age` before `now`.
+    /// An upper bound on the commit index at `age` before `now`.
     fn committed_before(&self, now: Instant, age: Duration) -> Option<u64> {
         self.past.iter().find(|(at, _)| now.saturating_duration_since(*at) <= age).map(|(_, committed)| *committed)
     }
@@ -130,8 +131,8 @@ impl Group {
         self.0.machine.progress_now().applied
     }
 
-    /// A leader's message was taken. After the moment that it gives back a quorum confirmed the leader: a message that waited on
-    /// its way, a leader that was deposed without noticing, or one whose clock stood still, makes no copy look fresh.
+    /// Records a message from the leader. A quorum confirmed the leader after the time that the message echoes, so a
+    /// delayed message, a deposed leader or a leader with a stopped clock cannot make the replica look fresh.
     pub(crate) fn heard(&self, freshness: &peer::Freshness) {
         self.compare_clocks();
         let now = Instant::now();
@@ -149,7 +150,7 @@ impl Group {
         self.0.was_confirmed.notify_one();
     }
 
-    /// Whether the copy had not applied a commit that it has heard of, when its age was last taken.
+    /// Whether a known commit was still unapplied when staleness was last computed.
     pub(crate) fn awaits_commit(&self) -> bool {
         !self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).waiting.is_empty()
     }
@@ -159,19 +160,20 @@ impl Group {
         self.0.was_confirmed.notified().await;
     }
 
-    /// The group, for whom it must not keep alive.
+    /// A weak reference, for holders that must not keep the group alive.
     pub(crate) fn downgrade(&self) -> WeakGroup {
         WeakGroup(Arc::downgrade(&self.0))
     }
 
-    /// Leading: when it sent what a quorum has confirmed, and up to where all lies that was committed until then.
+    /// On a leader: the send time of the last message that a quorum acknowledged, and an upper bound on the commit
+    /// index then.
     fn led(&self) -> Option<(Instant, u64)> {
         self.with_metrics(|metrics| self.led_by(metrics))
     }
 
     fn led_by(&self, metrics: &Metrics) -> Option<(Instant, u64)> {
-        // A new leader knows all that was committed once an entry of its own is applied. Its term alone does not tell: one
-        // term may see two leaders, of which the second takes the place of the first.
+        // A new leader knows all committed entries once one of its own is applied. Comparing terms is not enough,
+        // because one term can have two successive leaders.
         let me = self.0.router.me().0;
         let is_own = |id: &LogId| id.leader_id.term == metrics.current_term && id.leader_id.node_id == me;
         if metrics.state != ServerState::Leader || !metrics.last_applied.as_ref().is_some_and(is_own) {
@@ -179,21 +181,21 @@ impl Group {
         }
         let mut voters = metrics.membership_config.membership().get_joint_config().iter().flatten();
         let alone = voters.next().is_some_and(|first| voters.all(|other| other == first));
-        // The clock is read first, so that what is given back is not later than what openraft noted.
+        // Read the clock first, so that the result is not later than the time that openraft recorded.
         let now = Instant::now();
         let confirmed = if alone { now } else { now.checked_sub(metrics.last_quorum_acked?.elapsed())? };
         let committed = metrics.cluster_committed.or(metrics.local_committed).map_or(0, |id| id.index);
         Some((confirmed, committed))
     }
 
-    /// How old this replica's copy may be: the time since a leader's word of what was committed, all of which is applied
-    /// here; leading, since a quorum's word. None: never since the start. A replica that was removed from its group learns
-    /// of it by this alone.
+    /// An upper bound on this replica's staleness: the time since the last leader message whose commit index is applied
+    /// here or, on a leader, since the last quorum acknowledgement. None if there was none since the start. This is the
+    /// only way in which a replica notices that it was removed from its group.
     pub fn staleness(&self) -> Option<Duration> {
         Some(self.age(self.fresh_at()?.0))
     }
 
-    /// An index that no entry exceeds which was committed more than `age` ago. None if the copy may be older than that.
+    /// An upper bound on the indexes committed more than `age` ago. None if the replica may be staler than that.
     pub(crate) fn committed_before(&self, age: Duration) -> Option<u64> {
         self.staleness().filter(|staleness| *staleness <= age)?;
         self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).committed_before(Instant::now(), age)
@@ -205,7 +207,7 @@ impl Group {
         self.fresh_at().map(|(at, round_trip)| (self.age(at), round_trip))
     }
 
-    /// The same for several groups of one node, which share one look at the directory.
+    /// The same for several groups of one node, sharing one read of the directory.
     #[doc(hidden)]
     pub fn staleness_of_each<'a>(
         groups: impl Iterator<Item = &'a Self>,
@@ -245,17 +247,18 @@ impl Group {
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((confirmed, mut committed)) = led {
-            // A quorum of the others may have committed what its own disk does not have yet, and what so is not applied here.
+            // A quorum of followers may have committed entries that are not yet on the leader's disk, and so are not
+            // applied here.
             if planted(KnownBug::LeaderAlwaysFresh) {
                 committed = 0;
             }
-            // Kept: when it leads no more, the copy is as old as it was then, and not unknown until the next leader speaks.
+            // Record it, so that staleness stays known between losing leadership and hearing from the next leader.
             heard.heard(confirmed, committed, applied);
         }
         Some((heard.take(applied)?.min(leased), heard.round_trip))
     }
 
-    /// The staleness beyond what the distance to the leader explains. It tells a cut line from a long one.
+    /// The staleness beyond what the distance to the leader explains. It distinguishes a broken link from a slow one.
     pub fn silence(&self) -> Option<Duration> {
         self.fresh_at().map(silence)
     }
@@ -300,7 +303,7 @@ impl Group {
         self.is_mirror() && self.upstream().has_diverged.load(std::sync::atomic::Ordering::SeqCst)
     }
 
-    /// The copy turned out to be of another log, so it never was fresh.
+    /// Resets the freshness of a copy that turned out to belong to another log.
     pub(crate) fn forget_freshness(&self) {
         for heard in [&self.0.heard, &self.0.vouched] {
             *heard.lock().unwrap_or_else(PoisonError::into_inner) = Heard::default();
@@ -316,7 +319,8 @@ impl Group {
         vouched.heard(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, applied);
     }
 
-    /// What a member was seen to have of the committed log while this replica led; it must never have less again.
+    /// The highest committed index that a member acknowledged while this replica led. Its log must never fall below
+    /// that.
     pub fn acknowledged_by(&self, node: NodeId) -> u64 {
         self.note_acknowledged(&self.status());
         self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner).get(&node).copied().unwrap_or(0)
@@ -328,7 +332,7 @@ impl Group {
         acknowledged.retain(|node, _| status.addresses.contains_key(node));
         for (node, matched) in &status.matched {
             let known = acknowledged.entry(*node).or_default();
-            // What is not committed may lawfully go again.
+            // Uncommitted entries may legitimately be truncated.
             *known = (*known).max(*matched.min(&status.committed));
         }
     }
@@ -339,7 +343,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_copy_is_as_old_as_the_last_word_that_it_has_applied() {
+    fn staleness_counts_from_the_last_applied_leader_message() {
         let (mut heard, begun) = (Heard::default(), Instant::now());
         let at = |seconds| begun + Duration::from_secs(seconds);
         assert_eq!(heard.take(100), None, "nothing was ever heard");
@@ -356,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn a_past_commit_index_is_that_of_the_first_word_since_then() {
+    fn a_past_commit_index_comes_from_the_first_later_message() {
         let (mut heard, begun) = (Heard::default(), Instant::now());
         let at = |ms| begun + Duration::from_millis(ms);
         for (ms, committed) in [(0, 10), (1_000, 10), (1_050, 11), (2_000, 12), (1_500, 11), (3_000, 20)] {
@@ -367,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn what_does_not_fit_makes_the_copy_look_older() {
+    fn queue_overflow_overestimates_staleness() {
         let (mut heard, begun) = (Heard::default(), Instant::now());
         for number in 0..2 * HEARD_MAX as u64 {
             heard.heard(begun + Duration::from_secs(number), number + 1, 0);

@@ -13,9 +13,9 @@ use crate::error::GroupError;
 const RETRY_PAUSE: Duration = Duration::from_millis(25);
 
 impl Group {
-    /// Runs an attempt at the leader again and again until it succeeds, is refused, or the time is over. `None` is this
-    /// node. What may have taken place is repeated as well, since every command may come twice; if the time ends then, the
-    /// outcome of what `writes` is unknown.
+    /// Retries an attempt at the leader until it succeeds, is refused or times out. `None` means this node. Attempts
+    /// with an unknown outcome are retried too, since every command is idempotent. If the deadline passes after one and
+    /// `writes` is set, the outcome is unknown.
     pub(super) async fn at_leader<T, F>(
         &self,
         deadline: Duration,
@@ -49,14 +49,15 @@ impl Group {
                 match tried {
                     Ok(Ok(value)) => return Ok(value),
                     Ok(Err(GroupError::NotLeader { leader: Some(other), .. })) if Some(other) != leader => {
-                        // Somebody knows better; ask there at once, but not again and again: two may name each other.
+                        // Follow the leader hint at once, but pause on later hints, because two nodes may name each
+                        // other.
                         hint = Some(other);
                         pause = if hinted { RETRY_PAUSE } else { Duration::ZERO };
                         hinted = !hinted;
                     }
                     Ok(Err(GroupError::NotLeader { .. } | GroupError::Unavailable { .. })) => {}
                     Ok(Err(error @ GroupError::Unknown { .. })) => sent = Some(error),
-                    // Of this attempt nothing took place; of one before it, who knows.
+                    // This attempt had no effect, but an earlier one may have had.
                     Ok(Err(error)) => return Err(sent.filter(|_| writes).unwrap_or(error)),
                     Err(_) => {
                         let reason = "no answer in time".to_string();

@@ -1,5 +1,5 @@
-//! The read barrier: a replica learns from its leader how far the log was committed when a read began, and waits until it has come so far.
-//! Reads that wait together share the request to the leader, and there the round to its followers.
+//! The read barrier: a replica asks its leader for the commit index at the start of a read, and waits until it has
+//! applied that index. Concurrent reads share one request to the leader, and one heartbeat round there.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -25,12 +25,12 @@ const PROMPT_FOR: Duration = Duration::from_millis(10);
 /// A read that waits at the leader.
 pub(super) type Waiting = oneshot::Sender<Result<u64, GroupError>>;
 
-/// The requests to one leader, one at a time. A read takes the answer of any that was sent after it began, and never of the one that was under
-/// way: the leader may have answered that one before a write that the reader knows of.
+/// Serialises the requests to one leader. A read may use the response to any request sent after the read began, but
+/// never to one already in flight: the leader may have answered that before a write that the reader knows of.
 #[derive(Default)]
 pub(super) struct Requests {
     sent: AtomicU64,
-    /// The number of the last one that was answered, from 1, and its index.
+    /// The sequence number (from 1) and read index of the last answered request.
     answered: Mutex<(u64, u64)>,
 }
 
@@ -76,7 +76,7 @@ impl Group {
         Ok(index)
     }
 
-    /// Nobody who has heard of a new leader waits behind a request to the old one.
+    /// Each leader has its own queue, so reads for a new leader do not wait behind a request to the old one.
     fn requests_to(&self, leader: NodeId) -> Arc<Requests> {
         self.0.read_requests.lock().unwrap_or_else(PoisonError::into_inner).entry(leader).or_default().clone()
     }
@@ -139,7 +139,7 @@ impl Group {
         }
     }
 
-    /// The position that a linearizable read must have applied, by the leader's word; calls that wait share one round.
+    /// The index that a linearizable read must wait for, as confirmed by this leader. Concurrent calls share one round.
     pub async fn read_index_here(&self) -> Result<u64, GroupError> {
         if planted(KnownBug::ReadWithoutQuorum) && self.leads() {
             return Ok(self.status().applied);
@@ -155,7 +155,7 @@ fn is_quorum(membership: &Membership, nodes: [u64; 2]) -> bool {
     sets.all(|voters| voters.iter().filter(|voter| nodes.contains(voter)).count() * 2 > voters.len())
 }
 
-/// Makes the leader's rounds.
+/// Runs the leader's confirmation rounds.
 pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiver<Waiting>) {
     let mut batch = Vec::new();
     while waiting.recv_many(&mut batch, BARRIERS_MAX).await > 0 {
@@ -170,7 +170,7 @@ pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiv
             Err(error) => Err(GroupError::Unavailable { group, reason: error.to_string() }),
         };
         for one in batch.drain(..) {
-            // Whoever asked may have gone.
+            // The caller may have gone.
             drop(one.send(result.clone()));
         }
     }
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn who_waited_for_a_request_that_failed_or_was_given_up_sends_his_own() {
+    fn a_reader_sends_its_own_request_if_the_shared_one_fails_or_is_cancelled() {
         let requests = Requests::default();
         let mut given_up = Box::pin(requests.share(std::future::pending::<Result<u64, ()>>()));
         let (mut fails, mut last) = (pin!(requests.share(ready(Err(())))), pin!(requests.share(ready(Ok::<_, ()>(3)))));

@@ -36,7 +36,7 @@ impl EventBatch {
         self.time = self.time.max(Some(time));
     }
 
-    /// Makes the entry. None if the batch is empty, or is refused, which its callers are told.
+    /// Builds the entry. None if the batch is empty or refused; a refusal is sent to its callers.
     pub fn close(mut self, group: GroupId) -> Option<(Proposal, Self)> {
         let (time, events) = (self.time?, std::mem::take(&mut self.events));
         match encoded(group, &Envelope { time, ..of_the_cluster(Command::AppendEvents(AppendEvents { events })) }) {
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn events_that_come_together_wait_among_the_proposals_and_share_an_entry() {
+    async fn concurrent_events_count_as_waiting_proposals_and_share_an_entry() {
         let groups = alone().await;
         let group = groups.get(AUDIT).expect("a replica");
         let append = || of_the_cluster(Command::AppendEvents(AppendEvents { events: vec![event()] }));

@@ -18,16 +18,16 @@ use crate::types::{Config, Member};
 
 /// The name of the call that asks a leader to promote two learners in one change. From feature level 15.
 pub(crate) const PROMOTE_TOGETHER: &str = "promote-together";
-/// A voter that is up to date takes leadership over within this time, or is not there.
+/// An up-to-date voter that does not take over leadership within this time is considered down.
 const HAND_OVER: Duration = Duration::from_millis(1_000);
 /// A new member must have caught up within this time.
 const CATCH_UP: Duration = Duration::from_secs(50);
-/// A new member that is so many entries behind the log's end has caught up: the rest is on its way.
+/// A new member counts as caught up within this many entries of the log's end. The rest is in flight.
 const CATCH_UP_ENTRIES: u64 = 256;
-/// A voter that was heard within this time is there to take leadership over.
+/// A voter heard from within this time is considered available for a leadership transfer.
 const HEARD_LATELY: Duration = Duration::from_secs(1);
 
-/// A step of membership, one at a time.
+/// A single membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     AddLearner(NodeId, String),
@@ -105,7 +105,7 @@ impl Group {
         self.changed(self.change_voters(ChangeMembers::AddVoterIds(voters), true).await)
     }
 
-    /// Takes the leader's turn to change members, once an earlier change has ended.
+    /// Acquires the leader's membership lock, once any earlier change has ended.
     async fn begin_change(&self) -> Result<(MutexGuard<'_, ()>, Status), GroupError> {
         let mut status = self.status();
         if status.role != Role::Leader {
@@ -119,7 +119,7 @@ impl Group {
         Ok((turn, status))
     }
 
-    /// Changes the group's members by one step, as its leader. A step that is done already is done.
+    /// Applies one membership change as the leader. It is idempotent.
     pub async fn change_here(&self, step: &Step) -> Result<(), GroupError> {
         let (_one, status) = self.begin_change().await?;
         let raft = self.raft();
@@ -140,7 +140,7 @@ impl Group {
             },
             Step::Promote(node) if status.voters.contains(node) => return Ok(()),
             Step::Promote(node) => {
-                // A voter that is far behind would be missed by every quorum that it is counted in.
+                // A voter that is far behind would stall every quorum that needs it.
                 self.caught_up(*node).await?;
                 self.change_voters(ChangeMembers::AddVoterIds(BTreeSet::from([node.0])), true).await
             }
@@ -183,7 +183,7 @@ impl Group {
         }
     }
 
-    /// Changes members in a task of its own: openraft takes two entries for it, and whoever asked may give up in between.
+    /// Changes voters in a separate task, because openraft needs two entries and the caller may cancel between them.
     async fn change_voters(
         &self,
         changes: ChangeMembers<u64, Member>,
@@ -197,13 +197,13 @@ impl Group {
         }
     }
 
-    /// Ends a change of voters whose second entry was never written: its leader died, or gave up.
+    /// Completes a joint configuration whose second entry was never written, because its leader died or gave up.
     async fn settle(&self) -> Result<(), GroupError> {
         let written = self.change_voters(ChangeMembers::AddVoterIds(BTreeSet::new()), true).await;
         self.changed(written)
     }
 
-    /// The same, if this replica leads, one is left over and nobody works at it.
+    /// The same, if this replica leads and a joint configuration remains that no task is completing.
     pub(crate) async fn settle_if_left_over(&self) {
         let status = self.status();
         if status.role == Role::Leader
@@ -215,7 +215,7 @@ impl Group {
         }
     }
 
-    /// Waits until a member has what is in the log now, but for a tail.
+    /// Waits until a member has the current log, except for a short tail.
     async fn caught_up(&self, node: NodeId) -> Result<(), GroupError> {
         let goal = self.status().last_log.saturating_sub(CATCH_UP_ENTRIES);
         let mut metrics = self.raft().metrics();
@@ -239,7 +239,7 @@ impl Group {
         waited.await.map_err(late)?
     }
 
-    /// Hands leadership to another voter that is up to date, if this replica leads. True when it led no more.
+    /// Transfers leadership to another up-to-date voter, if this replica leads. Returns true if it no longer leads.
     pub async fn step_down(&self) -> bool {
         let status = self.status();
         if status.role != Role::Leader {
@@ -251,7 +251,8 @@ impl Group {
         }
     }
 
-    /// The same, but only to a voter that is fit: without one it goes on. An error where that one did not take over.
+    /// The same, but only to a healthy voter; without one it keeps leading. Fails if the chosen voter did not take
+    /// over.
     pub async fn make_way(&self) -> Result<(), GroupError> {
         let status = self.status();
         match self.successor(&status).filter(|_| status.role == Role::Leader) {
@@ -260,7 +261,7 @@ impl Group {
         }
     }
 
-    /// The other voter that is fittest to lead, and whether it is there, up to date and well.
+    /// The best successor among the other voters, and whether it is reachable, up to date and healthy.
     fn successor(&self, status: &Status) -> Option<(bool, NodeId)> {
         let rank = |voter: &NodeId| {
             (self.fitness(status, *voter), status.matched.get(voter).copied(), std::cmp::Reverse(*voter))
@@ -278,10 +279,10 @@ impl Group {
         others.filter(|voter| !status.joint && self.fitness(&status, *voter) == (true, true)).collect()
     }
 
-    /// Whether a voter is there, and whether it is up to date and well.
+    /// Whether a voter is reachable, and whether it is up to date and healthy.
     fn fitness(&self, status: &Status, voter: NodeId) -> (bool, bool) {
         let router = &self.0.router;
-        // A hand-over to one that is behind fails, and the group takes no writes until another is elected.
+        // A transfer to a lagging voter fails, and the group accepts no writes until the next election.
         let has_caught_up =
             status.matched.get(&voter).is_some_and(|matched| matched + CATCH_UP_ENTRIES >= status.last_log);
         (router.heard_within(voter, HEARD_LATELY), has_caught_up && router.ailments_of(voter).is_well())

@@ -1,5 +1,5 @@
-//! One group, as the rest of the node uses it: propose, read, change members, ask how it stands. The node has either a
-//! replica of it or a mirror of its watch set.
+//! The node's handle to one group: propose, read, change members and get the status. The node has either a replica of
+//! the group or a mirror of its watch set.
 
 mod age;
 mod at_leader;
@@ -54,20 +54,20 @@ use crate::remote::Shared;
 use crate::storage::{self, StorageError};
 use crate::types::Raft;
 
-/// Proposals of a group that wait for their outcome on its leader.
+/// Maximum number of pending proposals on a group's leader.
 pub const PROPOSALS_MAX: usize = 4_096;
-/// Kibibytes of those.
+/// Maximum total size of pending proposals, in KiB.
 const PROPOSALS_KIB_MAX: usize = 64 * 1024;
-/// Linearizable reads that wait for the leader's word.
+/// Maximum number of linearizable reads waiting for the leader's confirmation.
 pub const BARRIERS_MAX: usize = 8_192;
-/// A single attempt at the leader; a leader that died silently costs no more than this.
+/// Timeout of one attempt at the leader. It bounds the delay caused by a leader that died silently.
 const ATTEMPT: Duration = Duration::from_millis(2_000);
 /// How long an acknowledged write waits for this node's mirror to show it.
 const MIRRORED_WITHIN: Duration = Duration::from_millis(250);
-/// A snapshot is asked for again after this time: openraft ignores the wish while it makes another one.
+/// Retry interval of a snapshot request. openraft ignores the request while it is building another snapshot.
 const SNAPSHOT_AGAIN: Duration = Duration::from_secs(1);
 
-/// Room for one proposal and its bytes.
+/// The permits for one proposal and its bytes.
 type Places = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
 /// A replica of a group; clones share it.
@@ -89,15 +89,15 @@ struct Inner {
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
     was_confirmed: tokio::sync::Notify,
-    /// The same from the directory's watch marks.
+    /// Freshness derived from the directory's watch marks.
     vouched: std::sync::Mutex<age::Heard>,
     missed: std::sync::Mutex<missed::Missed>,
     catching_up: std::sync::Mutex<purge::CatchingUp>,
-    /// The last entry that this node's backup has, and when it said so.
+    /// The last entry in this node's backup, and when that was reported.
     backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
     backup_end: std::sync::atomic::AtomicU64,
     keeps_backups: std::sync::atomic::AtomicBool,
-    /// What the others were seen to have of the committed log while this replica led.
+    /// The highest committed index that each member acknowledged while this replica led.
     acknowledged: std::sync::Mutex<BTreeMap<NodeId, u64>>,
 }
 
@@ -129,7 +129,7 @@ impl Group {
         }))
     }
 
-    /// The group.
+    /// The group's id.
     pub fn id(&self) -> GroupId {
         self.0.id
     }
@@ -160,7 +160,7 @@ impl Group {
         self.0.machine.serving_mirror().is_none_or(|mirror| mirror.has_all_documents)
     }
 
-    /// The mirror's position, unless this node's Raft instance knows better.
+    /// The mirror's position, unless this node's Raft instance is more current.
     fn mirrored(&self) -> Option<Arc<crate::Position>> {
         Some(self.0.machine.serving_mirror().filter(|_| !self.leads())?.journal.position())
     }
@@ -195,8 +195,8 @@ impl Group {
         GroupError::NoReplica { group: self.0.id }
     }
 
-    /// Forgets the feed up to a log index that the search index has committed, unless the state was replaced since the
-    /// indexer read it: `installs` is what the machine's progress said before that.
+    /// Trims the feed up to a log index that the search index has committed, unless the state was replaced since the
+    /// indexer read it. `installs` is the value from the machine's progress before that read.
     pub async fn trim_feed(&self, installs: u64, upto: u64) -> Result<(), GroupError> {
         Ok(self.0.machine.trim_feed(installs, upto).await?)
     }
@@ -210,7 +210,7 @@ impl Group {
         GroupError::Unavailable { group: self.0.id, reason: reason.into() }
     }
 
-    /// How the group stands.
+    /// The group's status.
     pub fn status(&self) -> Status {
         match self.mirrored() {
             Some(position) => status::of_mirror(&position, self.0.upstream.leader()),
@@ -226,14 +226,14 @@ impl Group {
         }
     }
 
-    /// Proposals and linearizable reads that wait here now.
+    /// The numbers of pending proposals and linearizable reads on this node.
     pub fn waiting(&self) -> (usize, usize) {
         let barrier = &self.running().barrier;
         let proposals = PROPOSALS_MAX - self.0.proposals.available_permits();
         (proposals, barrier.max_capacity() - barrier.capacity())
     }
 
-    /// Whether this replica may lead and knows so.
+    /// Whether this replica is the leader, as far as it knows.
     pub fn leads(&self) -> bool {
         self.with_metrics(|metrics| metrics.state.is_leader())
     }
@@ -267,12 +267,12 @@ impl Group {
         tokio::time::sleep_until(self.0.shared.next_beat(period))
     }
 
-    /// Whether the group has reached this replica at all: until then it knows nobody to ask.
+    /// Whether this replica has learned the group's members. Until then it has no peer to contact.
     pub fn knows_members(&self) -> bool {
         self.is_mirror() || self.with_metrics(|metrics| metrics.membership_config.membership().nodes().next().is_some())
     }
 
-    /// Why the replica stopped, if it did: storage that failed, above all.
+    /// Why the replica stopped, if it did. The usual cause is a storage failure.
     pub fn failure(&self) -> Option<String> {
         let running = self.running();
         let stopped = running.raft.metrics().borrow_watched().running_state.as_ref().err().map(ToString::to_string);
@@ -299,7 +299,8 @@ impl Group {
         Ok((outcome, index))
     }
 
-    /// The refusal of a command that some member may not read. It is asked here and not by the leader, whose program may be older.
+    /// Refuses a command above the group's feature level, which some member might not decode. This node checks it
+    /// because the leader may run an older version.
     async fn above_its_level(&self, command: &Command, deadline: Duration) -> Result<Option<Refusal>, GroupError> {
         let needed = Level::of(command);
         if needed <= self.0.machine.level() || planted(KnownBug::NewCommandBeforeItsLevel) {
@@ -313,7 +314,7 @@ impl Group {
         Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
     }
 
-    /// The time for an entry, by this node's clock, if this node may make one.
+    /// The timestamp for a new entry, from this node's clock. Fails if this node may not create one.
     async fn stamp(&self, is_bulk: bool) -> Result<UnixMillis, GroupError> {
         self.require_current(self.0.machine.replica_position().index())?;
         let Some(ahead) = self.clock_ahead_ms() else {
@@ -339,7 +340,8 @@ impl Group {
         Ok(written)
     }
 
-    /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
+    /// A voter whose disk is nearly full. Learners are ignored, so that one port cannot block new lookouts for all
+    /// others.
     fn voter_without_room(&self) -> Option<NodeId> {
         self.status().voters.into_iter().find(|node| self.0.router.ailments_of(*node).has(Ailment::DiskFull))
     }
@@ -349,7 +351,7 @@ impl Group {
         self.0.router.clock_ahead_ms(members.membership().voter_ids().map(NodeId))
     }
 
-    /// Places for one proposal of this size among those that wait.
+    /// Acquires the permits for one pending proposal of this size.
     fn places(&self, bytes: usize) -> Result<Places, GroupError> {
         let busy = |_| GroupError::Busy { group: self.0.id };
         let kib = (bytes / 1024 + 1) as u32;
@@ -357,8 +359,8 @@ impl Group {
         Ok((place, self.0.proposals_kib.clone().try_acquire_many_owned(kib).map_err(busy)?))
     }
 
-    /// Proposes through whichever node leads, until the deadline. Attempts repeat the same request id, so the command takes
-    /// place once; if the time ends after an attempt was sent, the outcome is unknown.
+    /// Proposes through the current leader, retrying until the deadline. Retries use the same request id, so the
+    /// command is applied once. If the deadline passes after an attempt was sent, the outcome is unknown.
     pub async fn propose(&self, envelope: &Envelope, deadline: Duration) -> Result<Outcome, GroupError> {
         // Boxed, so that every caller's future stays small.
         Box::pin(self.propose_at_leader(envelope, deadline)).await
@@ -406,7 +408,7 @@ impl Group {
                 self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
             }
             if self.is_mirror() && envelope.caller.is_some() && may_change_watch_set(&envelope.command) {
-                // The caller's next request is likely to come here. The write stands either way.
+                // The caller's next request is likely to come here. The write is committed even if this wait fails.
                 self.0.upstream.hurry();
                 drop(self.applied(reply.index, MIRRORED_WITHIN.min(left.saturating_sub(sent.elapsed()) / 2)).await);
             }
@@ -455,8 +457,7 @@ impl Group {
         tokio::time::timeout(deadline, taken).await.map_err(late)?
     }
 
-    /// Stops: ends the replica and makes its state durable, so that nothing is left to replay. Whoever leads steps down
-    /// before.
+    /// Stops the replica and flushes its state, so that nothing is left to replay. A leader should step down first.
     pub async fn stop(&self) -> Result<(), GroupError> {
         if let Err(error) = self.raft().shutdown().await {
             tracing::warn!(group = %self.0.id, %error, "the replica did not end cleanly");

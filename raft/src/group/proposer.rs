@@ -23,8 +23,8 @@ use crate::error::GroupError;
 use crate::machine::Machine;
 use crate::types::{Config, Proposal, Raft};
 
-/// A batch holds up the next for this long at most, so that batches overlap on a long link. In an audit group it is then
-/// sent to the spare followers too, and holds up the next for as long again.
+/// The longest that a batch delays the next, so that batches overlap on a slow link. In an audit group it is then sent
+/// to the spare followers too, and may delay the next for as long again.
 const OVERLAP_AFTER: Duration = Duration::from_millis(10);
 /// How long a proposal that piggybacks waits for another.
 const PIGGYBACK_WAIT: Duration = Duration::from_millis(50);
@@ -62,7 +62,7 @@ impl Content {
     }
 }
 
-/// An envelope as the log takes it.
+/// Encodes an envelope for the log.
 pub(super) fn encoded(group: GroupId, envelope: &Envelope) -> Result<Proposal, GroupError> {
     let bytes = codec::encode(envelope).map_err(|error| GroupError::Refused { group, reason: error.to_string() })?;
     if bytes.len() > COMMAND_BYTES_MAX {
@@ -81,7 +81,7 @@ pub(super) struct Waiting {
     pub done: oneshot::Sender<Written>,
 }
 
-/// Who waits for an entry's outcome.
+/// A caller waiting for an entry's outcome.
 pub(super) struct Caller {
     pub places: Places,
     pub done: oneshot::Sender<Written>,
@@ -95,7 +95,7 @@ impl Caller {
     }
 }
 
-/// Who waits for one entry.
+/// The callers waiting for one entry.
 enum Callers {
     One(Caller),
     Events(EventBatch),
@@ -166,7 +166,7 @@ async fn next_batch(waiting: &mut mpsc::Receiver<Waiting>) -> Option<Vec<Waiting
         return None;
     }
     if batch.iter().all(|one| matches!(one.content, Content::Entry { piggybacks: true, .. })) {
-        // If nothing comes, it goes alone.
+        // If no other proposal arrives, it is sent alone.
         let _ = timeout(PIGGYBACK_WAIT, waiting.recv_many(&mut batch, PROPOSALS_MAX)).await;
     }
     Some(batch)
@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_acknowledgement_waits_for_a_write_and_a_write_for_nothing() {
+    async fn an_acknowledgement_piggybacks_on_a_write_but_a_write_never_waits() {
         let (queue, mut waiting) = mpsc::channel(4);
         let propose = |piggybacks| {
             let place = || Arc::new(Semaphore::new(1)).try_acquire_owned().expect("free");

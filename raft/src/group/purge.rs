@@ -1,7 +1,7 @@
-//! How far the log is purged: up to a snapshot, but not what a member needs who was sent an older one.
+//! Log purging: up to a snapshot, but keeping the entries needed by a member that was sent an older snapshot.
 //!
-//! openraft would purge behind every snapshot. Where a transfer takes longer than the group needs for its next snapshot, the
-//! receiver would then find the entries gone that it must go on with, and be sent one snapshot after the other for ever.
+//! openraft would purge after every snapshot. If a transfer took longer than the interval between snapshots, the
+//! receiver would find its next entries purged, and would be sent snapshots forever.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -14,21 +14,21 @@ use tokio::time::Instant;
 use super::Group;
 use crate::error::{GroupError, cause_of};
 
-/// The log is kept for a member no longer than this from the start of a transfer: as long as that may take, and as long again
-/// for the entries. It bounds what a member that stalls can cost its leader's disk.
+/// How long the log is kept for a member from the start of a transfer: the transfer's time limit, plus the same again
+/// for the entries. It bounds the disk space that a stalled member can cost its leader.
 const KEPT_FOR: Duration = Duration::from_secs(1_200);
 
 /// A new member replays at most this many entries that exist when it is added. Each may be a mebibyte of bulk data.
 const REPLAYED_MAX: u64 = 64;
 const SNAPSHOT_WAIT: Duration = Duration::from_secs(30);
 
-/// Members that are being sent a snapshot or catch up behind one: its index, and since when.
+/// Members that are receiving a snapshot or catching up after one, with its index and the start time.
 #[derive(Default)]
 pub(super) struct CatchingUp(BTreeMap<NodeId, (u64, Instant)>);
 
 impl CatchingUp {
-    /// How much of `wanted` may be purged, given what each member has. Forgets who has caught up, has had his time, or is not
-    /// led from here any more.
+    /// How much of `wanted` may be purged, given each member's progress. Drops members that have caught up, have timed
+    /// out, or are no longer led by this node.
     fn allows(&mut self, wanted: u64, matched: &BTreeMap<NodeId, u64>, now: Instant) -> u64 {
         let mut allowed = wanted;
         self.0.retain(|node, (snapshot, since)| match matched.get(node) {
@@ -47,17 +47,18 @@ impl Group {
         self.0.catching_up.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A member is sent the snapshot of this index and will need the entries after it.
+    /// Keeps the entries after a snapshot that is being sent to a member.
     pub(crate) fn keep_log_for(&self, member: NodeId, snapshot: u64) {
         self.catching_up().0.insert(member, (snapshot, Instant::now()));
     }
 
-    /// The transfer to a member has failed; the next one is of the newest snapshot.
+    /// Releases those entries after a failed transfer. The next transfer uses the newest snapshot.
     pub(crate) fn keep_no_log_for(&self, member: NodeId) {
         self.catching_up().0.remove(&member);
     }
 
-    /// This node's backup needs the entries after an index. One that does not get on says so no more, and is waited for as long as a member.
+    /// Keeps the entries after an index for this node's backup. A stalled backup stops renewing this, and times out
+    /// like a member.
     pub fn keep_log_after(&self, index: u64) {
         *self.0.backed_up.lock().unwrap_or_else(PoisonError::into_inner) = Some((index, Instant::now()));
     }
@@ -97,7 +98,8 @@ impl Group {
         self.purge(1).await
     }
 
-    /// Purges the log up to an index that a snapshot covers, or as far as the backup allows, and members that catch up.
+    /// Purges the log up to an index that a snapshot covers, except for entries that the backup or a lagging member
+    /// needs.
     pub async fn purge(&self, upto: u64) -> Result<(), GroupError> {
         let status = self.status();
         if upto <= status.purged {
@@ -128,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn the_entries_behind_a_snapshot_that_is_sent_are_kept_until_its_receiver_has_them() {
+    fn entries_after_a_sent_snapshot_are_kept_until_the_receiver_has_them() {
         let now = Instant::now();
         let mut members = sent(1_000, now);
         assert_eq!(members.allows(900, &has(7), now), 900, "what the snapshot covers may go");
@@ -139,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_kept_for_ever_nor_for_whom_another_leads() {
+    fn entries_are_released_after_a_timeout_or_a_leader_change() {
         let now = Instant::now();
         assert_eq!(sent(1_000, now).allows(2_000, &has(7), now + KEPT_FOR), 2_000);
         assert_eq!(sent(1_000, now).allows(2_000, &BTreeMap::new(), now), 2_000);

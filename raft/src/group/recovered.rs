@@ -1,5 +1,5 @@
-//! What a group's recovery means for this node (decision 105): the log before it counts for nothing. That is read from the
-//! directory at each use, so a node stops believing the old log in the moment in which it learns of the recovery.
+//! The effect of a group's recovery on this node (decision 105): the earlier log is void. This is read from the
+//! directory at each use, so a node stops trusting the old log as soon as it learns of the recovery.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -125,8 +125,8 @@ impl Group {
         }
     }
 
-    /// Whether this replica was not replaced, by the word of the directory's leader since this node started. Otherwise two
-    /// old replicas that return together could elect one of them.
+    /// Whether the directory's leader has confirmed, since this node started, that this replica was not replaced.
+    /// Otherwise two old replicas that return together could elect one of them.
     pub(super) fn is_known_to_be_current(&self) -> bool {
         let Some(directory) = self.recovering_directory() else { return true };
         let has_heard = directory.machine().level() < Level::REPAIR || directory.fresh_at().is_some();

@@ -1,4 +1,4 @@
-//! The roots of the audit log on the group's replicas: what its leader compares before it signs one.
+//! Collects the audit log roots of the group's replicas, which the leader compares before it signs one.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use proto::peer;
 use super::Group;
 use crate::error::GroupError;
 
-/// A replica that has not so many leaves yet is waited for.
+/// How long to wait for a replica that has too few leaves.
 const BEHIND_MAX: Duration = Duration::from_millis(300);
 /// A voter answers within this time or is counted as silent.
 const ANSWER_MAX: Duration = Duration::from_millis(800);
 
 impl Group {
-    /// The root that this replica has at a size; None where it has not so many leaves in time.
+    /// This replica's root at a tree size. None if it does not reach that size in time.
     pub async fn root_here(&self, size: u64) -> Result<Option<Hash>, GroupError> {
         let mut progress = self.machine().progress();
         let reached = async {
@@ -33,7 +33,7 @@ impl Group {
         tokio::time::timeout(BEHIND_MAX, reached).await.unwrap_or(Ok(None))
     }
 
-    /// The roots that the voters have at a size, of those that answer, and how many voters there are.
+    /// The roots of the responding voters at a tree size, and the total number of voters.
     pub async fn roots(&self, size: u64) -> Result<(Vec<(NodeId, Hash)>, usize), GroupError> {
         self.send_held_back();
         let status = self.status();

@@ -1,4 +1,4 @@
-//! How a group stands, as one replica sees it.
+//! A group's status, as one replica sees it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use openraft::ServerState;
 
 use crate::types::{Metrics, Position};
 
-/// What a replica is in its group.
+/// A replica's role in its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Leader,
@@ -18,7 +18,7 @@ pub enum Role {
 }
 
 impl Role {
-    /// Every role there is.
+    /// All roles.
     pub const ALL: [Self; 5] = [Self::Leader, Self::Follower, Self::Candidate, Self::Learner, Self::Stopped];
 
     /// The role's name.
@@ -33,7 +33,7 @@ impl Role {
     }
 }
 
-/// How a group stands, as this replica sees it.
+/// A group's status, as this replica sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Status {
     pub role: Role,
@@ -45,15 +45,15 @@ pub struct Status {
     pub snapshot: u64,
     pub purged: u64,
     pub voters: BTreeSet<NodeId>,
-    /// Between two sets of voters: both must agree until the change is through.
+    /// Whether the group is in a joint configuration, in which both sets of voters must agree.
     pub joint: bool,
     pub learners: BTreeSet<NodeId>,
     pub addresses: BTreeMap<NodeId, String>,
-    /// Of a leader: the last entry that each other member has.
+    /// On a leader: the last entry that each other member has.
     pub matched: BTreeMap<NodeId, u64>,
 }
 
-/// What openraft says, in our terms.
+/// Converts openraft's metrics.
 pub(super) fn status(metrics: &Metrics) -> Status {
     let membership = metrics.membership_config.membership();
     let matched = metrics.replication.iter().flatten();

@@ -23,7 +23,7 @@ use crate::remote::{decode, encode};
 use crate::storage::{Engine, ORIGIN_FILE, Part, Result};
 use crate::types::{Members, Vote};
 
-/// Between two incarnations of a node whose log grows. A copy that misses less than this may go unnoticed.
+/// The interval between incarnations of a node whose log grows. A rollback by less than this may go unnoticed.
 const PERIOD: Duration = Duration::from_secs(1);
 /// A call's deadline, besides the time for connecting.
 const DEADLINE: Duration = Duration::from_secs(1);
@@ -50,10 +50,10 @@ pub(super) fn save_contacts(engine: &dyn Engine, given: &BTreeSet<String>) -> Re
 #[derive(Default)]
 struct Witness {
     is_busy: bool,
-    /// Whether a call has ended, however it did.
+    /// Whether a call has finished, successfully or not.
     is_tried: bool,
     has_answered: bool,
-    /// Its program knows no incarnations, so the cluster has none.
+    /// Its software version predates incarnations, so the cluster has none.
     is_older: bool,
     has_shared_all: bool,
     /// When it last answered, unless the directory has been silent since.
@@ -77,7 +77,7 @@ struct Attester {
     groups: Groups,
     /// Whether the node started without anything from its cluster.
     is_blank: bool,
-    /// Whether the directory is known to be a copy. Any one witness may be the last who knows that it is outdated.
+    /// Whether the directory is known to be a copy. Any single witness may be the only one that knows it is outdated.
     is_copy: bool,
     /// Asked while the node knows no voter.
     saved_contacts: BTreeSet<String>,

@@ -9,7 +9,7 @@ use crate::group::Group;
 use crate::storage::{Op, Part, Result, StorageError, keys};
 use crate::types::{LogId, Seeded};
 
-/// A replica must be surplus and unchanged at two looks in a row.
+/// The check interval. A replica must be surplus and unchanged in two consecutive checks.
 const LOOK: Duration = Duration::from_secs(1);
 
 impl Groups {
@@ -48,7 +48,7 @@ impl Groups {
         Ok(is_due && last <= mirrored.applied.map(LogId::from))
     }
 
-    /// The vote stays. From then on the mirror's position stands in for the log when a candidate asks for a vote.
+    /// Keeps the vote. From then on the mirror's position is used instead of the log when a candidate requests a vote.
     async fn discard(&self, group: &Group) -> Result<()> {
         let (id, machine, log) = (group.id(), group.machine(), self.0.logs.store());
         let (Ok(_no_transfer), Some(mirror)) = (group.transfer_lock(), machine.mirror()) else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! All groups of a node, replicated or mirrored, and what runs beside each: its outbox, its snapshots, its mirror.
+//! All groups of a node, replicated or mirrored, and their background tasks: outbox, snapshots and mirror.
 
 mod attest;
 mod deposit;
@@ -64,7 +64,7 @@ pub struct Timings {
     pub election_max_ms: u64,
     /// Entries since the last snapshot after which the next one is taken.
     pub snapshot_entries: u64,
-    /// Entries kept behind a snapshot, for members that are a little late.
+    /// Entries kept before a snapshot, for members that lag slightly.
     pub keep_entries: u64,
 }
 
@@ -96,15 +96,15 @@ pub enum StartError {
     WentBack { group: GroupId, node: NodeId, acknowledged: u64, last: u64 },
 }
 
-/// Between two looks at a group.
+/// The interval between checks of a group.
 const LOOK: Duration = Duration::from_secs(1);
-/// The gauges of a group whose status stays the same are set on every nth look. Only its size can have changed.
+/// The gauges of a group with unchanged status are updated on every nth check. Only its size can have changed.
 const IDLE_LOOKS: u32 = 10;
-/// A snapshot may take this long.
+/// Timeout for taking a snapshot.
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
-/// Entries that are purged at once at least.
+/// The minimum number of entries purged at once.
 const PURGED_AT_ONCE: u64 = 256;
-/// How long peers may take to say what they know of a node that starts.
+/// How long a starting node waits for its peers' records of it.
 const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 
 /// What a node knows of its data directory besides the stores.
@@ -122,7 +122,7 @@ pub struct Known {
 #[derive(Clone)]
 pub struct Groups(Arc<Inner>);
 
-/// A group that may exist, with its tasks.
+/// The holder of a group that may or may not exist, with its tasks.
 #[derive(Default)]
 struct Place {
     group: OnceLock<Group>,
@@ -151,7 +151,7 @@ struct Inner {
     founders: OnceLock<Members>,
     /// The groups in which the node started as the only voter.
     sole_voter: OnceLock<BTreeMap<GroupId, sole_voter::LogEnd>>,
-    /// A place for every group that there may be: one is added while the others are in use.
+    /// Preallocated for every possible group, so that one can be added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
     repairs: repair::Repairs,
@@ -188,7 +188,7 @@ impl Groups {
         Self::start_at(known, ids, engine, router, members, timings, metrics).await
     }
 
-    /// The same for a data directory of which more is known.
+    /// The same, with additional knowledge about the data directory.
     #[doc(hidden)]
     pub async fn start_at(
         known: Known,
@@ -217,8 +217,8 @@ impl Groups {
             // A leader that lost what it had not synced must not go on in its old term: followers may hold the lost entries
             // under the same ids as those that it would write next.
             enable_leader_restore: Some(planted(KnownBug::LeaderRestored)),
-            // Only a node that deleted its replica just as it was added again reports a shorter log, and its mirror stands in
-            // for the entries. Any other stops instead of replying (`PeerService::refuse_reversion`).
+            // Only a node that deleted its replica just as it was added again reports a shorter log, and its mirror
+            // covers the missing entries. Any other stops instead of replying (`PeerService::refuse_reversion`).
             allow_log_reversion: Some(true),
             // A leader without a quorum pauses, or the followers that it still reaches would refuse every other candidate.
             quorum_loss_probe_interval: (!planted(KnownBug::LeaderWithoutQuorumKeepsBeating))
@@ -437,7 +437,7 @@ impl Groups {
         self.0.logs.group(group)
     }
 
-    /// The longest sync of the log since this was last asked, the one that is under way included.
+    /// The longest log sync since the last call, including one in progress.
     pub fn longest_sync(&self) -> Duration {
         self.0.logs.longest_sync()
     }
@@ -452,7 +452,7 @@ impl Groups {
         self.iter().map(Group::id)
     }
 
-    /// Where the slots are, by this node's replicas as they are now.
+    /// The assignment of slots to groups, according to this node's current replicas.
     pub fn routing(&self) -> Result<Arc<Routing>, GroupError> {
         let mut known = self.0.routing.lock().unwrap_or_else(PoisonError::into_inner);
         match known.as_ref().filter(|routing| routing.is_of(self)) {
@@ -472,8 +472,8 @@ impl Groups {
         self.0.groups.range(GroupId::Audit(0)..).filter_map(|(_, place)| place.get())
     }
 
-    /// Makes these nodes the first members of each of a new cluster's groups that is new here. Several nodes may do so with the same
-    /// members; each group is begun by one of them, so that leaders are spread.
+    /// Sets the initial members of each group of a new cluster that is uninitialised here. Several nodes may call this
+    /// with the same members. Each group is started by one of them, which spreads the leaders.
     pub async fn initialise(&self, ids: &[GroupId], members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
         let addresses: BTreeMap<u64, String> = members.iter().map(|(id, address)| (id.0, address.clone())).collect();
         self.0.founders.get_or_init(|| Members { voters: vec![addresses.keys().copied().collect()], addresses });
@@ -485,7 +485,8 @@ impl Groups {
         Ok(())
     }
 
-    /// Makes these nodes the first members of a group, if it is new here. Whoever else does so must name the same.
+    /// Sets a group's initial members, if it is uninitialised here. Any other node that does so must use the same
+    /// members.
     pub async fn found(group: &Group, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
         let failed = |reason: String| StartError::Group { group: group.id(), reason };
         let exists =
@@ -496,18 +497,19 @@ impl Groups {
         let nodes: BTreeMap<u64, Member> =
             members.iter().map(|(id, address)| (id.0, Member { address: address.clone() })).collect();
         if let Err(error) = group.raft().initialize(nodes).await {
-            // A peer was faster; its log reaches us.
+            // A peer initialised it first, and will replicate its log here.
             tracing::info!(group = %group.id(), %error, "the group was initialised on another node");
         }
         Ok(())
     }
 
-    /// Hands over the leadership of every group that this node leads; of all at once, for each may have to wait.
+    /// Transfers the leadership of every group that this node leads. The transfers run concurrently, since each may
+    /// wait.
     pub async fn step_down(&self) {
         futures_util::future::join_all(self.iter().map(Group::step_down)).await;
     }
 
-    /// Stops all replicas: nothing new is delivered, states are flushed. Whoever leads steps down before.
+    /// Stops all replicas: stops delivery and flushes the states. Leaders should step down first.
     pub async fn stop(&self) -> Result<(), GroupError> {
         self.0.stopping.cancel();
         self.0.tasks.close();
@@ -533,8 +535,8 @@ impl Groups {
     }
 }
 
-/// Before anything is applied a vote is saved. A state that applied something beside a log without a vote has lost its log,
-/// and a replica that forgot how it voted could elect a second leader.
+/// A vote is saved before anything is applied, so a non-empty state without a vote means that the log was lost. A
+/// replica that forgot its vote could elect a second leader.
 async fn refuse_lost_log(group: GroupId, machine: &Machine, log: &mut LogStore) -> Result<(), StartError> {
     let applied = machine.replica_position().index();
     let vote = log.read_vote().await.map_err(|error| StartError::Group { group, reason: error.to_string() })?;
@@ -545,7 +547,7 @@ async fn refuse_lost_log(group: GroupId, machine: &Machine, log: &mut LogStore) 
     Ok(())
 }
 
-/// The last entry that a node has of a group. A snapshot or a mirror stands for the log before it.
+/// The node's last entry of a group. A snapshot or a mirror counts as the log up to its position.
 async fn last_index(group: GroupId, machine: &Machine, log: &mut LogStore) -> Result<u64, StartError> {
     let state = log.get_log_state().await.map_err(|error| StartError::Group { group, reason: error.to_string() })?;
     Ok(state.last_log_id.map_or(0, |id| id.index).max(machine.progress().borrow().applied))
@@ -605,7 +607,7 @@ async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationTo
     stopping.run_until_cancelled(kept).await;
 }
 
-/// Keeps the group's metrics, what its members have acknowledged, and half-done changes of members.
+/// Periodically updates the group's metrics and acknowledged indexes, and completes unfinished membership changes.
 async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics) {
     let watched = async {
         let (mut before, mut led_in) = (None, None);

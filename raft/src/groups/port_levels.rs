@@ -1,4 +1,4 @@
-//! Remembers the feature level that each port last told this node, so that a raise need not reach every port at once.
+//! Stores the feature level that each port last reported, so that raising the level need not reach every port at once.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::storage::Result;
 const FILE: &str = "PORT_LEVELS";
 
 impl Groups {
-    /// A line that does not read counts as a port that has told nothing.
+    /// An unparsable line counts as a port that has not reported.
     #[doc(hidden)]
     pub fn port_levels(&self) -> Result<BTreeMap<NodeId, Level>> {
         let read = |line: &str| {
@@ -23,7 +23,7 @@ impl Groups {
         Ok(String::from_utf8_lossy(&saved).lines().filter_map(read).collect())
     }
 
-    /// Saves what some ports have just told, and returns the levels of all.
+    /// Saves newly reported levels, and returns the levels of all ports.
     #[doc(hidden)]
     pub fn note_port_levels(&self, told: BTreeMap<NodeId, Level>) -> Result<BTreeMap<NodeId, Level>> {
         let mut levels = self.port_levels()?;

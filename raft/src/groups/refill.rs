@@ -54,7 +54,7 @@ fn failed(id: GroupId, error: impl ToString) -> StorageError {
     StorageError::Broken { what: "rebuilding a state", place, reason, remedy: "restart the node" }
 }
 
-/// An empty log in memory, for the stopped Raft instance that stands in while a state is rebuilt.
+/// An empty in-memory log for the stopped placeholder Raft instance used while a state is rebuilt.
 pub(super) fn blank_log(id: GroupId) -> Result<LogStore> {
     let metrics = LogMetrics::new(&Registry::default()).map_err(|error| failed(id, error))?;
     Ok(Logs::start(Arc::new(MemoryStore::default()), metrics).group(id))

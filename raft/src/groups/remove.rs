@@ -10,7 +10,7 @@ use super::Groups;
 use crate::storage::{Op, Result, deletion, keys};
 
 impl Groups {
-    /// Whether this node has taken a group out of service for good.
+    /// Whether this node has permanently removed a group.
     pub fn is_removed(&self, id: GroupId) -> bool {
         self.0.groups.get(&id).is_some_and(|place| place.is_removed.load(Ordering::SeqCst))
     }

@@ -25,7 +25,7 @@ impl Throttle {
 }
 
 impl Groups {
-    /// Waits until these bytes fit the layout's rate. Without a layout there is no limit.
+    /// Waits until these bytes fit the layout's rate limit. Without a layout there is no limit.
     pub async fn throttle(&self, bytes: usize) {
         // An unreadable directory is reported by its own group.
         let Ok(Some(layout)) = self.layout() else { return };

@@ -14,7 +14,7 @@ use crate::mirror::Journal;
 use crate::storage::{Engine, REMEDY_DAMAGED, Result, StorageError};
 use crate::types::Members;
 
-/// Nodes that a witness records at most.
+/// The maximum number of nodes that a witness records.
 const RECORDED_MAX: usize = 16_384;
 
 /// What a node tells a witness.
@@ -75,7 +75,7 @@ impl Groups {
         Err(outdated(&*self.0.engine, if reason.trim().is_empty() { "an operator has marked it" } else { &reason }))
     }
 
-    /// Takes this node out of Raft for good, and stops it.
+    /// Permanently excludes this node from Raft, and stops it.
     pub(crate) fn mark_outdated(&self, reason: &str) {
         if planted(KnownBug::LostDiskVotes)
             || self.router().incarnations().clearance.send_replace(Clearance::Outdated) == Clearance::Outdated

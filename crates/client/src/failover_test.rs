@@ -111,7 +111,7 @@ async fn an_uncertain_write_is_settled_only_by_an_attempt_that_knows_of_it() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_change_of_the_cluster_that_may_have_been_done_is_not_repeated_and_given_again_goes_to_another_node() {
+async fn an_uncertain_cluster_change_is_not_retried_and_the_next_goes_to_another_node() {
     let mut unknown = with_code(Status::unknown("the outcome is not known"), "outcome-unknown");
     unknown.metadata_mut().insert(proto::metadata::OUTCOME, "unknown".parse().expect("ascii"));
     let broken = Status::unknown("transport error");
@@ -298,7 +298,7 @@ async fn an_import_that_is_refused_ends() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_call_that_asks_for_a_fresh_factor_is_repeated_once_it_was_shown() {
+async fn a_call_that_needs_step_up_is_retried_after_reauthentication() {
     let mut needed = Status::unauthenticated("prove yourself");
     needed.metadata_mut().insert(proto::metadata::CODE, "step-up-needed".parse().expect("ascii"));
     let stale = Fail(needed.clone());

@@ -1,4 +1,4 @@
-//! The order in which one call tries endpoints: each once a round, and those that were silent lately last.
+//! The order in which a call tries endpoints: each once per round, with recently unresponsive ones last.
 
 use std::sync::Arc;
 use std::time::Duration;

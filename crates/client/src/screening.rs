@@ -1,4 +1,4 @@
-//! The question at primary.
+//! Screening queries.
 
 use proto::entities::is_long;
 use proto::{rpc, v1};
@@ -7,8 +7,8 @@ use crate::call::Worth;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Asks whether anybody looks for a traveller, document, vehicle, vessel or aircraft. Many at once are many calls:
-    /// each then finds its own way around a dead node. An answer is partial only if two more nodes had no whole one.
+    /// Screens a traveller, document, vehicle, vessel or aircraft against the lookouts. Use one call per query, so that
+    /// each fails over independently. The answer is partial only if two more nodes had no complete one.
     pub async fn screen(&self, message: v1::ScreenRequest) -> Result<v1::ScreenResponse, ClientError> {
         self.unary_whole(self.question(), message, rpc::screening::SCREEN, |answer| {
             Worth::of(answer.partial, &answer.as_of)
@@ -63,7 +63,7 @@ impl Client {
         self.unary(self.read(), message, rpc::entities::GET).await
     }
 
-    /// Asks why a record comes up for a question, or does not.
+    /// Explains why a record does or does not match a query.
     pub async fn explain(&self, message: v1::ExplainRequest) -> Result<v1::ExplainResponse, ClientError> {
         self.unary(self.question(), message, rpc::screening::EXPLAIN).await
     }

@@ -1,7 +1,8 @@
-//! The session of whoever asks: kept where the person's other processes find it, begun when a node says that there is none.
+//! The caller's session. It is shared with the user's other processes, and started when a node reports that there is
+//! none.
 //!
-//! Assumes that whoever hands in `Config::acknowledges` has read the banner of that digest. Leaves reading it to the command
-//! line: a banner that has changed is refused, and nobody acknowledges it unread.
+//! Setting `Config::acknowledges` asserts that the user has read the banner with that digest. Showing the banner is
+//! left to the command line. A changed banner is refused, so none is acknowledged unread.
 
 use std::future::Future;
 use std::io;
@@ -23,26 +24,26 @@ use crate::call::{Plan, Worth};
 use crate::endpoints::Kind;
 use crate::{Client, ClientError, ErrorKind};
 
-/// The code by which a node asks for a fresh factor.
+/// The error code that requests re-authentication.
 pub(crate) const STEP_UP_NEEDED: &str = "step-up-needed";
-/// The code by which a node asks for a session.
+/// The error code that requests a session.
 pub(crate) const SESSION_NEEDED: &str = "session-needed";
 /// Log-ons for one call at one node. A port loses a new session each time that its link drops or returns.
 pub(crate) const RENEWALS_MAX: usize = 4;
-/// Between two looks at a lock that another process holds.
+/// The polling interval for a lock that another process holds.
 const LOCK_LOOK: Duration = Duration::from_millis(20);
 
-/// Where a handle is kept.
+/// Storage for a session handle.
 pub trait SessionStore: Send + Sync {
     /// The handle, if there is one.
     fn load(&self) -> io::Result<Option<String>>;
-    /// Keeps a handle; none: there is none any more.
+    /// Stores a handle. None deletes it.
     fn save(&self, handle: Option<&str>) -> io::Result<()>;
-    /// A lock, held while somebody logs on; None while another process holds it.
+    /// Takes the lock that is held during a log-on. None if another process holds it.
     fn try_lock(&self) -> io::Result<Option<Box<dyn Send>>>;
 }
 
-/// A handle in memory, of this process alone.
+/// An in-memory store, private to this process.
 #[derive(Debug, Default)]
 pub struct InMemory(Mutex<Option<String>>);
 
@@ -62,7 +63,7 @@ impl SessionStore for InMemory {
 /// The session of a client and its clones.
 pub(crate) struct Keeper {
     store: Arc<dyn SessionStore>,
-    /// As it goes into the metadata; outer None: not looked for yet.
+    /// The handle as a metadata value. The outer None means that it has not been loaded yet.
     current: Mutex<Option<Option<MetadataValue<Ascii>>>>,
     logging_on: tokio::sync::Mutex<()>,
 }
@@ -82,7 +83,7 @@ impl Keeper {
         *self.current.lock().unwrap_or_else(PoisonError::into_inner) = Some(handle);
     }
 
-    /// Takes what the store has, if it is not the one that was refused.
+    /// Loads the stored handle, unless it is the one that was refused.
     fn reload(&self, refused: Option<&MetadataValue<Ascii>>) -> Result<bool, ClientError> {
         let stored = header(self.store.load().map_err(|error| unusable(&error))?);
         let news = stored.is_some() && stored.as_ref() != refused;
@@ -102,7 +103,8 @@ fn unusable(error: &io::Error) -> ClientError {
 }
 
 impl Client {
-    /// Begins a session where there is none and the banner is acknowledged, so that no request is refused for it.
+    /// Starts a session if there is none and the banner is acknowledged, so that the request is not refused for lack of
+    /// one.
     pub(crate) async fn signed_on(&self, until: Instant) -> Result<(), ClientError> {
         if self.shared.config.acknowledges.is_none() || self.shared.keeper.current().is_some() {
             return Ok(());
@@ -110,8 +112,8 @@ impl Client {
         self.renew(None, ClientError::unavailable("there is no session"), until).await
     }
 
-    /// Sees to it that there is another session than the one that was refused: one that another process began, or a new
-    /// one. It takes no longer than the call that needs it. Boxed, since logging on is a call itself.
+    /// Replaces a refused session with one that another process started, or with a new one, within the deadline of the
+    /// call that needs it. Boxed, because logging on is itself a call.
     pub(crate) fn renew<'a>(
         &'a self,
         refused: Option<MetadataValue<Ascii>>,
@@ -142,14 +144,14 @@ impl Client {
         })
     }
 
-    /// The banner that is to be acknowledged.
+    /// The banner to acknowledge.
     pub async fn banner(&self) -> Result<v1::BannerResponse, ClientError> {
         let message = v1::BannerRequest {};
         self.unary(Plan { session: false, kind: Kind::Control, ..self.read() }, message, rpc::sessions::BANNER).await
     }
 
-    /// Proves anew who asks, by the certificate, where whoever acknowledged the banner let us log on by ourselves; else it is his
-    /// to do. A session that was begun otherwise, or has ended meanwhile, gives way to a new one.
+    /// Re-authenticates with the certificate, if the user allowed automatic log-on by acknowledging the banner.
+    /// Otherwise the user must do it. A session that has ended, or was started with other factors, is replaced.
     pub(crate) fn step_up<'a>(
         &'a self,
         session: Option<MetadataValue<Ascii>>,
@@ -168,14 +170,14 @@ impl Client {
         })
     }
 
-    /// Locks the session: it is good for nothing but to prove oneself again.
+    /// Locks the session, so that it can only be used to re-authenticate.
     pub async fn lock_session(&self) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::LockSessionRequest { request_id: id.to_string() };
         self.unary(Plan { session: false, ..self.write(id) }, message, rpc::sessions::LOCK).await
     }
 
-    /// Shows the factor again that the session was begun with; none: the certificate.
+    /// Re-authenticates with the factor that started the session. None uses the certificate.
     pub async fn prove(&self, factors: Option<v1::Factors>) -> Result<v1::ChangeResponse, ClientError> {
         self.prove_within(factors, self.shared.config.deadline).await
     }
@@ -200,7 +202,7 @@ impl Client {
         self.unary(Plan { session: false, ..self.write(id) }, message, rpc::sessions::SET_PASSWORD).await
     }
 
-    /// Begins a session with the banner that was acknowledged, by factors or else by the certificate, and keeps its handle.
+    /// Starts a session with the acknowledged banner, using the factors or else the certificate, and stores its handle.
     pub async fn log_on(
         &self,
         banner_sha256: &str,
@@ -217,7 +219,7 @@ impl Client {
     ) -> Result<v1::LogOnResponse, ClientError> {
         let until = Instant::now() + deadline;
         match self.try_log_on(banner_sha256, factors.clone(), deadline).await {
-            // This machine's clock is wrong, and the refusal has told the cluster's time.
+            // The local clock is wrong, and the refusal carried the cluster's time.
             Err(error) if error.code == RefusalCode::RequestTooOld.code() => {
                 let left = until.saturating_duration_since(Instant::now());
                 Box::pin(self.try_log_on(banner_sha256, factors, left)).await
@@ -254,26 +256,26 @@ impl Client {
         Ok(ended)
     }
 
-    /// Who asks, what he may do, what he lacks.
+    /// The caller's identity, permissions and missing prerequisites.
     pub async fn who_am_i(&self) -> Result<v1::WhoAmIResponse, ClientError> {
         let message = v1::WhoAmIRequest {};
         self.unary(self.read(), message, rpc::sessions::WHO_AM_I).await
     }
 
-    /// Ends all sessions of somebody else.
+    /// Ends all sessions of another user.
     pub async fn end_sessions(&self, user: &str) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::EndSessionsRequest { request_id: id.to_string(), user: user.to_string() };
         self.unary(self.write(id), message, rpc::sessions::END).await
     }
 
-    /// The sessions of a user; empty: one's own.
+    /// The sessions of a user, or of the caller if `user` is empty.
     pub async fn sessions(&self, user: &str) -> Result<v1::ListSessionsResponse, ClientError> {
         let message = v1::ListSessionsRequest { user: user.to_string() };
         self.unary(self.read(), message, rpc::sessions::LIST).await
     }
 
-    /// Makes the first accounts of a cluster; the secret signs for them and stays here.
+    /// Creates a cluster's first accounts. The secret signs the request and is not sent.
     pub async fn found(&self, mut message: v1::FoundRequest, secret: &[u8]) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let key = signer(secret);

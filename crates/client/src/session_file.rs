@@ -1,4 +1,4 @@
-//! The handle of a session in a file of its owner's alone, so that all his commands on this machine share one session.
+//! Stores a session handle in an owner-only file, so that all of a user's commands on this machine share one session.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Write};
@@ -22,7 +22,7 @@ impl SessionFile {
     /// The file for a user of an agency, beside a context file.
     pub fn beside(context: &Path, agency: &str, user: &str) -> Self {
         let dir = context.parent().unwrap_or(Path::new("")).join(DIR);
-        // A name that any file system takes; the digest tells apart what reads alike.
+        // A name that is valid on any file system. The digest distinguishes users whose sanitised names are equal.
         let plain: String = user.chars().map(|c| if c.is_ascii_alphanumeric() || c == '-' { c } else { '_' }).collect();
         let digest = to_hex(&Sha256::digest(format!("{agency}/{user}"))[..4]);
         Self { path: dir.join(format!("{}-{digest}", plain.chars().take(64).collect::<String>())) }
@@ -55,7 +55,7 @@ impl SessionStore for SessionFile {
         }
     }
 
-    /// Readers see the old handle or the new, never a part.
+    /// Writes atomically: readers see either the old handle or the new one.
     fn save(&self, handle: Option<&str>) -> io::Result<()> {
         self.dir()?;
         let Some(handle) = handle else {
@@ -65,7 +65,7 @@ impl SessionStore for SessionFile {
             };
         };
         let dir = self.path.parent().unwrap_or(Path::new("."));
-        // Its owner's alone, as every temporary file is.
+        // Temporary files are created with owner-only permissions.
         let mut file = tempfile::Builder::new().prefix(".session-").tempfile_in(dir)?;
         file.write_all(handle.as_bytes())?;
         file.persist(&self.path).map_err(|error| error.error)?;

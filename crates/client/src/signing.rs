@@ -1,5 +1,5 @@
-//! What the caller signs: a change that gives rights goes with his signature under a statement of it. Replicas make the statement anew from
-//! the command, so what a message says is read here as nodes read it.
+//! Request signing. A change that grants privileges carries the caller's signature over a statement of that change.
+//! Replicas rebuild the statement from the command, so messages are parsed here exactly as nodes parse them.
 
 use model::access::budget::Budgets;
 use model::audit::note::SignerKey;
@@ -23,14 +23,14 @@ use crate::call::Plan;
 
 /// A change that is sent by `calls!`.
 pub(crate) trait Signable {
-    /// What its caller signs; None: nothing.
+    /// What the caller must sign, if anything.
     fn act(&self) -> Result<Option<Act>, Invalid>;
 }
 
 impl Client {
-    /// The plan of a change, with the caller's signature where he has a key and the change is signed.
+    /// The plan for a change, with the caller's signature if the change needs one and a key is configured.
     pub(crate) fn signed(&self, request: RequestId, message: &impl Signable) -> Plan {
-        // What does not read is for the nodes to refuse: they say what is wrong with it.
+        // An invalid message is sent unsigned, so that the node can report what is wrong with it.
         let signature = self.shared.config.signing_key.as_ref().and_then(|key| {
             let cluster = key.name().parse::<CertificateName>().ok()?.cluster;
             self.sign(key, Some(cluster), request, &message.act().ok()??).ok()
@@ -38,7 +38,7 @@ impl Client {
         Plan { signature, ..self.write(request) }
     }
 
-    /// Signs what the caller does by a request.
+    /// Signs the act of a request.
     pub(crate) fn sign(
         &self,
         key: &SignerKey,

@@ -72,7 +72,7 @@ impl Client {
         self.unary(self.scanning(), v1::UndoImportRequest { source: source.into(), run: 0 }, rpc::sources::UNDO).await
     }
 
-    /// Undoes the run that a preview named. After an error, calling it again goes on.
+    /// Undoes the run that a preview named. After an error, call it again to resume.
     pub async fn undo_import(&self, source: &str, run: u64) -> Result<(), ClientError> {
         if run == 0 {
             return Err(ClientError::invalid("run", "must be the run that the preview named"));

@@ -1,4 +1,4 @@
-//! Opening a stream: at the first endpoint that lets it, in a session where one is needed.
+//! Opens a stream at the first endpoint that accepts it, starting a session if one is needed.
 
 use std::future::Future;
 use std::time::Duration;
@@ -12,8 +12,7 @@ use crate::session::{RENEWALS_MAX, SESSION_NEEDED};
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Tries to open a stream at one endpoint after the other, from the one that worked last on, until the time is
-    /// over.
+    /// Tries each endpoint in turn, starting with the one that worked last, until the deadline.
     pub(crate) async fn opened<S, F>(&self, until: Instant, open: impl Fn(usize) -> F) -> Result<S, ClientError>
     where
         F: Future<Output = Result<S, Failure>>,
@@ -60,7 +59,7 @@ impl Client {
     }
 }
 
-/// A stream that its node ended before all was answered.
+/// The failure of a stream that the node closed before answering everything.
 pub(crate) fn broken_off() -> Failure {
     let error = ClientError::unavailable("the node ended the stream");
     Failure { error, retry: true, said: false, maybe_done: true, settles: false, wait_ms: None }

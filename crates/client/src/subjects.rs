@@ -22,11 +22,11 @@ calls! { subjects:
         create_subject = CREATE(CreateSubjectRequest);
         /// Replaces a record's content if it still has the expected version.
         update_subject = UPDATE(UpdateSubjectRequest);
-        /// Takes a record out of force, or asks for it where that takes two persons.
+        /// Removes a record, or requests its removal if that needs a second person.
         remove_subject = REMOVE(RemoveSubjectRequest);
-        /// Tells the owner of a record what differs from it.
+        /// Reports a discrepancy to a record's owner.
         note_discrepancy = NOTE(NoteDiscrepancyRequest);
-        /// Says of a note on an own record that it was looked at.
+        /// Marks a discrepancy note on one of the agency's own records as reviewed.
         settle_discrepancy = SETTLE(SettleDiscrepancyRequest);
     }
 }

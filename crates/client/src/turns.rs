@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::ClientError;
 
-/// How long a call has to itself before the next one starts.
+/// How long a call runs alone before the next one starts.
 const TURN: Duration = Duration::from_secs(1);
 /// After this time all remaining calls start, so that many silent nodes do not add up.
 const WAIT_MAX: Duration = Duration::from_secs(3);

@@ -27,7 +27,7 @@ const RUNS_MAX: usize = 64;
 /// Zero for the first.
 pub(crate) type Generation = (u64, u64);
 
-/// One moment in the life of a data directory.
+/// One point in the history of a data directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Incarnation {
     pub generation: Generation,
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_has_its_own_past_and_a_copy_lacks_what_came_later() {
+    fn a_lineage_includes_its_past_and_a_copy_lacks_later_incarnations() {
         let empty = Lineage::default();
         let copy = after(&empty, [7, 7]);
         let (same_run, next_run) = (after(&copy, [7]), after(&copy, [8]));

@@ -1,7 +1,7 @@
-//! Logs and votes of all groups in one store, and the worker through which their appends share one fsync.
+//! The logs and votes of all groups in one store, and the worker that lets their appends share an fsync.
 //!
-//! The sync rule, once: an append is acknowledged, and a vote answered, only after `Store::sync` returned that began after
-//! the bytes were written. Appends of all groups that wait at the same time are covered by the same sync.
+//! The sync rule: an append is acknowledged, or a vote answered, only after a `Store::sync` that started after the
+//! write has returned. One sync covers the concurrent appends of all groups.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -23,13 +23,13 @@ use crate::metrics::LogMetrics;
 use crate::storage::{Op, StorageError, Store, keys};
 use crate::types::{Config, Entry, LogId, StoredLogId, StoredVote, Vote, decode_entry, encode_entry};
 
-/// Appends and votes that wait for a sync at most; beyond it openraft waits.
+/// The maximum number of appends and votes waiting for a sync. Beyond it, openraft waits.
 pub const FLUSH_QUEUE_MAX: usize = 4_096;
-/// Bytes of entries that one read hands to replication or apply.
+/// The maximum bytes of entries that one read returns for replication or apply.
 const READ_BYTES_MAX: usize = 1024 * 1024;
-/// Entries of a group kept in memory behind the log's end.
+/// The maximum number of a group's newest entries kept in memory.
 const RECENT_ENTRIES_MAX: usize = 512;
-/// Bytes of those.
+/// Their maximum total size.
 const RECENT_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 enum Waiting {
@@ -49,7 +49,7 @@ pub struct Logs {
 #[derive(Default)]
 struct Pace {
     under_way: Option<Instant>,
-    /// Since somebody asked.
+    /// The longest sync since it was last read.
     longest: Duration,
 }
 
@@ -67,7 +67,7 @@ impl Logs {
         &self.store
     }
 
-    /// The longest sync since this was last asked, the one that is under way included.
+    /// The longest sync since the last call, including one in progress.
     pub fn longest_sync(&self) -> Duration {
         let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::take(&mut pace.longest).max(pace.under_way.map(|begun| begun.elapsed()).unwrap_or_default())
@@ -78,7 +78,7 @@ impl Logs {
         LogStore { group, logs: self.clone(), recent: Arc::default(), unwritten: None }
     }
 
-    /// Returns when all that was written before is durable.
+    /// Returns once all earlier writes are durable.
     pub async fn sync(&self) -> io::Result<()> {
         let (done, result) = oneshot::channel();
         self.flush.send(Waiting::Sync(done)).await.map_err(|_| stopped())?;
@@ -113,7 +113,7 @@ async fn flush_worker(
             let result = result.as_ref().map(|_| ()).map_err(|error| io::Error::other(error.clone()));
             match one {
                 Waiting::Append(callback) => callback.io_completed(result),
-                // Whoever asked may have gone.
+                // The caller may have gone.
                 Waiting::Sync(done) => drop(done.send(result)),
             }
         }
@@ -237,7 +237,7 @@ impl LogStore {
         Ok(entries)
     }
 
-    /// Whether a range without entries is a hole: it was not purged, and there are entries behind it.
+    /// Whether an empty range is a gap in the log: it was not purged, and later entries exist.
     fn lacks(&self, from: u64, to: u64) -> io::Result<bool> {
         let purged = self.read::<StoredLogId>(&keys::purged(self.group))?;
         if from == 0 || purged.is_some_and(|purged| from <= purged.index) {
@@ -253,8 +253,8 @@ impl LogStore {
         Ok(behind)
     }
 
-    /// Whether the first entry that is found from an index on may be this one: all before it were purged, or it is the first
-    /// of a log, which need not have an entry 0.
+    /// Whether `index` is a valid first entry for a read from `from`: all earlier entries were purged, or it is the
+    /// first entry of a log, which need not start at 0.
     fn may_begin_with(&self, index: u64, from: u64) -> io::Result<bool> {
         let purged = self.read::<StoredLogId>(&keys::purged(self.group))?;
         Ok(match purged {
@@ -355,7 +355,7 @@ impl RaftLogStorage<Config> for LogStore {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
-        // Not synced: it only bounds the work after a restart, and whatever it says was committed.
+        // Not synced: it only bounds the work after a restart, and any saved value was committed.
         let Some(committed) = committed else { return Ok(()) };
         if matches!(self.group, GroupId::Audit(_)) {
             // An island decides from the other groups after a restart. An audit replica can wait for its leader.

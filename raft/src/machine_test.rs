@@ -1,4 +1,4 @@
-//! What a machine does beside openraft's suite.
+//! State machine tests beyond openraft's suite.
 
 use model::access::policy_bundle::{PolicyDraft, ProposedBundle};
 use model::audit::found_by::FoundBy;
@@ -58,7 +58,7 @@ async fn install(from: &Machine, to: &Machine) {
 }
 
 #[tokio::test]
-async fn a_damaged_row_is_refused_by_who_receives_it_and_found_where_it_came_from() {
+async fn a_damaged_row_is_rejected_by_the_receiver_and_detected_at_the_sender() {
     let (from, to) = (machine(), machine());
     feed(&from, 1..=3);
     let sound = from.clone().build_snapshot().await.expect("builds");
@@ -108,7 +108,7 @@ fn write(machine: &Machine, writes: &[Write]) {
 }
 
 #[tokio::test]
-async fn what_is_due_comes_in_the_order_of_its_time_and_a_box_is_one_persons() {
+async fn due_items_are_ordered_by_time_and_an_inbox_belongs_to_one_user() {
     let machine = machine();
     let due = |at: u64| Due { at: UnixMillis(at), dataset: Dataset::Tecs, id: RecordId([200 - at as u8; 16]) };
     let at = |now, limit| machine.read(|state| state.due(UnixMillis(now), limit)).expect("reads");
@@ -124,7 +124,7 @@ async fn what_is_due_comes_in_the_order_of_its_time_and_a_box_is_one_persons() {
     assert_eq!((of(&long), of(&short)), (mailbox, Mailbox::empty(short.clone())));
 }
 
-/// They stand beside their lookout, go where its state goes, and are as whole as the rest of it or not taken.
+/// Overrides are stored with their lookout, travel with its state, and get the same integrity check.
 #[tokio::test]
 async fn overrides_are_read_with_their_lookout_and_come_with_a_snapshot() {
     let (from, to) = (machine(), machine());
@@ -165,7 +165,7 @@ async fn overrides_are_read_with_their_lookout_and_come_with_a_snapshot() {
 
 /// A commuter has a thousand crossings, and the lane reads the newest of them.
 #[tokio::test]
-async fn records_by_their_time_are_read_newest_first_and_go_on_after_a_place() {
+async fn records_by_time_are_read_newest_first_and_resume_after_a_cursor() {
     let machine = machine();
     let place = |at, id| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([id; 16]) };
     let (token, other) = (Token([1; 16]), Token([2; 16]));
@@ -183,7 +183,7 @@ async fn records_by_their_time_are_read_newest_first_and_go_on_after_a_place() {
 }
 
 #[tokio::test]
-async fn what_is_found_of_the_audit_log_is_read_newest_first_whatever_it_is_found_by() {
+async fn audit_results_are_read_newest_first_from_every_index() {
     let machine = machine();
     let (user, port) = (FoundBy::User("officer".into()), FoundBy::Port("2404".into()));
     let rows = [(&user, 1), (&user, 4), (&port, 2), (&port, 4), (&port, 9)];
@@ -197,9 +197,9 @@ async fn what_is_found_of_the_audit_log_is_read_newest_first_whatever_it_is_foun
     assert_eq!((read(&[user], 4, 10), read(&both, 1, 10), read(&[], 10, 10)), (vec![1], vec![], vec![]));
 }
 
-/// A group that does not answer may have any number of messages.
+/// An unresponsive group may have any number of pending messages.
 #[tokio::test]
-async fn messages_that_nobody_wants_now_are_in_the_way_of_no_others() {
+async fn skipped_messages_do_not_block_others() {
     use model::base::ids::SlotId;
     use model::cluster::outbox::{Destination, Lane, Message, Posted};
     use model::records::link::Told;
@@ -231,7 +231,7 @@ async fn a_feed_is_trimmed_up_to_what_is_indexed_and_never_back() {
     assert_eq!(feed_of(&machine), (vec![fed(4), fed(5)], 3));
 }
 
-/// A range for each commit of the index had every reader of the group wait, longer with each.
+/// Regression test: a range deletion per index commit stalled every reader of the group, for longer each time.
 #[tokio::test]
 async fn a_feed_is_deleted_row_by_row_unless_it_is_very_long() {
     let machine = machine();
@@ -248,7 +248,7 @@ async fn a_feed_is_deleted_row_by_row_unless_it_is_very_long() {
 
 /// The indexer has indexed the feed of the old state; the new state's feed holds what no index has seen.
 #[tokio::test]
-async fn a_feed_that_came_with_a_snapshot_is_not_trimmed_by_who_indexed_the_one_before() {
+async fn a_snapshots_feed_is_not_trimmed_by_the_indexer_of_the_previous_state() {
     let (ahead, behind) = (machine(), machine());
     feed(&ahead, 1..=5);
     feed(&behind, 1..=3);
@@ -345,7 +345,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
         Write::PutProposedBundle(Box::new(proposed(3))),
     ];
     overlay.write((1, Level::NEWEST), agencies.into_iter().chain(writes).collect()).expect("writes");
-    // What is not committed yet is read by the next entry of the batch.
+    // The next entry of the batch sees uncommitted writes.
     assert_eq!(overlay.agency(&code("CBP")).expect("reads"), Some(agency("CBP")));
     assert_eq!(overlay.memoranda_count(&Party::User(user("a")), 9).expect("reads"), 1);
     assert_eq!(overlay.floor(&Party::Agency(code("CBP"))).expect("reads"), 4);
@@ -463,9 +463,9 @@ async fn a_reference_table_is_read_by_version_and_checked_when_a_state_is_read()
     machine.inspect().expect("each row is as it was written");
 }
 
-/// Whoever seals anew must come past every body, whatever rows have none.
+/// Re-encryption must visit every body, regardless of rows that have none.
 #[tokio::test]
-async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
+async fn the_scan_of_encrypted_bodies_skips_none() {
     use model::access::people::Credential;
     use model::access::people::credential::Factors;
     use model::command::reseal::Body;
@@ -601,7 +601,7 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
     assert_eq!((stored(&owner, slot), stored(&owner, SlotId(8))), (Vec::new(), other));
 }
 
-/// Each row of a slot that has a checksum, on a machine of its own where a bit of that row has turned over.
+/// For each checksummed row of a slot, a separate machine in which one bit of that row is flipped.
 fn with_each_row_damaged() -> impl Iterator<Item = (Machine, SlotId, Vec<u8>)> {
     let (sound, slot) = with_rows_of_every_sort();
     let mut rows = sound.read(|state| state.slot_rows(slot, &[], (100, 1 << 20))).expect("reads").rows;
@@ -616,7 +616,7 @@ fn with_each_row_damaged() -> impl Iterator<Item = (Machine, SlotId, Vec<u8>)> {
 }
 
 #[tokio::test]
-async fn who_reads_a_damaged_row_for_a_move_finds_the_damage_himself() {
+async fn reading_a_damaged_row_for_a_move_detects_the_damage() {
     for (owner, slot, key) in with_each_row_damaged() {
         let read = owner.read(|state| state.slot_rows(slot, &[], (100, 1 << 20)));
         assert!(matches!(read, Err(StorageError::Damaged { .. })), "{key:02x?} was read");

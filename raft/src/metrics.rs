@@ -1,4 +1,4 @@
-//! Metrics of groups and logs. One registry a node; labels are group names, never anything of a person.
+//! Metrics of groups and logs, in one registry per node. Labels are group names and never contain personal data.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,20 +12,20 @@ use prometheus::{
 
 use crate::group::{Group, Role, Status};
 
-/// Seconds: from a memory write to a stalled disk, with the bounds that are promised of a lane.
+/// Histogram buckets in seconds, from a memory write to a stalled disk. They include the latency targets of a lane.
 pub const SECONDS: &[f64] =
     &[0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
 
-/// The metrics of a node; clones share them. Unlike Prometheus' own, it can tell of those that have no series yet.
+/// The metrics of a node; clones share them. Unlike Prometheus' registry, it can list metrics that have no series yet.
 #[derive(Clone, Default)]
 pub struct Registry {
     series: prometheus::Registry,
-    /// By name, its row of the reference.
+    /// Each metric's row in the reference table, by name.
     rows: Arc<Mutex<BTreeMap<String, String>>>,
 }
 
 impl Registry {
-    /// Takes a metric; one of the same name is an error.
+    /// Registers a metric. A duplicate name is an error.
     pub fn register(&self, metric: Box<dyn Collector>) -> Result<(), prometheus::Error> {
         for (described, family) in metric.desc().into_iter().zip(metric.collect()) {
             let (name, kind) = (&described.fq_name, format!("{:?}", family.get_field_type()).to_lowercase());
@@ -37,12 +37,12 @@ impl Registry {
         self.series.register(metric)
     }
 
-    /// Those that have series, as they stand.
+    /// The current values of the metrics that have series.
     pub fn gather(&self) -> Vec<MetricFamily> {
         self.series.gather()
     }
 
-    /// All of them, as a table in Markdown.
+    /// All metrics, as a Markdown table.
     pub fn reference(&self) -> String {
         let rows = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
         rows.values()
@@ -79,7 +79,7 @@ impl LogMetrics {
         Ok(metrics)
     }
 
-    /// A sync made this many waiting writes durable.
+    /// Records a sync that made this many waiting writes durable.
     pub fn synced(&self, waiters: usize, took: Duration) {
         self.seconds.observe(took.as_secs_f64());
         self.syncs.inc();
@@ -87,7 +87,7 @@ impl LogMetrics {
     }
 }
 
-/// What this node asks its peers.
+/// Metrics of this node's calls to its peers.
 #[derive(Clone)]
 pub struct PeerMetrics {
     calls: IntCounterVec,
@@ -105,18 +105,18 @@ impl PeerMetrics {
         Ok(metrics)
     }
 
-    /// A call ended.
+    /// Records a finished call.
     pub fn called(&self, call: &str, ok: bool) {
         self.calls.with_label_values(&[call, if ok { "ok" } else { "failed" }]).inc();
     }
 }
 
-/// A leader that was heard, by itself or with its quorum, within this time is there.
+/// A leader counts as alive if it was heard from, or heard from its quorum, within this time.
 const HEARD_LATELY: Duration = Duration::from_secs(5);
-/// Messages of an outbox that are counted at most.
+/// The maximum number of outbox messages counted.
 const OUTBOX_COUNTED: u64 = 10_000;
 
-/// What each group does.
+/// Per-group metrics.
 #[derive(Clone)]
 pub struct GroupMetrics {
     apply_seconds: HistogramVec,
@@ -222,7 +222,7 @@ impl GroupMetrics {
         Ok(metrics)
     }
 
-    /// The series of a group's applied entries and of their time.
+    /// A group's metrics for applied entries and apply time.
     pub(crate) fn of_applying(&self, group: model::base::ids::GroupId) -> (IntCounter, Histogram) {
         let name = group.to_string();
         let labels = &[name.as_str()];
@@ -233,7 +233,7 @@ impl GroupMetrics {
         self.repairs.with_label_values(&[group.to_string().as_str(), store]).inc();
     }
 
-    /// Takes over how a group stands.
+    /// Updates a group's gauges.
     pub fn observe(&self, group: &Group) {
         let status = group.status();
         self.observe_position(group, &status);

@@ -67,7 +67,7 @@ impl Past {
         Ok(Self { floors: floors.unwrap_or_default(), reset_ms, is_damaged: engine.read_file(DAMAGED_FILE)?.is_some() })
     }
 
-    /// Each readmission gives a later one.
+    /// Increases with each readmission.
     pub fn generation(&self) -> Generation {
         self.floor(GroupId::Directory).map_or_else(Generation::default, |floor| (floor.index, self.reset_ms))
     }

@@ -1,5 +1,5 @@
-//! Which of a node's replicas is read for which slot. While a slot moves two groups have its rows; whoever reads several groups takes one
-//! [`Routing`] for all of them, and so meets each record once (decision 56).
+//! Maps each slot to the replica that is read for it. While a slot moves, two groups have its rows. A reader of several
+//! groups uses one [`Routing`] for all of them, and so sees each record once (decision 56).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use crate::storage;
 /// Where the slots were at one moment.
 pub struct Routing {
     holdings: Holdings,
-    /// Of every replica of a records group, how many changes of its holdings this is of.
+    /// For each records group, the change count of its holdings when this routing was built.
     moves: Vec<u64>,
     /// By slot.
     holders: Vec<Option<GroupId>>,
@@ -66,7 +66,7 @@ impl Routing {
         Ok(Self { holdings, moves, holders, shares, lacking })
     }
 
-    /// Whether the replicas still say the same.
+    /// Whether the replicas' holdings are unchanged since this routing was built.
     pub(crate) fn is_of(&self, groups: &Groups) -> bool {
         let mut known = self.moves.iter();
         // The first count needs no lock, and is ahead of the second only during a change.
@@ -75,22 +75,23 @@ impl Routing {
         groups.records().all(|group| known.next().is_some_and(|moves| is_same(group, *moves))) && known.next().is_none()
     }
 
-    /// What each group said.
+    /// The holdings that each group reported.
     pub fn holdings(&self) -> &Holdings {
         &self.holdings
     }
 
-    /// Of the groups that a question asks, in their order.
+    /// The shares of the groups that a query reads, in group order.
     pub fn shares(&self) -> impl Iterator<Item = &Share> {
         self.shares.values()
     }
 
-    /// Of a group, if a question asks it.
+    /// A group's share, if queries read that group.
     pub fn share(&self, group: GroupId) -> Option<&Share> {
         self.shares.get(&group)
     }
 
-    /// An error where the shares are not all: a slot has left a replica and not come to another, or a group is not here yet.
+    /// Fails unless the shares cover every slot: a slot may have left one replica and not reached another, or a group
+    /// may not have started here.
     pub fn whole(&self) -> Result<(), GroupError> {
         self.lacking.map_or(Ok(()), |group| Err(behind(group)))
     }
@@ -113,7 +114,7 @@ impl Routing {
         self.shares.keys().any(|group| self.holdings.of(*group, slot).epoch > 1)
     }
 
-    /// The group that takes a write to a slot. None: it is between two, for a moment.
+    /// The group that accepts writes to a slot. None while the slot is briefly between two groups.
     pub fn taker(&self, slot: SlotId) -> Option<GroupId> {
         self.holdings.taker(slot)
     }
@@ -135,7 +136,8 @@ impl Share {
         self.slots
     }
 
-    /// Reads the replica's state at one moment, without the rows of other slots; an error where it has let one of these go since.
+    /// Reads a consistent view of the replica, without the rows of other slots. Fails if it has since released one of
+    /// these slots.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
         self.read_as(false, read)
     }
@@ -181,17 +183,18 @@ impl Share {
         read?.ok_or_else(|| behind(self.id()))
     }
 
-    /// Whether the state that is being read has adopted a slot since: what it answers is then not all that its position stands for.
+    /// Whether the state being read has adopted a slot since this routing was built. If so, the answer does not cover
+    /// everything up to its position.
     pub fn has_gained(&self, state: State<'_>) -> storage::Result<bool> {
         self.any_since(state, |_, _, adopted| adopted)
     }
 
-    /// Whether a slot is such by now, by its claim and whether the group has adopted it since.
+    /// Whether any slot now satisfies a predicate of its claim and of whether the group has adopted it since.
     fn any_since(&self, state: State<'_>, such: impl Fn(SlotId, Claim, bool) -> bool) -> storage::Result<bool> {
         if self.group.machine().moves() == self.moves {
             return Ok(false);
         }
-        // No adoption makes the first ownership.
+        // A slot's first ownership is not an adoption.
         let then = |slot| self.moved.get(slot).map_or(1, |held| held.holding.epoch.max(1));
         let moved = state.moved()?;
         Ok(moved.iter().any(|(slot, held)| such(*slot, held.holding.claim(), held.holding.epoch > then(slot))))
@@ -199,8 +202,8 @@ impl Share {
 }
 
 impl Groups {
-    /// The replicas that an answer depends on: none of a records group that was never given a slot; and of the audit groups, of which
-    /// any will do, the one that was heard last.
+    /// The replicas that an answer depends on. Records groups that never had a slot are excluded. Any audit group
+    /// suffices, so only the most recently heard one is included.
     pub fn in_use(&self) -> impl Iterator<Item = &Group> {
         let routing = self.routing().ok();
         let is_asked = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
@@ -209,11 +212,11 @@ impl Groups {
         others.chain(log)
     }
 
-    /// Where the slots are, once every replica that is asked has all that was acknowledged before (Linearizable).
+    /// The routing, once every replica that it reads has applied all previously acknowledged writes (linearizable).
     pub async fn linearize(&self, deadline: Duration) -> Result<Arc<Routing>, GroupError> {
         let (end, mut fresh) = (Instant::now() + deadline, BTreeSet::new());
         loop {
-            // What one has applied meanwhile may name another.
+            // Entries that one replica has just applied may point to another group.
             let routing = self.routing()?;
             let rest: Vec<&Share> = routing.shares().filter(|share| fresh.insert(share.id())).collect();
             if rest.is_empty() {
@@ -224,7 +227,7 @@ impl Groups {
         }
     }
 
-    /// The same of one slot, which needs no group but its owner.
+    /// The same for one slot, which needs only its owner.
     pub async fn linearize_slot(&self, slot: SlotId, deadline: Duration) -> Result<Share, GroupError> {
         let end = Instant::now() + deadline;
         let left = || end.saturating_duration_since(Instant::now());

@@ -1,5 +1,5 @@
-//! openraft's own conformance suite on our log and state machine, over both engines. What of a log survives the loss of
-//! everything unsynced, and what a machine does beside the suite, stand in files of their own.
+//! Runs openraft's conformance suite on our log and state machine, with both engines. Durability tests and further
+//! state machine tests are in separate files.
 
 use std::sync::Arc;
 
@@ -31,7 +31,7 @@ struct Carried {
     files: SnapshotFiles,
 }
 
-/// The machine, with the transfer of files that the network does otherwise.
+/// The machine, plus the file transfer that the network normally does.
 #[derive(Clone)]
 struct Carrying(Machine);
 

@@ -1,5 +1,5 @@
-//! The one place that spells openraft's generics, and the conversions between its types, the stored forms and the peer
-//! protocol. Nothing of openraft is stored or sent as such: its layout may change, ours may not.
+//! The only place that spells out openraft's generics, and the conversions between its types, the stored forms and the
+//! peer protocol. No openraft type is stored or sent directly, because its layout may change and ours must not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ impl std::fmt::Display for Proposal {
     }
 }
 
-/// What came of an entry; none for what is no command.
+/// The outcome of an entry. None for an entry that is not a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Applied(pub Option<Outcome>);
 
@@ -36,7 +36,7 @@ impl std::fmt::Display for Applied {
     }
 }
 
-/// Where a member is reached.
+/// A member's address.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     pub address: String,
@@ -70,7 +70,7 @@ pub type Snapshot = openraft::type_config::alias::SnapshotOf<Config, SnapshotFil
 pub type Metrics = openraft::RaftMetrics<Config>;
 pub type Raft = openraft::Raft<Config, crate::machine::Machine>;
 
-/// A snapshot that lies in the state store: a checkpoint of its own by name, or one that was received, by its files.
+/// A snapshot in the state store: a local checkpoint, by name, or a received one, by its files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SnapshotFiles {
     Checkpoint(String),
@@ -233,7 +233,7 @@ pub fn decode_entry(bytes: &[u8]) -> Result<Entry, CodecError> {
     Ok(Entry { log_id: stored.id.into(), payload })
 }
 
-/// How far a state machine is; in the same batch as the data.
+/// A state machine's position. It is written in the same batch as the data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
     pub applied: Option<StoredLogId>,
@@ -316,7 +316,7 @@ mod tests {
     use openraft::EntryPayload;
 
     #[test]
-    fn the_fixtures_of_what_a_log_stores_are_read() {
+    fn the_stored_log_fixtures_decode() {
         use model::base::codec::fixtures;
         let lines =
             std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../formats/stored.txt")).expect("is there");
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_come_back_as_they_were() {
+    fn entries_round_trip() {
         let id = LogId::new(LeaderId { term: 3, node_id: 2 }, 17);
         let members: BTreeMap<u64, Member> = (1..=3).map(|n| (n, Member { address: format!("host-{n}:1") })).collect();
         let membership = Membership::new(vec![BTreeSet::from([1, 2]), BTreeSet::from([2, 3])], members).expect("valid");
@@ -343,7 +343,7 @@ mod tests {
         }
     }
 
-    /// The first format ever written; it must decode for good.
+    /// The first released format, which must always decode.
     #[test]
     fn an_entry_of_the_first_format_still_decodes() {
         let id = StoredLogId { term: 1, node: 2, index: 3 };

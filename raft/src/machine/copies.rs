@@ -312,7 +312,7 @@ impl Machine {
         if is_another { self.announce_replaced() } else { Ok(()) }
     }
 
-    /// Tells readers that the state is another one. `moves` was raised before it changed.
+    /// Notifies readers that the state was replaced. `moves` was incremented before the change.
     pub(super) fn announce_replaced(&self) -> Result<()> {
         let store = self.serving_store();
         self.take_note_of_moves(State(&*store).moved()?);
@@ -408,7 +408,7 @@ impl Machine {
         self.unstage()?;
         self.0.engine.write_file(&self.mirror_file(), &[])?;
         self.serve(None, false)?;
-        // Otherwise the replica may not have caught up with the mirror that was lost.
+        // While the mirror is being rebuilt, the replica may not have caught up with the lost one.
         if !self.is_rebuilding(Part::Mirror) {
             self.note_mirror_served(false)?;
         }

@@ -27,7 +27,7 @@ impl Phase {
         format!("repair-{group}.{}", part.name())
     }
 
-    /// Of an error, without its remedy.
+    /// The phase for an error, without the error's remedy text.
     pub fn damaged(error: &str) -> Self {
         Self::Damaged(error.replace(&format!("; {REMEDY_DAMAGED}"), ""))
     }
@@ -70,8 +70,8 @@ impl Machine {
         Part::ALL.into_iter().any(|part| self.is_rebuilding(part))
     }
 
-    /// Whether a repair keeps this node out of the group's elections. A mirror that has served may have stood in for a
-    /// deleted log. Beside any other the log is whole.
+    /// Whether a repair keeps this node out of the group's elections. A mirror that has served may have replaced a
+    /// deleted log; with any other mirror the log is complete.
     pub(crate) fn must_abstain(&self) -> bool {
         self.is_rebuilding(Part::State)
             || (self.is_rebuilding(Part::Mirror) && self.0.copies.has_served_mirror.load(Ordering::SeqCst))
@@ -83,8 +83,8 @@ impl Machine {
         self.0.metrics.count_repair(self.0.group, store);
     }
 
-    /// The text of a store's error. If it is damage that other nodes can make good, the store is marked and the text
-    /// asks only for a restart.
+    /// The text of a store's error. If other nodes can repair the damage, the store is marked and the text asks only
+    /// for a restart.
     fn blame(&self, part: Part, error: &dyn Display) -> String {
         let text = error.to_string();
         let has_peers = self.replica_position().members.as_ref().is_some_and(|members| members.addresses.len() > 1);
@@ -111,7 +111,7 @@ impl Machine {
         self.fail_in(if self.serving_mirror().is_some() { Part::Mirror } else { Part::State }, error);
     }
 
-    /// An error of the replica's state, for Raft to stop at.
+    /// Converts an error of the replica's state into one that stops Raft.
     pub(super) fn state_failed(&self, error: impl Display) -> io::Error {
         io::Error::other(self.blame(Part::State, &error))
     }

@@ -1,5 +1,5 @@
-//! The state machine of a group replica: `model::command::decide` on each entry, one batch with the data and the applied index,
-//! and only then the answers.
+//! The state machine of a replica. It runs `model::command::decide` on each entry, writes the data and the applied
+//! index in one batch, and only then responds.
 
 mod changed;
 mod copies;
@@ -49,23 +49,23 @@ use crate::types::{
     Applied, Config, LogId, Position, Snapshot, SnapshotFiles, SnapshotMeta, StoredLogId, StoredMembership,
 };
 
-/// Entries decided into one batch at most.
+/// The maximum number of entries applied in one batch.
 const BATCH_ENTRIES_MAX: usize = 256;
 /// In a mirrored group a batch also ends after this many writes or bytes of commands, so that its changes fit a message.
 const MIRRORED_BATCH: (usize, usize) = (512, 128 * 1024);
 /// Checkpoints kept, newest first, besides those that are being sent.
 const CHECKPOINTS_KEPT: usize = 2;
 
-/// What others may wait for: how far the replica is, and how often its state was replaced by a snapshot.
+/// The replica's observable progress: how far it has applied, and how often a snapshot has replaced its state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
     pub applied: u64,
     pub installs: u64,
-    /// One more with each batch that changed agencies, agreements, memoranda, roles, access policies, keys of data,
-    /// the register of root keys or how the cluster is grown, and with each snapshot: what was read of them under another number may have
-    /// changed.
+    /// Incremented by each snapshot, and by each batch that changes agencies, agreements, memoranda, roles, access
+    /// policies, data encryption keys, the root key register or the cluster's growth settings. Values of those that
+    /// were read under another count may be stale.
     pub powers: u64,
-    /// The time that what was applied proves to have come.
+    /// The lower bound on the current time that the applied entries prove.
     pub reached: Reached,
 }
 
@@ -77,29 +77,29 @@ struct Inner {
     group: GroupId,
     store: Arc<dyn StateStore>,
     hot: hot::HotRows,
-    /// Of the replica.
+    /// The replica's journal.
     journal: Journal,
     copies: copies::Copies,
     engine: Arc<dyn Engine>,
     metrics: GroupMetrics,
-    /// Held while a batch is applied, and while a snapshot takes position and checkpoint of one moment.
+    /// Held while a batch is applied, and while a snapshot takes a consistent position and checkpoint.
     position: Mutex<Position>,
     progress: watch::Sender<Progress>,
-    /// Checkpoints that are being sent, with how often.
+    /// The checkpoints being sent, with the number of transfers of each.
     sending: std::sync::Mutex<BTreeMap<String, usize>>,
-    /// Damage that a read met. The node stops at it: what else is damaged nobody knows.
+    /// Corruption that a read found. The node stops, because the extent of the damage is unknown.
     damage: OnceLock<String>,
-    /// The highest feature level that it applies, where that is not the newest.
+    /// The highest feature level that it applies, if lower than the newest.
     known: OnceLock<Level>,
     /// The feature level of the stored state.
     level: AtomicU16,
     posts: Posts,
     pace: Pace,
-    /// The group's series of applied entries and of their time, from the first batch on.
+    /// The group's metrics for applied entries and apply time, created with the first batch.
     applying: OnceLock<(IntCounter, Histogram)>,
-    /// One more before each change of what the group is to its slots is stored.
+    /// Incremented before each change of the group's slot holdings is stored.
     moves: AtomicU64,
-    /// What it is to them, and the count of changes that this is of.
+    /// The slot holdings, with the value of `moves` that they correspond to.
     moved: std::sync::Mutex<(u64, Arc<Moved>)>,
     /// By slot, the versions of records that were applied since the start.
     writes: std::sync::Mutex<BTreeMap<SlotId, u64>>,
@@ -144,7 +144,8 @@ impl Machine {
         })))
     }
 
-    /// Has it apply nothing above a level, as an older program would not. Its state must not be above that already.
+    /// Limits the feature level that it applies, like an older software version. The state must not already be above
+    /// that level.
     pub fn knowing(self, known: Level) -> Result<Self> {
         self.0.known.get_or_init(|| known);
         self.must_know(State(&*self.0.store).level()?)?;
@@ -199,12 +200,12 @@ impl Machine {
         &self.0.store
     }
 
-    /// Follows how far the replica is.
+    /// Subscribes to the replica's progress.
     pub fn progress(&self) -> watch::Receiver<Progress> {
         self.0.progress.subscribe()
     }
 
-    /// How far it is now.
+    /// The current progress.
     #[doc(hidden)]
     pub fn progress_now(&self) -> Progress {
         *self.0.progress.borrow()
@@ -230,12 +231,14 @@ impl Machine {
         result.ok_or_else(|| self.damaged("a view was not read".into()))
     }
 
-    /// What the group keeps about slots that moved, and how many changes of that it is of. The digest of a copy is not kept up in it.
+    /// The group's record of moved slots, with the change count that it corresponds to. The digest of a slot's copy is
+    /// not kept current in it.
     pub fn moved(&self) -> (u64, Arc<Moved>) {
         self.0.moved.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// How many such changes were begun. Asked while a state is read: if it is what [`Self::moved`] said, that state is as it said.
+    /// The number of slot changes started. Call it during a read: if it equals the count from [`Self::moved`], the
+    /// state being read has those holdings.
     pub fn moves(&self) -> u64 {
         self.0.moves.load(Ordering::SeqCst)
     }
@@ -258,18 +261,19 @@ impl Machine {
         }
     }
 
-    /// The damage that a read met, if one did.
+    /// The corruption that a read found, if any.
     pub fn damage(&self) -> Option<String> {
         self.0.damage.get().cloned()
     }
 
-    /// Where the members of the group are reached, as far as this state knows.
+    /// The addresses of the group's members, according to this state.
     pub async fn addresses(&self) -> Vec<String> {
         let position = self.with_journal(Journal::position);
         position.members.iter().flat_map(|members| members.addresses.values().cloned()).collect()
     }
 
-    /// Nodes look at signatures before they propose: an entry that is refused for one was let in by a member that did not (T16).
+    /// Nodes verify signatures before proposing, so an entry refused for its signature came from a member that skipped
+    /// the check (T16).
     fn alarm(&self, index: u64, outcome: &Outcome) {
         if let Outcome::Refused(refusal) = outcome
             && refusal.code == RefusalCode::SignatureRefused
@@ -287,13 +291,13 @@ impl Machine {
         self.0.store.sync().await
     }
 
-    /// Reads all of the state, and takes note of damage as any reading does.
+    /// Reads the whole state, recording any corruption as a normal read does.
     pub fn inspect(&self) -> Result<()> {
         self.read(state::intact)
     }
 
-    /// Checks a received state: that it is of the entry that it is said to be of, and that each row is as it was written. The
-    /// digests of a transfer tell only that it is what the sender has.
+    /// Checks that a received state is at the claimed entry and that every row is intact. The transfer's digests prove
+    /// only that it matches the sender's files.
     pub fn check_of(&self, meta: &SnapshotMeta) -> Check {
         let announced = meta.last_log_id.map(StoredLogId::from);
         let machine = self.clone();
@@ -314,7 +318,8 @@ impl Machine {
     /// Commits what was decided; returns the position it leads to.
     fn commit(&self, overlay: Overlay<'_>, position: &Position) -> io::Result<()> {
         let (mut held, known) = (overlay.held_anew().clone(), self.moved().1);
-        // Each part of a copy changes its digest, which no reader asks for; each change that counts has all of them look again.
+        // Ignore changes to the digest alone. Every part of a copy changes it, no reader needs it, and each counted
+        // change makes all readers reload.
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
         let (is_read, changes_powers) = (self.reads_replica(), overlay.changes_powers());
         held.retain(|_, _| is_read);
@@ -345,7 +350,7 @@ impl Machine {
             self.reread_level().map_err(io::Error::other)?;
         }
         if !held.is_empty() {
-            // Not read again: it is one row of a thousand, which all have a long history in the store.
+            // Update it in memory: it is one row among a thousand, each with a long history in the store.
             let mut moved = Moved::clone(&known);
             moved.extend(held);
             self.take_note_of_moves(moved);
@@ -356,8 +361,8 @@ impl Machine {
         Ok(())
     }
 
-    /// Forgets the feed up to an index, unless a snapshot replaced the state since `installs` was read: the new state's feed
-    /// is another one, and what it lacks must not look as if it were indexed.
+    /// Trims the feed up to an index, unless a snapshot has replaced the state since `installs` was read. The new state
+    /// has a different feed, which must not appear to be indexed.
     pub async fn trim_feed(&self, installs: u64, upto: u64) -> Result<()> {
         if let Some(mirror) = self.serving_mirror() {
             // After a crash, an index that is ahead of the mirror would not answer until the next pull.
@@ -382,7 +387,7 @@ impl Machine {
         Sending { machine: self.clone(), name: name.to_string() }
     }
 
-    /// Takes a checkpoint that is no snapshot, and says of which moment it is.
+    /// Takes a checkpoint that is not a Raft snapshot, and returns its position.
     pub(crate) async fn checkpoint(&self, name: &str) -> Result<Position> {
         self.flush().await?;
         let position = self.0.position.lock().await;
@@ -409,7 +414,7 @@ impl Machine {
         let name = checkpoint_name(applied);
         let is_current =
             |snapshot: Snapshot| matches!(snapshot.snapshot, SnapshotFiles::Checkpoint(ref it) if *it == name);
-        // One of the same entry is the same: replacing it would cut off who is just sending it.
+        // Reuse a snapshot of the same entry: replacing it would break a transfer in progress.
         if !self.current_snapshot()?.is_some_and(is_current) {
             if !planted(KnownBug::LogPurgedAboveFlushed) {
                 self.0.store.checkpoint(&name).await?;
@@ -503,7 +508,7 @@ fn checkpoint_name((term, index): (u64, u64)) -> String {
     format!("{term}-{index}")
 }
 
-/// The log index and term that a checkpoint's name carries; lowest for what is no checkpoint of ours.
+/// The log index and term in a checkpoint's name. Unrecognised names sort lowest.
 fn checkpoint_position(name: &str) -> (u64, u64) {
     let numbers = name.split_once('-').and_then(|(term, index)| Some((index.parse().ok()?, term.parse().ok()?)));
     numbers.unwrap_or_default()
@@ -534,7 +539,7 @@ impl RaftStateMachine<Config> for Machine {
             let mut room = if self.watch_head().is_some() { MIRRORED_BATCH } else { (usize::MAX, usize::MAX) };
             while (count as usize) < BATCH_ENTRIES_MAX && room.0 > 0 && room.1 > 0 {
                 let Some((entry, responder)) = entries.try_next().await? else {
-                    // The stream must not be asked again.
+                    // The stream must not be polled again.
                     more = false;
                     break;
                 };
@@ -612,7 +617,7 @@ impl RaftStateMachine<Config> for Machine {
             let is_read = self.reads_replica();
             self.0.moves.fetch_add(is_read.into(), Ordering::SeqCst);
             self.0.hot.clear();
-            // Whoever received it has read every row already.
+            // The receiver has already verified every row.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
             self.0.journal.reopen(State(&*self.0.store)).map_err(io::Error::other)?;
             self.0.posts.reset();

@@ -1,14 +1,14 @@
-//! The time that the log proves to have come, whatever this node's own clock shows (T26). No leader stamps what a
-//! majority's clocks do not show, so whoever has applied an entry knows that it is as late as that, and later by what
-//! has passed since.
+//! A lower bound on the current time, proved by the log and independent of this node's wall clock (T26). A leader
+//! stamps only times that a majority's clocks confirm, so the time is at least an applied entry's timestamp plus the
+//! time elapsed since.
 
 use model::base::time::UnixMillis;
 use tokio::time::Instant;
 
-/// A monotonic clock may run fast by one part in so many.
+/// A monotonic clock may run fast by one part in this many.
 const FAST: u64 = 1_000;
 
-/// Log time, and when this replica came to it.
+/// A log time, and when this replica applied it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reached {
     time: UnixMillis,
@@ -20,14 +20,14 @@ impl Reached {
         Self { time, at }
     }
 
-    /// The time that it is now at least.
+    /// The lower bound on the current time.
     pub fn least(&self, now: Instant) -> UnixMillis {
         let passed = now.saturating_duration_since(self.at).as_millis() as u64;
         self.time.after(passed - passed.div_ceil(FAST))
     }
 
-    /// The same once an entry was applied: one that was stamped by a slow clock proves less than the one before it.
-    /// Log time is earlier than before only if it was set back.
+    /// The bound after applying an entry. An entry stamped by a slow clock may prove less than its predecessor. Log
+    /// time decreases only if it was explicitly set back.
     pub(super) fn with(self, time: UnixMillis, at: Instant) -> Self {
         if time > self.least(at) || time < self.time { Self::new(time, at) } else { self }
     }
@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn t26_time_goes_on_from_the_latest_entry_and_never_back() {
+    fn t26_time_advances_from_the_latest_entry_and_never_decreases() {
         let (noon, begun) = (UnixMillis(1_800_000_000_000), Instant::now());
         let reached = Reached::new(noon, begun);
         let later = begun + Duration::from_secs(10);
@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn log_time_that_was_set_back_proves_no_more() {
+    fn setting_log_time_back_lowers_the_bound() {
         let (noon, begun) = (UnixMillis(1_800_000_000_000), Instant::now());
         assert_eq!(Reached::new(noon.after(90_000), begun).with(noon, begun).least(begun), noon);
     }

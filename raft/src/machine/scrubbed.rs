@@ -1,4 +1,4 @@
-//! Compacts the places of a replica's store in which records were deleted.
+//! Compacts the key ranges of a replica's store in which records were deleted.
 
 use model::storage::scrub::prefixes;
 use model::storage::tables::UNSCRUBBED;
@@ -7,7 +7,7 @@ use super::{Machine, State};
 use crate::storage::{Op, Result};
 
 impl Machine {
-    /// Rewrites the files of the marked places, or all files, and then deletes the marks.
+    /// Rewrites the files of the marked ranges, or all files, and then deletes the marks.
     pub(crate) async fn compact_marked(&self, is_whole: bool) -> Result<()> {
         let (store, installs) = (&self.0.store, self.0.progress.borrow().installs);
         let marks = State(&**store).unscrubbed()?;
@@ -16,7 +16,7 @@ impl Machine {
         } else if !marks.is_empty() {
             store.compact_prefixes(Vec::from_iter(prefixes(&marks))).await?;
         }
-        // A mark that an entry or a snapshot has written meanwhile is for the next time.
+        // Marks that an entry or a snapshot wrote in the meantime are left for the next run.
         let _unchanged = self.0.position.lock().await;
         if self.0.progress.borrow().installs != installs {
             return Ok(());

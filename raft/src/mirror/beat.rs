@@ -102,11 +102,11 @@ impl Entry {
     }
 }
 
-/// Dates a source's moments by this node's clock, so that a beat needs no request.
+/// Maps a source's timestamps to this node's clock, so that a beat needs no request.
 ///
-/// This node sends a stamp now and then, and the source says when it came. A later moment of the source is later than the
-/// stamp by at least what the source's clock has counted since. So a beat that was delayed, or whose source stood still,
-/// looks older and never younger.
+/// This node periodically sends a stamp, and the source reports when it arrived. A later source time is after the stamp
+/// by at least what the source's clock has counted since. So a delayed beat, or one from a paused source, looks older
+/// and never younger.
 pub(super) struct Dating {
     began: Instant,
     /// The milliseconds from `began` until a stamp was sent, and the source's clock when it came.
@@ -195,7 +195,7 @@ mod tests {
         // This one waited half a second on its way.
         dating.note(3_100, 73_500);
         assert_eq!([74_000, 75_500, 78_501].map(|ms| dating.earliest(ms)), [at(4_092), at(5_096), None]);
-        // The source stood still for a minute, before which it was last confirmed.
+        // The source was last confirmed before it paused for a minute.
         dating.note(66_100, 76_000);
         assert_eq!([75_500, 76_000].map(|ms| dating.earliest(ms)), [at(5_096), at(66_100)]);
     }

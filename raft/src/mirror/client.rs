@@ -1,5 +1,5 @@
-//! A port's side of the mirror protocol without any storage, so that one process can stand in for hundreds of ports.
-//! It starts at each group's present position, and counts the rows that it gets instead of keeping them.
+//! A port's side of the mirror protocol without any storage, so that one process can simulate hundreds of ports. It
+//! starts at each group's current position, and counts the rows that it receives instead of storing them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -92,7 +92,7 @@ pub struct MirrorClient {
 }
 
 impl MirrorClient {
-    /// `router` speaks for a node that is, or will be, a port in the layout.
+    /// `router` belongs to a node that is, or will be, a port in the layout.
     pub fn new(router: Router, port: &str, heartbeat: Duration) -> Self {
         Self { router, port: port.to_string(), heartbeat, received: Arc::default() }
     }

@@ -10,7 +10,7 @@ use crate::machine::State;
 use crate::storage::{Op, Result, StorageError, Store, keys};
 use crate::types::Position;
 
-/// One copy of a watch set. A group has room for two, so that a new one is built while the old one serves.
+/// One copy of a watch set. A group can have two, so that a new one is built while the old one serves.
 pub(crate) struct Mirror {
     pub store: Arc<dyn Store>,
     /// Which of the two it is.

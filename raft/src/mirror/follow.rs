@@ -128,9 +128,9 @@ struct Building {
     page_from: Option<Vec<u8>>,
     /// The index of its newest page. It is consistent from there on.
     complete_at: u64,
-    /// When the last pull was sent that a leader confirmed it by, and the index.
+    /// The send time and index of the last pull that a leader confirmed.
     confirmed: Option<(Instant, u64)>,
-    /// Since when it lacks nothing but that confirmation.
+    /// Since when it has been waiting only for that confirmation.
     ready_at: Option<Instant>,
 }
 

@@ -92,7 +92,7 @@ impl Journal {
         self.lock().history.agrees_with(id)
     }
 
-    /// Notes a leader's last entry, at which a mirror may stand although no batch of this copy ends there.
+    /// Notes a leader's last entry, which may be a mirror's position although no batch of this copy ends there.
     pub fn saw(&self, id: Option<StoredLogId>) {
         self.lock().history.extend(id);
     }

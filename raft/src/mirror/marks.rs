@@ -97,7 +97,7 @@ pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
     }
 }
 
-/// How this node's copies stand to the directory's marks.
+/// How this node's copies compare with the directory's marks.
 enum Marks {
     Unknown,
     Missed,

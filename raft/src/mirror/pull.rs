@@ -1,4 +1,4 @@
-//! One pull: what a mirror asks, whom it asks, and how a source answers.
+//! A mirror's pull: the request, the choice of source, and the source's response.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -125,7 +125,7 @@ impl Group {
         Ok(match agrees {
             Some(true) => Checked::from(update),
             Some(false) if confirmed.is_some() => Checked::Diverged,
-            // Without the leader's word, this node may be the one that is wrong.
+            // Without the leader's confirmation, this node may be the one that is wrong.
             Some(false) if !is_page => return Err(self.unavailable("this node and the mirror have different logs")),
             Some(false) | None => Checked::Gap,
         })

@@ -22,13 +22,13 @@ use crate::group::Group;
 use crate::groups::Groups;
 use crate::remote::Peer;
 
-/// The time between two looks at the layout and the leaders.
+/// The interval between checks of the layout and the leaders.
 const LOOK: Duration = Duration::from_millis(500);
 /// No stream is opened while the directory has been silent for this long. Pulls find it again.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 /// A stream that lasts this long counts as a success, and a port may then change to a nearer source.
 const SETTLED: Duration = Duration::from_secs(10);
-/// A port chooses a source that has failed last for this long.
+/// For this long after a source fails, a port tries it last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
 /// The pause after a failure doubles this often.
 const DOUBLINGS_MAX: u32 = 5;

@@ -30,10 +30,10 @@ use crate::types::{
     Config, Member, Position, Snapshot, SnapshotFiles, Vote, encode_entry, log_id_from, log_id_to, vote_from, vote_to,
 };
 
-/// A message with entries may take this long: openraft's own time for it, less than a heartbeat, is too short for a
-/// mebibyte over a slow line, and what never arrives is sent again for ever.
+/// The timeout of a message with entries. openraft's own, less than a heartbeat, is too short for one MiB over a slow
+/// link, and a message that always times out would be resent forever.
 const ENTRIES_DEADLINE: Duration = Duration::from_secs(3);
-/// A snapshot's transfer and installation may take this long; what was sent is kept when it takes longer.
+/// The timeout for transferring and installing a snapshot. Data already sent is kept after a timeout.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
 /// How often a call that ran out of time is continued with the same snapshot. The log is kept meanwhile.
 const INSTALL_ROUNDS: usize = 36;
@@ -51,7 +51,7 @@ const REPEATS_MAX: u128 = 4;
 pub struct GroupNetworks {
     pub router: Router,
     pub machine: Machine,
-    /// The group, once there is one: its replica is made with this.
+    /// Set once the group exists, because its replica is constructed with this factory.
     pub(crate) group: Arc<OnceLock<WeakGroup>>,
 }
 
@@ -99,8 +99,8 @@ impl GroupNetwork {
         Some(self.router.route(self.id(), self.target))
     }
 
-    /// A receiver found what this node sent damaged. Is it the state itself, the node stops; else it was the transfer, and is
-    /// sent again.
+    /// Handles a receiver's report of a damaged snapshot. If the local state is damaged, the node stops. Otherwise the
+    /// transfer was at fault and is repeated.
     fn inspect(&self, name: &str, refusal: &tonic::Status) {
         let reason = refusal.message();
         tracing::warn!(group = %self.id(), to = %self.target, snapshot = name, reason, "a snapshot was refused as damaged");

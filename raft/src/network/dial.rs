@@ -15,7 +15,7 @@ use super::pipe::Connecting;
 pub(super) struct Dial {
     pub network: Arc<dyn Network>,
     pub address: String,
-    /// The name that its certificate must have, if it is known who is there.
+    /// The name that its certificate must have, if the peer's identity is known.
     pub name: Option<String>,
     pub timeout: Duration,
 }

@@ -20,7 +20,7 @@ const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 const TURN_PAUSE: Duration = Duration::from_millis(100);
 
 /// A group receives one snapshot at a time. With a layout, a sender whose last call timed out waits for that call's
-/// installation, until its own deadline. Otherwise it is told to come again.
+/// installation, until its own deadline. Otherwise it is told to retry later.
 pub(super) async fn turn(groups: &Groups, group: &Group) -> Result<OwnedMutexGuard<()>, Status> {
     loop {
         match group.transfer_lock() {
@@ -30,7 +30,7 @@ pub(super) async fn turn(groups: &Groups, group: &Group) -> Result<OwnedMutexGua
     }
 }
 
-/// Fetches what of a snapshot is not here yet.
+/// Fetches the missing parts of a snapshot.
 pub(crate) async fn fetch(
     groups: &Groups,
     group: &Group,
@@ -44,7 +44,7 @@ pub(crate) async fn fetch(
     let have = store.received(manifest).await.map_err(failed)?;
     let lacks = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
     let lacks = lacks.fold(0, u64::saturating_add);
-    // Whoever sends it, a disk that is filled to its end stops every group of this node (T15).
+    // Check this for every sender, because a full disk stops every group on this node (T15).
     if let Some(room) = router.presence().snapshot_room.filter(|room| lacks > *room) {
         tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
         return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));

@@ -63,28 +63,28 @@ pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const REFUSAL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The most that distance adds to the deadline of a probe.
 const PROBE_EXTRA_MAX: Duration = Duration::from_secs(1);
-/// Bytes of one message between nodes: a message and its frame.
+/// The maximum size of a message between nodes, including framing.
 pub const PEER_MESSAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 
-/// How a refusal ends by which a node learns that it is no member any more.
+/// The suffix of the refusal that tells a node that it is no longer a member.
 const REMOVED: &str = "was removed from the cluster";
-/// What a peer has said of its ailments counts for so long.
+/// How long a peer's reported health conditions remain valid.
 const AILMENTS_FRESH: Duration = Duration::from_secs(10);
-/// The call that asks who is there.
+/// The name of the call that identifies a peer.
 const DESCRIBE: &str = "describe";
 
-/// What a node tells of itself to whoever asks who is there.
+/// What a node reports about itself in a describe call.
 #[derive(Debug, Clone, Default)]
 pub struct Presence {
     pub site: Site,
     /// Whether it can be an island.
     pub has_spools: bool,
-    /// Events that it has not handed over.
+    /// The number of spooled events that it has not uploaded.
     pub spooled: u64,
-    /// The highest feature level that it knows, where that is not the newest.
+    /// The highest feature level that it supports, if lower than the newest.
     pub level: Option<Level>,
     pub ailments: Ailments,
-    /// Bytes that a snapshot may take of its disk; None: the machine does not say what is free.
+    /// The disk space available for a snapshot, in bytes. None if the machine does not report free space.
     pub snapshot_room: Option<u64>,
 }
 
@@ -164,12 +164,12 @@ struct Inner {
     guard: OnceLock<Arc<GuardedClock>>,
     metrics: PeerMetrics,
     stamps: Stamps,
-    /// By address, with a number that tells a connection from the one before.
+    /// By address, with a number that distinguishes a connection from its predecessor.
     channels: Mutex<Channels>,
     skew: Mutex<Skew>,
     presence: Mutex<Presence>,
     conditions: Mutex<BTreeMap<&'static str, Condition>>,
-    /// What each peer last said is wrong with it.
+    /// The health conditions that each peer last reported.
     ailments: Mutex<BTreeMap<NodeId, Ailments>>,
     cut_off: AtomicBool,
     removed: AtomicBool,
@@ -179,17 +179,17 @@ struct Inner {
     incarnations: Incarnations,
 }
 
-/// What a router stands on.
+/// A router's dependencies.
 pub struct Ground {
     pub network: Arc<dyn Network>,
     pub clock: Arc<dyn Clock>,
     pub metrics: PeerMetrics,
-    /// A random number that tells this start of the node from all others.
+    /// A random number that identifies this start of the node.
     pub start: u64,
 }
 
 impl Router {
-    /// A router that speaks for a node.
+    /// Creates a node's router.
     pub fn new(
         (cluster, epoch): (ClusterId, Epoch),
         me: NodeId,
@@ -243,7 +243,7 @@ impl Router {
         self
     }
 
-    /// What this node tells of itself.
+    /// What this node reports about itself.
     pub fn presence(&self) -> Presence {
         self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -253,12 +253,13 @@ impl Router {
         self.presence().level.unwrap_or(Level::NEWEST)
     }
 
-    /// Changes it.
+    /// Updates what this node reports about itself.
     pub fn present(&self, change: impl FnOnce(&mut Presence)) {
         change(&mut self.0.presence.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// Cuts the node off for a drill, or ends that: nothing passes either way but the question who is there.
+    /// Disconnects the node for a drill, or reconnects it. While it is disconnected, only describe calls pass in either
+    /// direction.
     pub fn cut_off(&self, cut_off: bool) {
         self.0.cut_off.store(cut_off, Ordering::Relaxed);
     }
@@ -279,12 +280,12 @@ impl Router {
         self.0.removed.store(false, Ordering::Relaxed);
     }
 
-    /// The node that it speaks for.
+    /// This node's id.
     pub fn me(&self) -> NodeId {
         self.0.me
     }
 
-    /// Where this node is reached.
+    /// This node's address.
     pub fn address(&self) -> &str {
         &self.0.address
     }
@@ -294,17 +295,17 @@ impl Router {
         self.0.cluster
     }
 
-    /// Which life of the cluster it is.
+    /// The cluster's epoch, which changes with each restore.
     pub fn epoch(&self) -> Epoch {
         self.0.epoch
     }
 
-    /// Whether a peer that says this of itself is of this cluster, and of this life of it.
+    /// Whether a peer's description matches this cluster and epoch.
     pub fn is_of_this_cluster(&self, said: &peer::DescribeReply) -> bool {
         said.cluster == self.0.cluster.0.as_slice() && said.epoch == self.0.epoch.told()
     }
 
-    /// What is wrong with this node, or with a peer that has answered it lately.
+    /// The health conditions of this node, or of a peer that has responded recently.
     pub fn ailments_of(&self, node: NodeId) -> Ailments {
         let mut all = self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner);
         if !self.heard_within(node, AILMENTS_FRESH) {
@@ -318,7 +319,7 @@ impl Router {
         self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, ailments);
     }
 
-    /// What tells whether a peer has the same key.
+    /// The token that shows whether a peer has the same key.
     pub fn key_check(&self) -> Token {
         self.0.key_check
     }
@@ -328,7 +329,7 @@ impl Router {
         &self.0.clock
     }
 
-    /// Names the guard that [`Self::clock`] is. Called once, before any group starts.
+    /// Sets the guard behind [`Self::clock`]. Called once, before any group starts.
     #[doc(hidden)]
     pub fn with_guard(self, guard: Arc<GuardedClock>) -> Self {
         self.0.guard.get_or_init(|| guard);
@@ -341,30 +342,31 @@ impl Router {
         self.0.guard.get_or_init(|| Arc::new(GuardedClock::new(self.0.clock.clone())))
     }
 
-    /// The time that a peer last told, and when.
+    /// The time that a peer last reported, and when.
     pub(crate) fn time_of(&self, peer: NodeId) -> Option<(UnixMillis, Instant)> {
         let seen = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).last_seen(peer);
         seen.map(|(clock_ms, at)| (UnixMillis(clock_ms), at))
     }
 
-    /// Whether a peer has lately told a time that is not this node's.
+    /// Whether a peer has recently reported a time that differs from this node's.
     #[doc(hidden)]
     pub fn hears_another_time(&self) -> bool {
         let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
         skew.offs_ms(self.0.clock.now().0, Instant::now()).any(|off| off > model::cluster::time::AGREEMENT_MS)
     }
 
-    /// Moments as this node and its peers tell each other.
+    /// The stamps that this node exchanges with its peers.
     pub(crate) fn stamps(&self) -> &Stamps {
         &self.0.stamps
     }
 
-    /// What stands in every message.
+    /// The routing header of every message.
     pub fn route(&self, group: GroupId, to: NodeId) -> peer::Route {
         peer::Route { to: to.0, group: group.number(), clock_ms: self.0.clock.now().0, ..self.0.route.clone() }
     }
 
-    /// The node of this cluster that a certificate's name stands for. Like [`CertificateName`], it takes one text for each.
+    /// The node of this cluster that a certificate name identifies. Like [`CertificateName`], it accepts only one
+    /// spelling per node.
     fn node_named(&self, name: &str) -> Option<NodeId> {
         let number = name.strip_prefix(self.0.node_names.as_str())?;
         let is_as_printed = number == "0" || !number.starts_with(['0', '+']);
@@ -376,7 +378,7 @@ impl Router {
         self.0.is_direct.store(true, Ordering::Relaxed);
     }
 
-    /// Takes note of a peer's clock.
+    /// Records a peer's clock reading.
     pub fn saw_clock(&self, peer: NodeId, clock_ms: u64) {
         if clock_ms > 0 {
             let now = tokio::time::Instant::now();
@@ -384,12 +386,12 @@ impl Router {
         }
     }
 
-    /// Whether a peer spoke to this node within a time.
+    /// Whether a peer was heard from within the given time.
     pub fn heard_within(&self, peer: NodeId, within: Duration) -> bool {
         self.silent_for(peer).is_some_and(|silent| silent <= within)
     }
 
-    /// How long ago a peer spoke to this node; None: not since it started.
+    /// The time since a peer was last heard from. None if it has not been since this node started.
     pub(crate) fn silent_for(&self, peer: NodeId) -> Option<Duration> {
         self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).seen_at(peer).map(|at| at.elapsed())
     }
@@ -431,7 +433,7 @@ impl Router {
         peer::DescribeRequest { from: self.0.me.0, key_check: self.0.key_check.0.to_vec().into(), wants_floors }
     }
 
-    /// Whether the machine at an address says that nobody listens there.
+    /// Whether the machine at an address refuses connections.
     pub(crate) async fn is_refused_at(&self, address: &str) -> bool {
         let connected = tokio::time::timeout(REFUSAL_TIMEOUT, self.0.network.connect(address)).await;
         matches!(connected, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
@@ -443,7 +445,7 @@ impl Router {
         skew.ahead_ms(self.0.me, voters, self.0.clock.now().0, tokio::time::Instant::now())
     }
 
-    /// How far this machine's wall clock is from the time of its peers, either way; None where that cannot be told.
+    /// The absolute offset of this machine's wall clock from its peers' time. None if it cannot be determined.
     pub fn clock_off_ms(&self) -> Option<u64> {
         let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
         skew.off_ms(self.guard().wall().0, tokio::time::Instant::now())
@@ -532,7 +534,7 @@ impl Router {
         self.0.channels.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs a call with a deadline. `name` is for metrics; with a node, nobody is called whose certificate names another.
+    /// Runs a call with a deadline. `name` is for metrics. If a node is given, the peer's certificate must name it.
     pub async fn call<T>(
         &self,
         name: &'static str,
@@ -545,7 +547,7 @@ impl Router {
         }
         let (number, client) = self.peer(address, node, Open::client)?;
         let sent = Instant::now();
-        // Boxed, so that the futures of callers that seldom come here stay small.
+        // Boxed, so that the futures of callers that rarely take this path stay small.
         let answered = tokio::time::timeout(deadline, Box::pin(call(client))).await;
         let ending = match &answered {
             Err(_) => Ending::TimedOut,

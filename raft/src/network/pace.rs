@@ -43,7 +43,7 @@ impl Pace {
         ranks.followers.insert(follower, rank);
     }
 
-    /// A call to a follower has failed, so another must stand in.
+    /// Records a failed call to a follower, so that another takes its place in the quorum.
     pub(super) fn lost(&self, follower: NodeId) {
         if self.ranks().followers.remove(&follower).is_some() {
             self.send_entries();

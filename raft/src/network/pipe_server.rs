@@ -125,7 +125,7 @@ impl Pipe for PipeService {
 
 type Calls = BoxStream<'static, Result<peer::Call, Status>>;
 
-/// Who is on the other side of a stream, and what serves it.
+/// The peer of a stream, and the service that handles its calls.
 struct Caller {
     peers: PeerService,
     remote: Option<Remote>,

@@ -1,4 +1,4 @@
-//! The receiving side: checks whose message it is and hands it to its group.
+//! The receiving side: authenticates each message and passes it to its group.
 
 use tokio::time::Instant;
 
@@ -51,7 +51,7 @@ impl PeerService {
         Self { groups }
     }
 
-    /// The group that a message is for, and whose it is, if it is for this cluster and node.
+    /// The target group and the sender of a message, if it is addressed to this cluster and node.
     fn addressed(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let route = route.ok_or_else(|| Status::invalid_argument("route: is missing"))?;
         let router = self.groups.router();
@@ -101,7 +101,7 @@ impl PeerService {
         self.groups.router().incarnations().require_confirmed()
     }
 
-    /// As [`Self::addressed`], unless it is of a node that was removed.
+    /// Like [`Self::addressed`], but refuses a sender that was removed.
     pub(super) fn admit(
         &self,
         remote: Option<&Remote>,
@@ -120,9 +120,9 @@ impl PeerService {
         Ok(())
     }
 
-    /// Whether a node was a member and is none any more, as far as is known here: the directory keeps every node that ever was
-    /// one, and none of its entries is applied before the one that made it a member. A replica that is late may not know a
-    /// new member yet, whom it must hear.
+    /// Whether a node is a former member, as far as this replica knows. The directory keeps every node that was ever a
+    /// member, and a node's entries are applied only after the one that added it. A lagging replica may not know a new
+    /// member yet, and must still accept its messages.
     fn was_removed(&self, node: NodeId) -> bool {
         let Ok(directory) = self.groups.get(GroupId::Directory) else { return false };
         let known = || directory.read(|state| state.nodes()).unwrap_or_default();
@@ -144,8 +144,8 @@ impl PeerService {
 }
 
 impl PeerService {
-    /// Whoever speaks for a node must have its certificate, of this cluster or of any (T15); where the network asks for none,
-    /// nobody has one.
+    /// Requires the sender to have the certificate of the node that it claims to be, from this cluster or any, as `of`
+    /// says (T15). On a network without certificates there is nothing to check.
     fn proven(&self, remote: Option<&Remote>, from: NodeId, of: Of) -> Result<(), Status> {
         let Some(certificate) = remote.and_then(|remote| remote.certificate.as_ref()) else { return Ok(()) };
         let is_of_any = |name: &str| name.parse::<CertificateName>().is_ok_and(|it| it.bearer == Bearer::Node(from));
@@ -160,7 +160,7 @@ impl PeerService {
         Err(Status::permission_denied(format!("the certificate does not belong to node {from}")))
     }
 
-    /// As [`Self::admit`], for what members alone may ask: the leader knows best who is one.
+    /// Like [`Self::admit`], for calls restricted to members. The leader has the most current membership.
     fn admit_member(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let (group, from) = self.addressed(remote, route)?;
         self.require_member(remote, &group, from)?;
@@ -192,13 +192,13 @@ impl PeerService {
         Err(Status::permission_denied("the certificate does not belong to a node of this cluster"))
     }
 
-    /// Small messages alone tell a clock: what waited on its way makes it look late.
+    /// Records the sender's clock. Only small messages are used, since transit delay makes a clock look slow.
     fn saw_clock(&self, from: NodeId, route: Option<&peer::Route>) {
         self.groups.router().saw_clock(from, route.map_or(0, |route| route.clock_ms));
     }
 }
 
-/// Who is on the other side, and the message.
+/// Splits a request into its peer and its message.
 pub(super) fn opened<T>(request: Request<T>) -> (Option<Remote>, T) {
     (request.extensions().get::<Remote>().cloned(), request.into_inner())
 }
@@ -215,7 +215,7 @@ fn required_vote(vote: Option<peer::Vote>) -> Result<Vote, Status> {
     vote_from(vote).ok_or_else(|| Status::invalid_argument("vote: is missing"))
 }
 
-/// The same, unless it is of a log that a recovery has replaced.
+/// Converts a vote, refusing one from a log that a recovery has replaced.
 fn current_vote(group: &Group, vote: Option<peer::Vote>) -> Result<Vote, Status> {
     let vote = required_vote(vote)?;
     group.require_current(vote.leader_id.term).map_err(|error| Status::failed_precondition(error.to_string()))?;
@@ -226,7 +226,7 @@ fn stopped(error: impl std::fmt::Display) -> Status {
     Status::unavailable(error.to_string())
 }
 
-/// What went wrong, as a peer reads it.
+/// Converts an error for the peer protocol.
 fn fault_of(error: &GroupError) -> peer::Fault {
     let (kind, leader) = match error {
         GroupError::NotLeader { leader, .. } => (fault::Kind::NotLeader, leader.map_or(0, |leader| leader.0)),
@@ -296,7 +296,8 @@ impl PeerService {
     ) -> Result<peer::ProposeReply, Status> {
         let (group, from) = self.addressed(remote, request.route.as_ref())?;
         let envelope = codec::decode::<Envelope>(&request.envelope);
-        // A node may have been removed while it was cut off: what it answered meanwhile is evidence all the same.
+        // A node may have been removed while it was disconnected. The answers that it gave meanwhile are still
+        // evidence.
         if !matches!(&envelope, Ok(Envelope { command: Command::HandOver(handed), .. }) if handed.is_all_of(from)) {
             self.require_member(remote, &group, from)?;
         }
@@ -460,10 +461,11 @@ impl Peer for PeerService {
             return Ok(Response::new(peer::InstallReply { vote: Some(vote_to(&vote)) }));
         }
         fetch(&self.groups, &group, from, &request.address, &request.snapshot, &manifest).await?;
-        // In a task of its own: the sender may go away, and another one must not touch what is just being installed.
+        // Use a separate task: the sender may disconnect, and another sender must not touch a snapshot during
+        // installation.
         let installed = tokio::spawn(async move {
             let _transfer = transfer;
-            // Before openraft sees it: a bad transfer is a reason to send again, not to stop the replica.
+            // Verify before openraft sees it, so that a bad transfer is repeated instead of stopping the replica.
             let machine = group.machine();
             let verified = machine.store().verify(&manifest, machine.check_of(&meta)).await;
             verified.map_err(|error| Status::data_loss(error.to_string()))?;
@@ -546,8 +548,8 @@ impl Peer for PeerService {
     async fn describe(&self, request: Request<peer::DescribeRequest>) -> Result<Response<peer::DescribeReply>, Status> {
         let router = self.groups.router();
         let (remote, request) = opened(request);
-        // A user's certificate opens no door between nodes, and no node learns what another one acknowledged. A node of another
-        // cluster is told which cluster this is, so that a wrong address is known as one.
+        // A user's certificate is not valid between nodes, and no node learns what another has acknowledged. A node of
+        // another cluster is told this cluster's id, so that it can recognise a wrong address.
         let from = NodeId(request.from);
         self.proven(remote.as_ref(), from, Of::AnyCluster)?;
         let ours = self.proven(remote.as_ref(), from, Of::ThisCluster).is_ok();

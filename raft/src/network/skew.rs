@@ -1,8 +1,8 @@
-//! How the clocks of the peers stand to ours. A leader whose clock is ahead of its quorum's median stamps nothing, since
-//! log time does not run back by itself.
+//! Clock skew between this node and its peers. A leader whose clock is ahead of its quorum's median stamps no entries,
+//! because log time never decreases on its own.
 //!
-//! An observation is a peer's clock with our monotonic time at that moment, and is carried on by the monotonic time since:
-//! so a step of our own clock shows at once, in what it differs from all of them.
+//! An observation pairs a peer's clock with the local monotonic time, and is extrapolated by the monotonic time since.
+//! A step of the local clock therefore shows at once as an offset from all peers.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,10 +11,10 @@ use model::base::ids::NodeId;
 use model::cluster::ailment::CLOCK_OFF_MS;
 use tokio::time::Instant;
 
-/// An observation older than this says nothing any more.
+/// Older observations are ignored.
 const FRESH: Duration = Duration::from_secs(10);
 
-/// A message that waited longer is taken for a clock that was set back.
+/// A longer apparent delay is treated as a clock that was set back.
 const DELAY_MAX: Duration = Duration::from_secs(2);
 
 /// The latest observation of each peer's clock.
@@ -25,8 +25,8 @@ pub struct Skew {
 }
 
 impl Skew {
-    /// A message says that a peer's clock showed this when it was sent. It may have waited on its way, so the clock shows no
-    /// less: what is known to be later stands for a while.
+    /// Records a peer's clock at the time that it sent a message. The message may have been delayed, so this is a lower
+    /// bound, and a higher earlier observation is kept for a while.
     pub fn saw(&mut self, peer: NodeId, clock_ms: u64, now: Instant) {
         let known = self.seen.get(&peer).map(|(clock, at)| (clock, now.saturating_duration_since(*at)));
         let later = known.is_some_and(|(clock, since)| {
@@ -47,8 +47,8 @@ impl Skew {
         self.seen.get(&peer).map(|(_, at)| *at)
     }
 
-    /// How far our clock, which shows `clock_ms`, is from most of the clocks that are known, ours among them. None where it takes one more
-    /// to tell: of two that differ, either may be the wrong one.
+    /// The offset of the local clock, `clock_ms`, from the majority of the known clocks, including the local one. None
+    /// if too few are known: of two that differ, either may be wrong.
     pub fn off_ms(&self, clock_ms: u64, now: Instant) -> Option<u64> {
         let mut offs: Vec<u64> = self.offs_ms(clock_ms, now).collect();
         offs.sort_unstable();
@@ -59,7 +59,7 @@ impl Skew {
         }
     }
 
-    /// How far each clock that is known is from ours, which shows `clock_ms`.
+    /// The offset of each known clock from the local one, `clock_ms`.
     pub(super) fn offs_ms(&self, clock_ms: u64, now: Instant) -> impl Iterator<Item = u64> {
         self.seen.values().filter_map(move |(clock, at)| {
             let since = Some(now.saturating_duration_since(*at)).filter(|since| *since <= FRESH)?;
@@ -92,7 +92,8 @@ impl Skew {
             return None;
         }
         clocks.sort_unstable();
-        // Of an even number the earlier one: time stamped too late cannot be taken back, too early costs nothing.
+        // With an even count, take the earlier median: a timestamp that is too late cannot be undone, but an early one
+        // is harmless.
         let median = clocks[(clocks.len() - 1) / 2];
         Some(clock_ms.saturating_sub(median))
     }
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_that_waited_on_its_way_makes_no_clock_late() {
+    fn a_delayed_message_does_not_make_a_clock_look_slow() {
         let (mut skew, now) = (Skew::default(), Instant::now());
         skew.saw(NodeId(2), NOON, now);
         let later = now + Duration::from_millis(1_500);
@@ -150,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_off_either_way_only_by_the_word_of_two_others() {
+    fn a_clock_counts_as_off_only_if_two_others_disagree_with_it() {
         let (mut skew, now) = (Skew::default(), Instant::now());
         assert_eq!(skew.off_ms(NOON, now), None);
         skew.saw(NodeId(2), NOON, now);

@@ -1,5 +1,5 @@
-//! When a message was sent, by the receiver's own clock: not before the receiver gave the stamp that the sender gives back. So a
-//! message that waited on its way is known to be old, whatever the clocks of the two nodes say.
+//! Bounds a message's send time by the receiver's own clock: it was sent after the receiver issued the stamp that it
+//! echoes. A delayed message is therefore known to be old, whatever the two nodes' clocks show.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
@@ -9,12 +9,12 @@ use model::base::ids::NodeId;
 use proto::peer;
 use tokio::time::Instant;
 
-/// Stamps that are kept of one peer, and how far they are apart at least. What lies between two is left out, which makes a
-/// copy look older by so much, and never younger.
+/// The number of stamps kept per peer, and their minimum spacing. Stamps in between are dropped, which can only
+/// overestimate a replica's staleness, by at most the spacing.
 const KEPT_MAX: usize = 512;
 const APART_MS: u64 = 5;
 
-/// The stamps that a node gives, and those that it has from each peer, with when they came.
+/// The stamps that a node issues, and those received from each peer with their arrival times.
 pub struct Stamps {
     start: u64,
     began: Instant,
@@ -22,18 +22,18 @@ pub struct Stamps {
 }
 
 impl Stamps {
-    /// `start` tells this start of the node from all others.
+    /// `start` identifies this start of the node.
     pub fn new(start: u64, began: Instant) -> Self {
         Self { start, began, theirs: Mutex::default() }
     }
 
-    /// A stamp of a moment.
+    /// Issues a stamp for an instant.
     pub fn give(&self, now: Instant) -> peer::Stamp {
         // Rounded down: a message looks older by up to a millisecond, and never younger.
         peer::Stamp { start: self.start, at_ms: now.saturating_duration_since(self.began).as_millis() as u64 }
     }
 
-    /// The moment of a stamp that was given by this start of the node.
+    /// The instant of a stamp, if this start of the node issued it.
     pub fn read(&self, stamp: &peer::Stamp, now: Instant) -> Option<Instant> {
         let at = self.began.checked_add(Duration::from_millis(stamp.at_ms))?;
         (stamp.start == self.start && at <= now).then_some(at)
@@ -44,7 +44,7 @@ impl Stamps {
         let mut theirs = self.theirs.lock().unwrap_or_else(PoisonError::into_inner);
         let known = theirs.entry(peer).or_default();
         match known.back() {
-            // Which start is the later one only the peer knows: what it does not understand it ignores.
+            // Only the peer knows which start is the later one. It ignores stamps from other starts.
             Some((_, last)) if last.start != stamp.start => known.clear(),
             // Answers may overtake each other.
             Some((_, last)) if stamp.at_ms < last.at_ms.saturating_add(APART_MS) => return,
@@ -56,7 +56,7 @@ impl Stamps {
         known.push_back((now, stamp));
     }
 
-    /// What is given back to a peer: the newest stamp that had come before a moment.
+    /// The stamp to echo to a peer: the newest that arrived before the given instant.
     pub fn echo(&self, peer: NodeId, before: Instant) -> Option<peer::Stamp> {
         let theirs = self.theirs.lock().unwrap_or_else(PoisonError::into_inner);
         let known = theirs.get(&peer)?;
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stamp_that_comes_back_is_as_old_as_it_is_and_another_start_understands_it_not() {
+    fn an_echoed_stamp_keeps_its_age_and_is_ignored_after_a_restart() {
         let began = Instant::now();
         let (mine, other) = (Stamps::new(1, began), Stamps::new(2, began));
         let (at, now) = (began + Duration::from_millis(70), began + Duration::from_secs(3));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_was_overtaken_takes_nothing_back() {
+    fn a_reordered_reply_does_not_replace_a_newer_stamp() {
         let began = Instant::now();
         let (mine, peer) = (Stamps::new(1, began), NodeId(2));
         let at = |ms| began + Duration::from_millis(ms);
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_came_at_a_moment_or_later_is_not_given_back() {
+    fn stamps_received_at_or_after_the_cutoff_are_not_echoed() {
         let began = Instant::now();
         let (mine, peer) = (Stamps::new(1, began), NodeId(2));
         let at = |ms| began + Duration::from_millis(ms);

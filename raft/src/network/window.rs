@@ -1,5 +1,5 @@
 //! Pipelined replication to one follower: small appends are sent without waiting for the replies to earlier ones.
-//! What no answer waits for is held back, and merged with what follows.
+//! Appends that no response depends on are held back and merged with later ones.
 
 use std::time::Duration;
 
@@ -29,8 +29,8 @@ pub(super) trait Follower: Send + Sync {
     fn is_piped(&self) -> bool;
     /// How long a new commit index may wait for entries to carry it.
     fn commit_delay(&self) -> Duration;
-    /// Of a group whose followers may lag by [`Self::commit_delay`]. They are told the commit index only that often, and
-    /// so apply entries in batches.
+    /// Present for a group whose followers may lag by [`Self::commit_delay`]. They are told the commit index only that
+    /// often, and so apply entries in batches.
     fn pace(&self) -> Option<&Pace>;
     /// Whether a quorum is expected without it. In such a group its entries then wait as long as a commit index.
     fn is_spare(&self) -> bool;
@@ -89,11 +89,11 @@ struct Sent {
 struct Held {
     append: Append,
     due: Instant,
-    /// Of a group with a pace.
+    /// Present for a group with a pace.
     calls: Option<watch::Receiver<Option<Instant>>>,
 }
 
-/// Returns when what is held is due or called for, and None at once if nothing is.
+/// Returns when the held append is due or requested. Returns None at once if nothing is held.
 async fn until_due(held: &mut Option<Held>, pace: Option<&Pace>) -> Option<()> {
     let Held { append, due, calls } = held.as_mut()?;
     let (has_entries, due) = (!append.entries.is_empty(), *due);

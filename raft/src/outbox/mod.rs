@@ -219,8 +219,8 @@ async fn back_off(group: &Group, metrics: &GroupMetrics, error: GroupError) {
     sleep(PAUSE).await;
 }
 
-/// A command that the cluster gives itself, without a request of its own: applied again, a delivery or a constant changes
-/// nothing, and an audit event stands in two leaves under its own id.
+/// Wraps an internal command, which has no request id of its own. Reapplying a delivery or a constant changes nothing,
+/// and a repeated audit event is stored in two leaves with the same event id.
 pub fn of_the_cluster(command: Command) -> Envelope {
     let request = RequestId([0; 16]);
     Envelope { request, caller: None, decision: None, time: UnixMillis(0), command, signature: None }

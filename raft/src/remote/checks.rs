@@ -22,7 +22,7 @@ pub trait Checker: Send + Sync {
 }
 
 impl Group {
-    /// Sets who answers for all groups of this node.
+    /// Sets the checker for all groups of this node.
     #[doc(hidden)]
     pub fn serve_checks(&self, checker: Weak<dyn Checker>) {
         self.shared().checker.get_or_init(|| checker);

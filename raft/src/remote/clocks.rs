@@ -77,7 +77,7 @@ impl Groups {
         self.get(GroupId::Directory)?.read(|state| TIME.get(state.0, &()))
     }
 
-    /// Why this node must not expire or delete anything by the time. Every task that does so asks first.
+    /// Why this node must not expire or delete anything based on time. Every task that does so checks this first.
     #[doc(hidden)]
     pub fn time_hold(&self) -> Result<Option<Hold>, GroupError> {
         let Reading { time, wall, since, .. } = self.router().guard().reading();

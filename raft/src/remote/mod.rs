@@ -102,7 +102,7 @@ impl Handler {
 /// What the groups need from their node to serve its peers.
 pub trait Host: Send + Sync {
     fn handler(&self, name: &str) -> Option<Handler>;
-    /// Whether a travel document is reported lost, stolen or revoked. True if that cannot be told.
+    /// Whether a travel document is reported lost, stolen or revoked. True if that cannot be determined.
     fn is_reported(&self, document: &StoredRecord) -> bool;
     /// Whether a record's key was made after this node's copy of the directory.
     fn awaits_key(&self, _record: &StoredRecord) -> bool {

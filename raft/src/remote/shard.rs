@@ -23,7 +23,7 @@ use crate::groups::Groups;
 use crate::machine::{Among, State};
 use crate::storage::{self, Part};
 
-/// When a second replica is asked, and when one is given up.
+/// The delay before a second replica is asked, and the timeout of an attempt.
 const LIGHT: (Duration, Duration) = (Duration::from_millis(25), Duration::from_secs(2));
 const HEAVY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(10));
 /// The most that a query counts for in the average, so that a lane still has time for a second replica.
@@ -155,7 +155,7 @@ impl Group {
         peers
     }
 
-    /// When a second replica is asked, and when one is given up.
+    /// The delay before a second replica is asked, and the timeout of an attempt.
     pub(super) fn query_limits(&self, is_bulk: bool) -> (Duration, Duration) {
         let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
         // When every replica is slow, asking a second one would only add load.

@@ -20,7 +20,7 @@ use crate::routing::Share;
 
 /// The name of the call between nodes.
 pub(crate) const QUERIES: &str = "queries-together";
-/// Room for the length of an answer.
+/// The bytes reserved for the length of an answer.
 const FRAME_BYTES: usize = 16;
 
 #[derive(Serialize, Deserialize)]

@@ -1,4 +1,5 @@
-//! Reads what the restored groups say of slots and lanes, and writes what `model::cluster::backup` makes of it.
+//! Reads the slots and outbox lanes of the restored groups, and writes the repairs that `model::cluster::backup`
+//! computes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,28 +15,28 @@ use model::cluster::slots::SlotSet;
 use super::{RestoreError, Restoring, Result, encoded, unfit};
 use crate::storage::{Op, after_prefix, keys};
 
-/// What the groups did not agree on.
+/// The inconsistencies between the restored groups.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Losses {
-    /// Events of changes that are restored, which the audit log lacks and will not get.
+    /// Events of restored changes that are permanently missing from the audit log.
     pub events: u64,
     /// Events in the audit log of changes that are not restored.
     pub undone: u64,
-    /// Words to the ends of links that were lost on their way, or whose link is.
+    /// Messages to the ends of links that were lost in transit, or whose link was lost.
     pub links: u64,
 }
 
-/// What all groups together know of a lane.
+/// The combined knowledge of all groups about a lane.
 #[derive(Default)]
 struct Known {
     cursor: u64,
     posted: u64,
-    /// In an outbox, with its group.
+    /// Messages still in an outbox, each with its group.
     waiting: Vec<(GroupId, Posted)>,
 }
 
 impl Restoring {
-    /// Makes the groups agree; all must have been taken.
+    /// Makes the groups consistent. All of them must have been restored.
     pub fn mend(&mut self) -> Result<Losses> {
         let owners = self.mend_slots()?;
         // The directory's lanes begin beyond all slots.
@@ -56,7 +57,7 @@ impl Restoring {
                     (losses.events, losses.undone) = (losses.events + mended.lost, losses.undone + mended.ahead);
                 }
                 Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += mended.lost + mended.ahead,
-                // Floors: a decision that one would have refused has lapsed long since.
+                // Revocation floors can be dropped: any decision that one would have refused expired long ago.
                 _ => {}
             }
             let first = Lane { to: Destination::Group(FIRST), ..lane };
@@ -88,7 +89,7 @@ impl Restoring {
         self.repair(sender, batch)
     }
 
-    /// Returns the group that each slot has then.
+    /// Repairs the slots, and returns the resulting owner of each.
     pub(super) fn mend_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
         let first = self.read(GroupId::Directory, |state| state.slot_map())?;
         let first = first.ok_or_else(|| unfit(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
@@ -109,7 +110,7 @@ impl Restoring {
         if without.is_empty() { Ok(owners) } else { Err(RestoreError::Slots(without.into())) }
     }
 
-    /// Every lane that was ever used. Of a slot its owner alone is believed.
+    /// Every lane that was ever used. For each slot, only its owner's data is trusted.
     fn lanes(&self, owner: &dyn Fn(SlotId) -> GroupId) -> Result<BTreeMap<Lane, Known>> {
         let mut lanes: BTreeMap<Lane, Known> = BTreeMap::new();
         for group in self.groups() {

@@ -1,5 +1,5 @@
-//! Makes the stores of a new node of backups (decision 57): each group's state is put in place and its entries are applied again, the groups are
-//! made to agree (`mend`), and all are given new members. Whoever does so with the same backups ends with the same states.
+//! Builds a new node's stores from backups (decision 57). It installs each group's state and replays its entries, makes
+//! the groups consistent (`mend`), and gives them new members. The same backups always produce the same states.
 
 mod ledger;
 mod mend;
@@ -35,9 +35,11 @@ use crate::outbox::of_the_cluster;
 use crate::storage::{Engine, Manifest, Op, SnapshotFile, StorageError, Store, after_prefix, keys};
 use crate::types::{Entry, Members, Proposal, StoredLogId, StoredVote, decode_entry};
 
-/// The log of each epoch begins at the next multiple of this, so that no position means two things: not in an answer, nor in its event.
+/// Each epoch's log starts at the next multiple of this, so that a position in a response or its audit event is never
+/// ambiguous.
 const EPOCH_ENTRIES: u64 = 1 << 32;
-/// Bytes of messages that are kept although their senders have forgotten them, the newest. Those of one moment are all that a backup needs.
+/// The maximum bytes of the newest messages kept after their senders deleted them. A backup needs only those from one
+/// point in time.
 const FORGOTTEN_BYTES_MAX: usize = 64 << 20;
 
 /// The index at which the epoch of a log entry began.
@@ -46,7 +48,7 @@ pub fn epoch_start(index: u64) -> u64 {
     index - index % EPOCH_ENTRIES
 }
 
-/// Why nothing is restored.
+/// Why a restore failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
     #[error(transparent)]
@@ -63,7 +65,7 @@ pub enum RestoreError {
 
 type Result<T> = std::result::Result<T, RestoreError>;
 
-/// Gives the opened bytes of an object, or says in words why not.
+/// Returns an object's decrypted bytes, or an error message.
 pub type Open<'a> = dyn Fn(Digest) -> std::result::Result<Vec<u8>, String> + Sync + 'a;
 
 /// Stores that are being restored.
@@ -71,7 +73,7 @@ pub struct Restoring {
     engine: Arc<dyn Engine>,
     log: Arc<dyn Store>,
     groups: BTreeMap<GroupId, Machine>,
-    /// Messages that left an outbox while entries were applied again: their receiver may be of a moment before.
+    /// Messages that left an outbox during replay. Their receiver's backup may predate the delivery.
     forgotten: VecDeque<(usize, Posted)>,
     forgotten_bytes: usize,
     record: Mutex<repairs::Record>,
@@ -80,7 +82,7 @@ pub struct Restoring {
 }
 
 impl Restoring {
-    /// Over an engine that holds nothing.
+    /// Starts a restore into an empty engine.
     pub fn new(engine: Arc<dyn Engine>) -> Result<Self> {
         let (log, record) = (engine.log()?, Mutex::default());
         Ok(Self {
@@ -94,7 +96,7 @@ impl Restoring {
         })
     }
 
-    /// The groups that are there so far.
+    /// The groups restored so far.
     pub fn groups(&self) -> impl Iterator<Item = GroupId> {
         self.groups.keys().copied()
     }
@@ -116,14 +118,14 @@ impl Restoring {
         Ok(Vec::from_iter(removed))
     }
 
-    /// Takes a group that has nothing.
+    /// Adds an empty group.
     pub fn take_empty(&mut self, group: GroupId) -> Result<()> {
         self.groups.insert(group, stopped(&self.engine, group)?);
         Ok(())
     }
 
-    /// Takes a group from a chain: all of it, or what was entered up to a time. Returns the index of its last entry. Receivers of many messages
-    /// are best taken first: what they have need not be kept for them.
+    /// Restores a group from a backup chain, completely or up to a time, and returns the index of its last entry.
+    /// Restore the receivers of many messages first, so that messages they already have need not be kept.
     pub async fn take(
         &mut self,
         group: GroupId,
@@ -173,7 +175,7 @@ impl Restoring {
         Ok(at.map_or(0, |at| at.index))
     }
 
-    /// Puts a state in place as a snapshot that was received is, with the same checks of every file and row.
+    /// Installs a state like a received snapshot, with the same checks of every file and row.
     async fn install(&self, group: GroupId, state: &model::cluster::backup::State, open: &Open<'_>) -> Result<()> {
         let file = |file: &model::cluster::backup::File| SnapshotFile {
             name: file.name.clone(),
@@ -199,7 +201,7 @@ impl Restoring {
         Ok(store.install(&manifest).await?)
     }
 
-    /// Keeps what a group is about to forget of these lanes, unless its receiver is known to have it.
+    /// Keeps the messages of these lanes that a group is about to delete, unless their receiver is known to have them.
     fn keep_forgotten(&mut self, sender: &Machine, lanes: &[(Lane, u64)]) -> Result<()> {
         for (lane, acknowledged) in lanes {
             let receiver = if let Destination::Group(to) = lane.to { self.groups.get(&to) } else { None };
@@ -231,8 +233,8 @@ impl Restoring {
         Ok(StoredLogId { term: term + 1, node: 0, index: (index / EPOCH_ENTRIES + 1) * EPOCH_ENTRIES })
     }
 
-    /// Begins the new epoch of groups that were mended: these are the voters of each, nobody is logged on, nothing of the audit log is
-    /// published yet under its new name, and these are its first events.
+    /// Starts the new epoch of the repaired groups, with the given voters and first audit events. No session survives,
+    /// and nothing is published yet under the audit log's new name.
     pub async fn begin(
         self,
         members: &BTreeMap<NodeId, String>,

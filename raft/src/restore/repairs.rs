@@ -18,7 +18,7 @@ use crate::backup::entries;
 use crate::storage::{Op, after_prefix};
 use crate::types::StoredLogId;
 
-/// What was done to the groups after they were taken.
+/// The changes made to the groups after they were restored.
 #[derive(Default)]
 pub(super) struct Record {
     writes: Vec<(GroupId, Op)>,
@@ -26,7 +26,7 @@ pub(super) struct Record {
     pub ledgers: BTreeMap<GroupId, Digest>,
 }
 
-/// What only all groups together can tell.
+/// Facts that can only be derived from all groups together.
 #[derive(Clone)]
 pub(super) struct Whole {
     pub first: StoredLogId,

@@ -1,4 +1,4 @@
-//! The two calls that a restored cluster takes from a node of an earlier epoch: the upload of its own spools, and the
+//! The two calls that a restored cluster accepts from a node of an earlier epoch: the upload of its own spools, and the
 //! offer of its newest lookouts and reported documents.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -57,7 +57,7 @@ fn unavailable(error: GroupError) -> Status {
 }
 
 impl Successor {
-    /// What tells the restored cluster from that of another restore.
+    /// The value that distinguishes this restore from others.
     #[doc(hidden)]
     pub fn epoch(&self) -> &[u8] {
         &self.epoch

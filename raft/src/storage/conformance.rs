@@ -1,4 +1,4 @@
-//! What every engine must do; run on each of them. Panics with what was expected.
+//! The conformance suite that every engine must pass. A failure panics with the expected behaviour.
 
 #![allow(clippy::unwrap_used, reason = "a failed expectation is the result of this suite")]
 
@@ -27,8 +27,8 @@ pub fn keys(reader: &dyn Reader, from: &[u8], to: &[u8], back: bool) -> Result<V
     Ok(found)
 }
 
-/// Runs the suite. `restart` stops everything, loses what is not durable and opens the same data again; whoever holds a
-/// store of before has dropped it.
+/// Runs the suite. `restart` stops everything, drops what is not durable and reopens the same data. All earlier stores
+/// have been dropped by then.
 pub async fn run(engine: Arc<dyn Engine>, restart: &dyn Fn() -> Arc<dyn Engine>) {
     order_and_batches(&*engine.log().unwrap());
     views(&*engine.log().unwrap());
@@ -38,7 +38,7 @@ pub async fn run(engine: Arc<dyn Engine>, restart: &dyn Fn() -> Arc<dyn Engine>)
     durability(engine, restart).await;
 }
 
-/// An engine may pass over what has no key that begins as the range does: never where the range goes on beyond that.
+/// An engine may skip files that have no key with the range's prefix, but not if the range extends beyond that prefix.
 async fn ranges_of_long_keys(store: &dyn StateStore) {
     let key = |token: u8, rest: &[u8]| [&[token; 17], rest].concat();
     let held = [key(2, b"a"), key(2, b"b"), key(4, b"")];

@@ -1,4 +1,4 @@
-//! Files and directories of the engine on disk: whole writes, durable names, digests, what was received of a snapshot.
+//! File helpers for the disk engine: atomic writes, durable names, digests and partly received snapshots.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -20,15 +20,14 @@ pub fn verify(incoming: &Path, manifest: &Manifest) -> Result<()> {
         }
         wrong.get_or_insert(&file.name);
         if found.is_some_and(|(length, _)| length == file.length) {
-            // Whole and wrong: the next attempt must not go on from it.
+            // The file is complete but corrupt, so the next attempt must not resume from it.
             fs::remove_file(&path).map_err(|error| broken("removing a file", &path, error))?;
         }
     }
     wrong.map_or(Ok(()), |name| Err(StorageError::Snapshot(format!("{name} does not have its digest"))))
 }
 
-/// Takes the files over from a transfer that broke off that are the same in this one: most of a state's files do not change
-/// from one checkpoint to the next.
+/// Reuses identical files from an interrupted transfer. Most of a state's files do not change between checkpoints.
 pub fn take_over(from: &Path, to: &Path, manifest: &Manifest, digests: &Digests) -> Result<()> {
     for file in &manifest.files {
         let (old, new) = (from.join(&file.name), to.join(&file.name));
@@ -42,7 +41,7 @@ pub fn take_over(from: &Path, to: &Path, manifest: &Manifest, digests: &Digests)
     Ok(())
 }
 
-/// Whether a directory has an entry of such a name; one that is not there has none.
+/// Whether a directory has an entry whose name matches. False if the directory does not exist.
 pub fn holds(path: &Path, such: impl Fn(&str) -> bool) -> Result<bool> {
     Ok(names(path, |_| true)?.iter().any(|name| such(name)))
 }
@@ -55,7 +54,7 @@ pub fn broken(what: &'static str, path: &Path, error: impl std::fmt::Display) ->
     StorageError::Broken { what, place, reason, remedy }
 }
 
-/// Makes a directory and what is missing above it, durably.
+/// Durably creates a directory and its missing parents.
 pub fn make_dir(path: &Path) -> Result<()> {
     if path.is_dir() {
         return Ok(());
@@ -77,7 +76,7 @@ pub fn remove_dir(path: &Path) -> Result<()> {
     }
 }
 
-/// Removes what an install or a transfer that broke off left: directories of states and transfers other than `keep`.
+/// Removes the leftovers of an interrupted install or transfer: state and transfer directories other than `keep`.
 pub fn remove_others(home: &Path, keep: &str) -> Result<()> {
     for name in dir_names(home)? {
         let ours = name.starts_with("state-") || home.ends_with("incoming");
@@ -154,7 +153,7 @@ pub fn read_whole(path: &Path) -> Result<Option<Vec<u8>>> {
     }
 }
 
-/// Writes a file whole or not at all: temporary file, fsync, rename, fsync of the directory.
+/// Writes a file atomically: temporary file, fsync, rename, fsync of the directory.
 pub fn write_whole(dir: &Path, name: &str, bytes: &[u8]) -> Result<()> {
     write_whole_with(dir, name, |_| Ok(bytes))
 }

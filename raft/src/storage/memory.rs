@@ -1,8 +1,9 @@
-//! The engine in memory that forgets: writes are buffered until `sync` or `flush`, and [`MemoryEngine::crash`] drops what
-//! was not. For tests and the simulation; it keeps its checkpoints as several files, so that the same transfer code runs.
+//! An in-memory engine that simulates crashes, for tests and the simulation. Writes are buffered until `sync` or
+//! `flush`, and [`MemoryEngine::crash`] drops the rest. Checkpoints consist of several files, so that the real transfer
+//! code runs.
 //!
-//! What was written and not synced lies in a journal of framed batches, as it would on a disk. A crash may leave any number
-//! of its bytes; what is read back of them ends at the first frame that is cut off or does not have its checksum.
+//! Unsynced writes are kept in a journal of framed batches, as on a disk. A crash may keep any number of its bytes.
+//! Recovery stops at the first frame that is truncated or fails its checksum.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -22,7 +23,7 @@ type Table = BTreeMap<Bytes, Bytes>;
 /// A file of a checkpoint and its bytes.
 type NamedFile = (String, Vec<u8>);
 
-/// Keys of one checkpoint file.
+/// The number of keys in one checkpoint file.
 const FILE_KEYS: usize = 64;
 
 /// A store of a node.
@@ -33,13 +34,13 @@ pub enum Which {
     State(GroupId),
 }
 
-/// What a loss of power leaves of what was not synced.
+/// Decides how much unsynced data survives a power loss.
 pub trait Loss {
     /// How many of these bytes of a store's journal of unsynced batches survive.
     fn journal(&mut self, which: Which, bytes: usize) -> usize;
     /// How many of these bytes of a file that was being received survive.
     fn received(&mut self, which: Which, bytes: usize) -> usize;
-    /// Whether the last bytes that survive are not those that were written.
+    /// Whether the last surviving bytes are corrupted.
     fn garbles(&mut self) -> bool;
 }
 
@@ -58,7 +59,7 @@ impl Loss for Everything {
     }
 }
 
-/// All that a node's disk holds.
+/// The contents of a node's disk.
 #[derive(Clone, Default)]
 pub struct MemoryEngine {
     disk: Arc<Mutex<Disk>>,
@@ -73,12 +74,13 @@ struct Disk {
 }
 
 impl MemoryEngine {
-    /// Loss of power: everything that was not synced or flushed is gone. Stores that were open stay with the dead.
+    /// Simulates a power loss: everything not synced or flushed is gone. Stores that were open are detached from the
+    /// engine.
     pub fn crash(&self) {
         self.crash_with(&mut Everything);
     }
 
-    /// Loss of power in the midst of writing: `loss` says what survives of what was not synced.
+    /// Simulates a power loss during a write. `loss` decides how much unsynced data survives.
     pub fn crash_with(&self, loss: &mut dyn Loss) {
         let mut disk = lock(&self.disk);
         disk.log = disk.log.take().map(|store| Arc::new(store.survivor(Which::Log, loss)));
@@ -93,7 +95,7 @@ impl MemoryEngine {
         }
     }
 
-    /// A process that ends without the machine losing power: the operating system still writes what it was given.
+    /// Simulates a process exit without a power loss: the operating system still writes what it was given.
     pub fn process_ends(&self) {
         struct Nothing;
         impl Loss for Nothing {
@@ -133,8 +135,8 @@ impl MemoryEngine {
         disk.mirrors.retain(|_, _| !"mirrors".starts_with(prefix));
     }
 
-    /// Turns a bit of a stored value over, as a failing disk does: of the `number`th key, counted around, among those that
-    /// begin with one of these bytes. Returns the key; none if there is none.
+    /// Flips a bit of a stored value, as a failing disk does. It picks the `number`th key, wrapping around, among those
+    /// that start with one of `tags`. Returns that key, if there is one.
     pub fn rot(&self, which: Which, tags: &[u8], number: u64) -> Option<Vec<u8>> {
         let store = {
             let disk = lock(&self.disk);
@@ -216,7 +218,7 @@ pub struct MemoryStore {
     kept: Mutex<Kept>,
 }
 
-/// What survives a crash, and what does not yet.
+/// The durable data and the unsynced batches.
 #[derive(Default)]
 struct Kept {
     table: Table,
@@ -238,7 +240,7 @@ impl Kept {
     }
 }
 
-/// A change whose bytes are shared between what is seen and what is kept.
+/// A change whose bytes are shared between the visible and the durable data.
 enum SharedOp {
     Put(Bytes, Bytes),
     Delete(Bytes),
@@ -341,7 +343,7 @@ impl MemoryStore {
         self.seen.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    /// What a crash leaves. The dead keep what they had: their own is not touched.
+    /// A new store with what survives a crash. The old store is not modified.
     fn survivor(&self, which: Which, loss: &mut dyn Loss) -> Self {
         let kept = lock(&self.kept);
         let mut journal: Vec<u8> = kept.unsynced.iter().flat_map(|(_, batch)| frame(batch)).collect();
@@ -360,7 +362,7 @@ impl MemoryStore {
     }
 }
 
-/// Cuts what was written at a length; its last bytes may be others than those that were written.
+/// Truncates written data, and possibly corrupts its last bytes.
 fn tear(bytes: &mut Vec<u8>, survives: usize, loss: &mut dyn Loss) {
     if survives < bytes.len() {
         bytes.truncate(survives);
@@ -397,7 +399,7 @@ impl Store for MemoryStore {
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        // What is durable afterwards is what was written before the call, not what comes while it waits.
+        // The sync covers writes made before the call, not those made while it waits.
         let upto = lock(&self.kept).written;
         Box::pin(async move {
             tokio::task::yield_now().await;
@@ -422,7 +424,7 @@ impl StateStore for MemoryStore {
         let rows: Vec<(&Bytes, &Bytes)> = table.iter().collect();
         let mut files: Vec<NamedFile> = vec![("000000.table".into(), Vec::new())];
         for (number, chunk) in rows.chunks(FILE_KEYS).enumerate() {
-            // The whole state is copied at each snapshot: once, and not with each row that makes a file longer.
+            // Allocate once instead of growing with each row, because every snapshot copies the whole state.
             let mut bytes = Vec::with_capacity(chunk.iter().map(|(key, value)| 8 + key.len() + value.len()).sum());
             for (key, value) in chunk {
                 for part in [key, value] {
@@ -589,7 +591,7 @@ mod tests {
         .await;
     }
 
-    /// Leaves so many bytes of each journal.
+    /// Keeps this many bytes of each journal.
     struct Leaves(usize, bool);
     impl Loss for Leaves {
         fn journal(&mut self, _: Which, _: usize) -> usize {
@@ -604,7 +606,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_crash_leaves_is_the_synced_and_whole_batches_in_order_after_it() {
+    async fn a_crash_keeps_synced_batches_and_a_prefix_of_complete_unsynced_ones() {
         let put = |key: u8| vec![Op::Put(vec![key], vec![key; 20])];
         let bytes_of = |batch: Batch| frame(&shared(batch)).len();
         let one = bytes_of(put(1));
@@ -634,7 +636,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn rot_turns_one_bit_over_for_good() {
+    async fn rot_flips_one_bit_permanently() {
         let engine = MemoryEngine::default();
         let log = engine.log().expect("opens");
         log.write(vec![Op::Put(vec![1, 7], vec![0; 4]), Op::Put(vec![2, 7], vec![0; 4])]).expect("writes");

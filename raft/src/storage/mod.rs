@@ -1,6 +1,6 @@
-//! Storage, as small as the product needs it: ordered keys, atomic batches, sync, checkpoints that travel as files.
+//! A minimal storage interface: ordered keys, atomic batches, sync, and checkpoints that are transferred as files.
 //!
-//! Two engines stand behind it: RocksDB, and one in memory that forgets what was not synced. One conformance suite
+//! Two engines implement it: RocksDB, and an in-memory one that loses unsynced data in a crash. One conformance suite
 //! (`conformance`) runs on both, so what holds in the simulation holds on disk.
 
 mod cached;
@@ -52,13 +52,14 @@ impl Part {
     }
 }
 
-/// The file by which a data directory knows that it is a copy.
+/// The file that reveals whether a data directory is a copy.
 pub(crate) const ORIGIN_FILE: &str = "ORIGIN";
-/// Rows that a [`deletion`] names one by one at most.
+/// The maximum number of rows that a [`deletion`] deletes individually.
 const DELETED_SINGLY_MAX: usize = 4_096;
 
-/// What deletes the rows from a key up to, without, another, into which nobody writes meanwhile: each by its key, unless they are very many.
-/// After each range that is deleted, readers wait while RocksDB sorts all those that it has not flushed (decision 66).
+/// A batch that deletes the rows in `from..to`, which must have no concurrent writers. Rows are deleted by key unless
+/// there are very many, because after each range deletion readers wait while RocksDB sorts all unflushed ones (decision
+/// 66).
 pub(crate) fn deletion(store: &dyn Reader, from: Vec<u8>, to: Vec<u8>) -> Result<Batch> {
     let mut singly = Vec::new();
     store.scan(&from, &to, &mut |key, _| {
@@ -97,7 +98,7 @@ pub trait Store: Reader + 'static {
     fn remembered(&self, _key: &[u8]) -> Option<Vec<u8>> {
         None
     }
-    /// Reads the store as it is now, whatever is written meanwhile.
+    /// Reads a consistent snapshot of the store, unaffected by concurrent writes.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
 }
 
@@ -116,7 +117,7 @@ pub struct Manifest {
 }
 
 impl Manifest {
-    /// What names the content: SHA-256 over names, lengths and digests.
+    /// Identifies the content: the SHA-256 of the names, lengths and digests.
     pub fn digest(&self) -> [u8; 32] {
         use sha2::{Digest, Sha256};
         let mut hash = Sha256::new();
@@ -129,7 +130,7 @@ impl Manifest {
         hash.finalize().into()
     }
 
-    /// Refuses names that lead out of the directory, doubles and absurd counts.
+    /// Rejects names that escape the directory, duplicates and excessive file counts.
     pub fn check(&self) -> Result<()> {
         let bad = |reason: String| Err(StorageError::Snapshot(reason));
         if self.files.is_empty() || self.files.len() > SNAPSHOT_FILES_MAX {
@@ -153,21 +154,22 @@ impl Manifest {
     }
 }
 
-/// Files of one snapshot at most.
+/// The maximum number of files in a snapshot.
 pub const SNAPSHOT_FILES_MAX: usize = 100_000;
-/// Bytes of one chunk of a snapshot's file.
+/// The maximum size of one chunk of a snapshot file.
 pub const CHUNK_BYTES_MAX: usize = 1024 * 1024;
-/// Mebibytes of cache and write buffers that a node takes on the smallest machine: enough for lists of some ten thousand.
+/// The MiB of cache and write buffers on the smallest machine. It is enough for lists with tens of thousands of
+/// entries.
 pub const MEMORY_DEFAULT_MIB: u32 = 48;
 
-/// What a received state must hold.
+/// A validation of a received state.
 pub type Check = Arc<dyn Fn(&dyn Reader) -> Result<()> + Send + Sync>;
 
 /// The state of one group replica, with its snapshots.
 pub trait StateStore: Store {
-    /// Takes a checkpoint under a name, durably; one of this name is replaced.
+    /// Durably takes a named checkpoint, replacing any with the same name.
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>>;
-    /// Names of the checkpoints there are, in order of name.
+    /// The names of the existing checkpoints, sorted.
     fn checkpoints(&self) -> Result<Vec<String>>;
     /// Drops a checkpoint.
     fn remove_checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>>;
@@ -175,15 +177,15 @@ pub trait StateStore: Store {
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>>;
     /// Part of a checkpoint's file.
     fn read_chunk(&self, name: &str, file: &str, offset: u64) -> Result<Vec<u8>>;
-    /// How many bytes of each announced file were received already, in the manifest's order: a broken transfer goes on,
-    /// and files of an earlier one that are the same again need not come twice.
+    /// The bytes already received of each file, in manifest order. This lets an interrupted transfer resume, and reuses
+    /// identical files from an earlier one.
     fn received<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<Vec<u64>>>;
-    /// Takes the next bytes of an announced file.
+    /// Stores the next bytes of a file in the manifest.
     fn receive(&self, manifest: &Manifest, file: usize, offset: u64, bytes: &[u8]) -> Result<()>;
-    /// Checks what was received against the manifest, and reads it with `check`; what is whole and wrong is dropped, so that it
-    /// comes again.
+    /// Verifies the received files against the manifest, and validates them with `check`. Complete but corrupt files
+    /// are deleted, so that they are fetched again.
     fn verify<'a>(&'a self, manifest: &'a Manifest, check: Check) -> BoxFuture<'a, Result<()>>;
-    /// Replaces the state by what was received, whole or not at all; what is not as the manifest says is refused.
+    /// Atomically replaces the state with the received one. Fails if it does not match the manifest.
     fn install<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<()>>;
     /// The present rows, which stay readable after [`Self::install`]. Nothing may be written before that, or to the
     /// result. None if the engine cannot keep them.
@@ -221,9 +223,9 @@ pub trait Engine: Send + Sync + 'static {
     }
     /// A small file of the node, such as its identity.
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>>;
-    /// Writes a small file whole or not at all, durably.
+    /// Writes a small file atomically and durably.
     fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()>;
-    /// Whether there are logs or states: what belongs to a node, even where its identity is gone.
+    /// Whether any logs or states exist. They belong to a node even if its identity file is gone.
     fn has_data(&self) -> Result<bool>;
     /// Whether the files were copied here since the last [`Self::mark_original`]. False if the engine cannot tell.
     fn is_copy(&self) -> Result<bool> {
@@ -233,6 +235,6 @@ pub trait Engine: Send + Sync + 'static {
     fn mark_original(&self) -> Result<()> {
         Ok(())
     }
-    /// Where the node's data lies, for messages.
+    /// The location of the node's data, for messages.
     fn place(&self) -> String;
 }

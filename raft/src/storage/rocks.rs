@@ -1,10 +1,10 @@
-//! RocksDB: the only file that names it.
+//! The RocksDB engine. No other file uses RocksDB.
 //!
-//! Layout below the data directory: `raft-log/` (WAL on, fdatasync by `sync`), `groups/<group>/CURRENT` (names the directory of
-//! the state in force), `groups/<group>/state-N/` (WAL off: the Raft log is its WAL), `groups/<group>/checkpoints/<name>/`,
-//! `groups/<group>/incoming/<digest>/`, `mirrors/<group>.<side>/` (WAL on), and small files of the node. The log and the
-//! mirrors each have a record of how far they were synced (`synced.rs`).
-//! Every rename is followed by an fsync of its directory.
+//! Layout below the data directory: `raft-log/` (WAL on, fdatasync by `sync`), `groups/<group>/CURRENT` (names the
+//! directory of the current state), `groups/<group>/state-N/` (WAL off: the Raft log is its WAL),
+//! `groups/<group>/checkpoints/<name>/`, `groups/<group>/incoming/<digest>/`, `mirrors/<group>.<side>/` (WAL on), and
+//! small files of the node. The log and the mirrors each have a record of how far they were synced (`synced.rs`). Every
+//! rename is followed by an fsync of its directory.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -58,16 +58,17 @@ impl Default for Limits {
     }
 }
 
-/// A tag and a token. Nearly every token that a lane asks for is in no file, which their filters then say unread.
+/// The length of a tag and a token. Nearly every token that a lane looks up is in no file, and prefix filters show that
+/// without a read.
 const PREFIX_BYTES: usize = 17;
 
 /// The tag that a key begins with.
 const TABLE_BYTES: usize = 1;
 
-/// A store is flushed when so many ranges were deleted: what each costs its readers grows with the square of their number (decision 66).
+/// A store is flushed after this many range deletions, because their cost to readers grows quadratically (decision 66).
 const UNFLUSHED_RANGES_MAX: u32 = 128;
 
-/// Room for a row's type and lengths in a write batch.
+/// The bytes reserved for a row's type and lengths in a write batch.
 const ROW_FRAME_BYTES: usize = 16;
 
 /// Where the checkpoints of a replaced state go until they are removed.
@@ -185,7 +186,7 @@ impl RocksEngine {
         table.set_block_cache(&self.cache);
         table.set_bloom_filter(10.0, false);
         table.set_cache_index_and_filter_blocks(true);
-        // In parts: the whole index or filter of a large file is more than a small cache keeps, and each read would load it.
+        // Partition the index and filters: those of a large file exceed a small cache, so each read would reload them.
         table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
         table.set_partition_filters(true);
         table.set_pin_top_level_index_and_filter(true);
@@ -219,8 +220,8 @@ impl RocksEngine {
     }
 }
 
-/// The state of a group in the directory of a node that does not run, as it lies there: nothing is made, mended or locked, so that a copy
-/// stays what it was.
+/// A group's state in a stopped node's directory, opened read-only. Nothing is created, repaired or locked, so a copy
+/// stays unchanged.
 pub struct StoppedState {
     db: Arc<DB>,
 }
@@ -235,7 +236,7 @@ impl StoppedState {
         Ok(Some(Self { db: Arc::new(db.map_err(|error| broken("opening a mirror", &path, error))?) }))
     }
 
-    /// Opens it.
+    /// Opens a group's state.
     pub fn open(root: &Path, group: GroupId) -> Result<Self> {
         let home = root.join("groups").join(group.to_string());
         let damaged = |reason: &str| {
@@ -252,12 +253,12 @@ impl StoppedState {
     }
 }
 
-/// The process that runs on a node's directory, if one does, is who has locked this file.
+/// The file that a running node keeps locked.
 pub fn lock_file(root: &Path) -> PathBuf {
     root.join("raft-log").join("LOCK")
 }
 
-/// Reads all logs and votes in the directory of a node that does not run; an error if one is not as it was written.
+/// Reads all logs and votes in a stopped node's directory. Fails if any is corrupt.
 pub fn check_logs(root: &Path) -> Result<()> {
     let (path, mut options, mut result) = (root.join("raft-log"), Options::default(), Ok(()));
     options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
@@ -276,7 +277,7 @@ pub fn check_logs(root: &Path) -> Result<()> {
 impl Engine for RocksEngine {
     fn log(&self) -> Result<Arc<dyn Store>> {
         let path = self.root.join("raft-log");
-        // States are opened after the log, so where there is one there was a log, with votes that must not be forgotten.
+        // States are opened after the log, so if one exists there was a log, whose votes must not be forgotten.
         let was_there = self.root.join("groups").exists();
         refuse_lost(&path, was_there)?;
         // RocksDB always leaves a WAL, but opens without one and forgets what it held. A single node has no peer to notice.
@@ -286,8 +287,9 @@ impl Engine for RocksEngine {
         }
         // A run is the entries of one group.
         let mut options = self.options_with(16 << 20, keys::entry(GroupId::Directory, 0).len() - size_of::<u64>())?;
-        // A record cut off at the end of the WAL is taken for one that was never acknowledged, which a crash leaves; damage
-        // before it is an error. A file cut short or a damaged length reads the same, which the record then shows.
+        // A truncated record at the end of the WAL is treated as an unacknowledged write that a crash interrupted;
+        // earlier damage is an error. A truncated file or a damaged length looks the same, and is caught by the sync
+        // record.
         options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
         options.set_recycle_log_file_num(0);
         let record = (!self.accepts_loss).then(|| self.root.join(LOG_SYNCED));
@@ -312,7 +314,8 @@ impl Engine for RocksEngine {
             place: home.join("CURRENT").display().to_string(),
             reason: "it names no state directory".into(),
         })?;
-        // A first state may never have been opened; a later one, or one with others or checkpoints beside it, was there.
+        // The first state may never have been opened. A later one, or one with other states or checkpoints beside it,
+        // must exist.
         let others = holds(&home, |name| name.starts_with("state-") && name != current)?;
         refuse_lost(&home.join(&current), number > 1 || others || holds(&home.join("checkpoints"), |_| true)?)?;
         remove_others(&home, &current)?;
@@ -524,7 +527,7 @@ impl View<'_> {
 
 fn bounds(from: &[u8], to: &[u8], back: bool) -> ReadOptions {
     let mut options = ReadOptions::default();
-    // Filters may be asked only where all of the range has the prefix of the key that is sought first.
+    // Prefix filters are valid only if the whole range shares the prefix of the seek key.
     let is_of_one_prefix = from.get(..PREFIX_BYTES).is_some_and(|prefix| *to <= *after_prefix(prefix));
     options.set_total_order_seek(back || !is_of_one_prefix);
     if from < to {
@@ -546,7 +549,7 @@ impl Reader for View<'_> {
     }
 }
 
-/// What both kinds of store read alike.
+/// The read methods shared by both kinds of store.
 macro_rules! read_from {
     ($kind:ident, $db:expr) => {
         impl Reader for $kind {
@@ -594,7 +597,8 @@ fn require_rewritten(db: &DB, mut files: Vec<LiveFile>) -> Result<()> {
     let live = names()?;
     files.retain(|file| live.contains(&file.name));
     for file in files {
-        // A file that spans a range without a key in it is skipped, which looks like a failure. Its own range tells.
+        // A file that spans a range but has no key in it is skipped, which looks like a failure. Compact its own range
+        // to find out.
         if names()?.contains(&file.name) {
             compact_range(db, file.start_key.as_deref(), file.end_key.as_deref());
         }
@@ -794,7 +798,7 @@ impl StateStore for RocksState {
                 take_over(&others.join(other), &dir, &manifest, &digests)?;
             }
             remove_others(&others, &keep)?;
-            // An empty file has no chunk that would make it.
+            // An empty file has no chunk that would create it.
             for file in manifest.files.iter().filter(|file| file.length == 0) {
                 let path = dir.join(&file.name);
                 File::create(&path).map_err(|error| broken("writing a snapshot", &path, error))?;
@@ -827,7 +831,7 @@ impl StateStore for RocksState {
                 .map_err(|error| broken("opening a received state", &incoming, error))
                 .and_then(|db| view(&db, &mut |reader| check(reader)));
             if checked.is_err() {
-                // It was damaged where it came from: kept, it would be found whole and wrong for ever.
+                // The sender's copy was damaged. If kept, it would fail verification forever.
                 remove_dir(&incoming)?;
             }
             checked
@@ -848,14 +852,15 @@ impl StateStore for RocksState {
                 fs::rename(&incoming, &target).map_err(|error| broken("installing a snapshot", &target, error))?;
                 sync_dir(&home)?;
                 let db = open_state(&options, &target)?;
-                // Checkpoints are of the replaced state: gone at once, so that a crash leaves none that looks whole.
+                // The checkpoints belong to the replaced state. Remove them atomically, so that a crash leaves none
+                // that looks complete.
                 let (checkpoints, gone) = (home.join("checkpoints"), home.join(GONE));
                 remove_dir(&gone)?;
                 if checkpoints.is_dir() {
                     fs::rename(&checkpoints, &gone).map_err(|error| broken("dropping checkpoints", &gone, error))?;
                     sync_dir(&home)?;
                 }
-                // From here on the installed state is the one in force, whatever happens.
+                // This is the commit point: from here on the installed state is the current one.
                 write_whole(&home, "CURRENT", name.as_bytes())?;
                 remove_dir(&gone)?;
                 Ok(Open { db: Arc::new(db), number: number + 1 })
@@ -881,12 +886,12 @@ fn open_state(options: &Options, path: &Path) -> Result<DB> {
     DB::open(options, path).map_err(|error| broken("opening the state", path, error))
 }
 
-/// A store that was there and whose `CURRENT` is not there any more is damaged: opening it would make an empty one.
+/// Refuses an existing store whose `CURRENT` file is missing, because opening it would create an empty one.
 fn refuse_lost(path: &Path, was_there: bool) -> Result<()> {
     if path.join("CURRENT").exists() {
         return Ok(());
     }
-    // What a first start that broke off leaves has no data in it yet.
+    // An interrupted first start leaves no data files.
     if was_there || holds(path, |name| name.ends_with(".sst") || name.ends_with(".log"))? {
         let place = path.join("CURRENT").display().to_string();
         return Err(StorageError::Damaged { place, reason: "the file is missing".into() });
@@ -921,7 +926,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_that_holds_little_is_not_flushed_for_those_that_hold_much() {
+    fn a_small_store_is_not_flushed_because_of_large_ones() {
         let home = tempfile::tempdir().expect("directory");
         let engine = RocksEngine::new(home.path(), Limits::of(16)).expect("opens");
         let open = |name: u8| {
@@ -1058,7 +1063,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_a_power_cut_leaves_opens_and_so_does_a_loss_that_is_accepted() {
+    async fn a_store_opens_after_a_power_cut_or_an_accepted_loss() {
         let home = tempfile::tempdir().expect("directory");
         let engine = || RocksEngine::new(home.path(), Limits::default()).expect("opens");
         let tear = || change(&file_in(&home.path().join("raft-log"), ".log"), |bytes| bytes.truncate(bytes.len() - 1));
@@ -1124,7 +1129,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_never_taken_for_new() {
+    fn a_missing_store_is_never_treated_as_new() {
         let home = tempfile::tempdir().expect("directory");
         let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
         let open = || engine.log().and_then(|_| engine.state(GroupId::Directory)).map(drop);

@@ -13,7 +13,7 @@ use super::checked::{verified, with_checksum};
 use super::files::{broken, read_whole};
 use super::{Result, StorageError};
 
-/// How far a store is. Neither number ever falls.
+/// A store's write position. Neither number ever decreases.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Extent {
     /// The sequence number of its last write.

@@ -1,4 +1,4 @@
-//! Views through the memory against views of the store itself.
+//! Compares cached views with views of the underlying store.
 
 use model::cluster::slots::SlotSet;
 use model::storage::watch::Guarded;
@@ -97,7 +97,7 @@ fn a_filter_is_built_by_reads_and_keeps_a_token_that_only_an_open_view_has() {
 }
 
 #[test]
-fn what_is_remembered_is_not_read_from_the_store() {
+fn cached_rows_are_not_read_from_the_store() {
     let store = cached();
     store.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
     assert_eq!(read_now(&store, 1), (Some(vec![1]), 0, 0));
@@ -109,7 +109,7 @@ fn what_is_remembered_is_not_read_from_the_store() {
 }
 
 #[tokio::test]
-async fn an_installed_snapshot_replaces_all_that_is_remembered() {
+async fn installing_a_snapshot_clears_the_cache() {
     let (from, to) = (cached(), cached());
     to.write(vec![Op::Put(record_row(1), vec![1])]).expect("writes");
     assert_eq!(read_now(&to, 1), (Some(vec![1]), 0, 0));
@@ -154,7 +154,7 @@ fn the_pointers_of_a_token_are_ruled_out_only_if_it_has_none() {
     store.view(&mut check).expect("reads");
 }
 
-/// A mirror has no timelines, so its filter rules out all of them. Believing that would hide an earlier refusal.
+/// A mirror has no timelines, so its filter rules out all of them. Trusting that would hide an earlier refusal.
 #[test]
 fn a_mirror_does_not_report_that_there_are_no_crossings() {
     let store = cached();

@@ -1,8 +1,8 @@
-//! What is remembered of a store, and for which views it holds.
+//! The cached facts about a store, and the views for which they are valid.
 //!
-//! The version rises when a change begins and when it ends. A view has a fact noted only if no change was under way
-//! or has begun since its version, and a change removes the facts that it touches before it is visible. So a fact holds
-//! from its version until now, and therefore for every view of that version or a later one.
+//! The version is incremented when a change begins and when it ends. A view records a fact only if no change was in
+//! progress or has begun since its version, and a change removes the facts that it affects before it becomes visible.
+//! So a fact is valid from its version until now, and therefore for every view of that version or later.
 
 use std::collections::HashMap;
 

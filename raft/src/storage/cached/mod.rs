@@ -22,7 +22,7 @@ use super::{Batch, Before, Check, Manifest, Reader, Result, StateStore, Store, V
 /// The rows that one step adds to a filter.
 const STEP_ROWS: usize = 256;
 
-/// What is remembered of a group.
+/// What is cached for a group.
 struct Scope {
     /// The prefixes of the rows that are cached.
     rows: Vec<Vec<u8>>,
@@ -60,7 +60,7 @@ impl Scope {
         is_of_one_table && self.empty_ranges.iter().any(|prefix| from.starts_with(prefix))
     }
 
-    /// The filter that can speak for a range, and the prefix of all keys in the range.
+    /// The filter that applies to a range, and the common prefix of all keys in the range.
     fn filter_for<'a>(&self, from: &'a [u8], to: &[u8]) -> Option<(usize, &'a [u8])> {
         let filter = self.filters.iter().position(|(tag, _)| from.first() == Some(tag))?;
         let prefix = from.get(..self.filters[filter].1)?;
@@ -223,7 +223,7 @@ impl StateStore for CachedStore<dyn StateStore> {
     }
 }
 
-/// One moment of the store.
+/// A consistent view of the store.
 struct View<'a, S: ?Sized> {
     cached: &'a CachedStore<S>,
     rows: &'a dyn Reader,

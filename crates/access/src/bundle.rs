@@ -1,4 +1,4 @@
-//! A text of policies that was checked and parsed, once, before any decision is made by it.
+//! A policy bundle, parsed and validated once before it is used for decisions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,35 +18,36 @@ use crate::memo::compares_time_with_dates_only;
 use crate::nesting;
 use crate::request::Act;
 
-/// What the policies may ask about.
+/// The schema of the entities and attributes that policies may use.
 const SCHEMA: &str = include_str!("../policies/portcullis.cedarschema");
 
-/// The policies that hold as long as nobody has put any.
+/// The default policies, used until others are stored.
 const POLICIES: [&str; 3] = [
     include_str!("../policies/standing.cedar"),
     include_str!("../policies/functions.cedar"),
     include_str!("../policies/records.cedar"),
 ];
 
-/// How far a policy may follow attributes: to those of caller and record, and no further, since nothing else is handed in.
+/// The maximum depth of attribute access. Policies may read attributes of the caller and the record only, since no
+/// other entities are supplied.
 const LEVEL: u32 = 1;
 
-/// The stages of a decision (1.3); each policy says which it is of.
+/// The stages of a decision (1.3). Each policy declares its stage.
 const STAGES: [&str; 3] = ["standing", "function", RECORD_STAGE];
 
-/// The stage that the label algebra says again.
+/// The stage that the label algebra also implements.
 const RECORD_STAGE: &str = "record";
 
-/// Policies that decisions are made by.
+/// A validated set of policies.
 #[derive(Debug)]
 pub struct Bundle {
-    /// All as they are written.
+    /// All policies, unmodified.
     pub(crate) policies: PolicySet,
-    /// Those that can say anything of each act.
+    /// The policies that can apply to each act.
     by_act: BTreeMap<Act, PolicySet>,
-    /// Those of the record's stage alone.
+    /// The policies of the record stage only.
     pub(crate) record_policies: PolicySet,
-    /// The code of each gate.
+    /// The denial code of each forbid policy.
     pub(crate) codes: BTreeMap<PolicyId, Denial>,
     pub(crate) vocabulary: Vocabulary,
     pub(crate) authorizer: Authorizer,
@@ -57,34 +58,34 @@ pub struct Bundle {
 }
 
 impl Bundle {
-    /// The policies that hold as long as nobody has put any.
+    /// The default policies, used until others are stored.
     pub fn built_in() -> Result<Self, BundleError> {
         Self::load(&Self::built_in_text())
     }
 
-    /// Their text.
+    /// The text of the default policies.
     pub(crate) fn built_in_text() -> String {
         POLICIES.join("\n")
     }
 
-    /// Checks and takes a text of policies.
+    /// Parses and validates policy text.
     pub fn load(text: &str) -> Result<Self, BundleError> {
         nesting::check(text)?;
         Self::load_at_any_depth(text)
     }
 
-    /// For policies in force, which an earlier release may have accepted without a limit on their depth.
+    /// For active policies, which an earlier release may have accepted without a depth limit.
     pub(crate) fn load_at_any_depth(text: &str) -> Result<Self, BundleError> {
         let bundle = Self::unvalidated(text)?;
         let validator = Validator::new(schema()?);
         let result = validator.validate_with_level(&bundle.policies, ValidationMode::Strict, LEVEL);
-        // A warning is a policy that never holds, or a text that does not read as it looks.
+        // Warnings are errors here: they indicate a policy that never applies, or misleading text.
         let errors = result.validation_errors().map(ToString::to_string);
         let found: Vec<String> = errors.chain(result.validation_warnings().map(ToString::to_string)).collect();
         if found.is_empty() { Ok(bundle) } else { Err(BundleError::Rejected(found.join("; "))) }
     }
 
-    /// All that `load` checks but for the validation against the schema.
+    /// Runs all checks of `load` except schema validation.
     pub(crate) fn unvalidated(text: &str) -> Result<Self, BundleError> {
         if text.len() > ACCESS_POLICIES_BYTES_MAX {
             let reason = format!("has {} bytes, at most {ACCESS_POLICIES_BYTES_MAX} are allowed", text.len());
@@ -107,7 +108,7 @@ impl Bundle {
             if !names.insert(name.to_string()) {
                 return Err(wrong("is defined twice".into()));
             }
-            // A policy for one person would be a superuser, or somebody whom nothing tells why (R30).
+            // A policy that names one person would create a superuser, or a denial with no stated reason (R30).
             if let Some(named) = policy.entity_literals().iter().find(|named| named.type_name().to_string() != "Action")
             {
                 return Err(wrong(format!(
@@ -139,7 +140,7 @@ impl Bundle {
         })
     }
 
-    /// Whether policies of the directory are for this program: in its language, and checked against its schema.
+    /// Checks that stored policies match this version's Cedar language and schema.
     pub(crate) fn check_stored(stored: &PolicyBundle) -> Result<(), BundleError> {
         stored.validate()?;
         if stored.cedar_language != language() {
@@ -151,8 +152,8 @@ impl Bundle {
         Ok(())
     }
 
-    /// Whether these policies may come into force as they are stored: they decide every case of this program's corpus
-    /// as it says.
+    /// Checks that stored policies may be activated: they must give the expected result for every case of the built-in
+    /// corpus.
     pub(crate) fn check_activation(&self, stored: &PolicyBundle) -> Result<(), BundleError> {
         let corpus = Corpus::built_in()?;
         if stored.decisions_sha256 != corpus.sha256() {
@@ -162,8 +163,8 @@ impl Bundle {
         Ok(())
     }
 
-    /// These policies as a version for the directory that somebody else is to approve: they must decide every case of this
-    /// program's corpus as it says.
+    /// A draft of these policies for another person to approve. They must give the expected result for every case of
+    /// the built-in corpus.
     pub fn draft(&self, version: u64) -> Result<PolicyDraft, BundleError> {
         let corpus = Corpus::built_in()?;
         self.check_corpus(&corpus)?;
@@ -189,12 +190,12 @@ impl Bundle {
         }
     }
 
-    /// The policies that can say anything of an act; all of them, should it have none of its own.
+    /// The policies that can apply to an act, or all policies if the act has no set of its own.
     pub(crate) fn policies_for(&self, act: Act) -> &PolicySet {
         self.by_act.get(&act).unwrap_or(&self.policies)
     }
 
-    /// SHA-256 of schema, language version and text, by which the audit names what decided.
+    /// The SHA-256 of the schema, language version and text, which identifies the policies in audit events.
     pub fn sha256(&self) -> [u8; 32] {
         self.sha256
     }
@@ -204,7 +205,7 @@ impl Bundle {
         &self.text
     }
 
-    /// How many policies there are.
+    /// The number of policies.
     pub fn len(&self) -> usize {
         self.policies.num_of_policies()
     }
@@ -215,12 +216,12 @@ impl Bundle {
     }
 }
 
-/// What the policies may ask about.
+/// The schema of the entities and attributes that policies may use.
 pub(crate) fn schema() -> Result<Schema, BundleError> {
     SCHEMA.parse().map_err(|error| BundleError::Schema(format!("{error}")))
 }
 
-/// The version of Cedar's language that this program speaks.
+/// The Cedar language version of this build.
 fn language() -> String {
     cedar_policy::get_lang_version().to_string()
 }
@@ -235,7 +236,7 @@ pub(crate) fn digest(texts: &[&str]) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// The code of a gate: that of its rule, by whose number its name begins.
+/// The denial code of a forbid policy, from the rule number at the start of its name.
 fn code_of(policy: &Policy, name: &str) -> Result<Option<Denial>, String> {
     let code = policy.annotation("code");
     match (policy.effect(), code) {

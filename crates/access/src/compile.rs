@@ -1,6 +1,6 @@
-//! The policies that can say anything of one act, without their heads: Cedar looks at every policy that it is given, and builds
-//! its head anew in every decision, which is half of the time that one takes. Which act is asked and whether it is done to a
-//! record are known before, so the heads are looked at once. Tests hold the result against the policies as they are written.
+//! Specialises the policies for each act by removing their heads. Cedar evaluates every policy that it is given and
+//! rebuilds its head in each decision, which takes half of the time. The act, and whether it targets a record, are
+//! known in advance, so the heads are evaluated once. Tests compare the result with the unmodified policies.
 
 use std::collections::BTreeMap;
 
@@ -22,8 +22,8 @@ pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<
     Ok(all)
 }
 
-/// Whether the head of a policy lets it say anything of an act. What is left out would neither hold nor err: its head is looked
-/// at before its conditions.
+/// Whether a policy's head can match an act. An excluded policy could neither apply nor fail, because its head is
+/// evaluated before its conditions.
 fn can_say(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
     let acts = match policy.action_constraint() {
         ActionConstraint::Any => true,
@@ -36,7 +36,7 @@ fn can_say(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
     }
 }
 
-/// A policy whose action is known to be asked, without what is known by that. A head that asks for more stays as it is.
+/// Removes the constraints that a known action already satisfies. A head with further constraints is left unchanged.
 fn headless(policy: &Policy, vocabulary: &Vocabulary) -> Result<Policy, BundleError> {
     let anybody = match policy.principal_constraint() {
         PrincipalConstraint::Any => true,

@@ -1,5 +1,5 @@
-//! The corpus of decisions: cases that every text of policies must decide as it is written there before it comes into force.
-//! A case is what differs from a base, so that it shows what it is about.
+//! The decision corpus: test cases that any policy text must pass before it is activated. Each case lists only its
+//! differences from a base, which shows what it tests.
 
 use std::collections::BTreeSet;
 
@@ -16,13 +16,13 @@ use serde_json::Value;
 use crate::bundle::{Bundle, digest};
 use crate::request::{Act, Object, Recipient, Request};
 
-/// The cases of this program.
+/// The built-in cases.
 const DECISIONS: &str = include_str!("../policies/decisions.json");
 
-/// Cases of one corpus.
+/// The maximum number of cases in a corpus.
 const CASES_MAX: usize = 10_000;
 
-/// Why a corpus is not taken, or policies do not pass it.
+/// Why a corpus is invalid, or why policies fail it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CorpusError {
     #[error("cannot parse the test corpus: {0}")]
@@ -35,12 +35,12 @@ pub enum CorpusError {
     Mismatches(Vec<Mismatch>),
 }
 
-/// A case that is decided otherwise than it must be.
+/// A case whose decision differs from the expected one.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("`{case}`: expected {}, found {}", show(.expected), show(.found))]
 pub struct Mismatch {
     pub case: String,
-    /// No code: allowed.
+    /// Empty if the request must be allowed.
     pub expected: Vec<Denial>,
     pub found: Vec<Denial>,
 }
@@ -69,7 +69,7 @@ pub struct Corpus {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
-    /// What the file is, for its readers.
+    /// A description of the file for human readers.
     #[serde(rename = "about")]
     _about: String,
     base: Base,
@@ -84,7 +84,7 @@ struct Base {
     request: Value,
 }
 
-/// What differs from the base; `record` of null is a request without one.
+/// A case's differences from the base. A null `record` means a request without a record.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct CaseText {
@@ -98,7 +98,7 @@ struct CaseText {
     codes: Vec<Denial>,
 }
 
-/// Tells null from nothing said.
+/// Distinguishes null from an absent field.
 fn said<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }
@@ -167,7 +167,7 @@ enum RecipientText {
 }
 
 impl Corpus {
-    /// The cases of this program.
+    /// The built-in cases.
     pub fn built_in() -> Result<Self, CorpusError> {
         Self::read(DECISIONS)
     }
@@ -195,7 +195,7 @@ impl Corpus {
 }
 
 impl Bundle {
-    /// Whether these policies decide every case as it is written, with all of its codes and without an error.
+    /// Checks that these policies give the expected result for every case, with all its codes and without errors.
     pub fn check_corpus(&self, corpus: &Corpus) -> Result<(), CorpusError> {
         let judge = |case: &Case| {
             let verdict = self.decide(&case.principal, &case.request);

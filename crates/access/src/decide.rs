@@ -1,4 +1,4 @@
-//! One decision.
+//! Evaluates an access request.
 
 use cedar_policy::{AuthorizationError, Decision, Entities, Entity, EntityUid, PolicySet};
 use model::access::denial::Denial;
@@ -8,22 +8,22 @@ use crate::bundle::Bundle;
 use crate::entities::{Transaction, circumstances};
 use crate::request::Request;
 
-/// What was decided, and by what.
+/// A decision and the policies that caused it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
     pub allowed: bool,
-    /// Why not, in the order of the rules; none where it is allowed. For the audit: the caller is told no more than he may
-    /// know.
+    /// The denial codes in rule order; empty if allowed. They are for the audit log: callers are told only what they
+    /// may know.
     pub codes: Vec<Denial>,
     /// The policies that decided, by name.
     pub policies: Vec<String>,
-    /// Which policy, or what else, could not be evaluated: a refusal, and an alarm. Cedar by itself would go on without that
-    /// policy.
+    /// The policies or inputs that could not be evaluated. Any error causes a denial and an alarm, whereas Cedar alone
+    /// would skip the policy.
     pub errors: Vec<String>,
 }
 
-/// A caller as the policies see him, for as many requests as the facts are good for that he was made of: dates are compared
-/// anew in each, but the windows of memoranda were applied when the facts were taken.
+/// A caller as a Cedar entity, reusable for as long as its facts are valid. Dates are compared again for each request,
+/// but the validity windows of memoranda were applied when the facts were read.
 #[derive(Debug, Clone)]
 pub struct Caller {
     name: EntityUid,
@@ -32,30 +32,30 @@ pub struct Caller {
 }
 
 impl Bundle {
-    /// A caller, for many decisions.
+    /// Prepares a caller for repeated decisions.
     pub fn caller(&self, principal: &Principal) -> Result<Caller, Verdict> {
         let entity = self.vocabulary.caller(principal).map_err(Verdict::failed)?;
         let name = self.vocabulary.user(&principal.user);
         Ok(Caller { name, entity, transactions: principal.transactions.clone() })
     }
 
-    /// Decides about one request.
+    /// Decides one request.
     pub fn decide(&self, principal: &Principal, request: &Request) -> Verdict {
         self.caller(principal).map_or_else(|failed| failed, |caller| self.decide_for(&caller, request))
     }
 
-    /// Decides about a request of a caller who was made before.
+    /// Decides a request of a prepared caller.
     pub fn decide_for(&self, caller: &Caller, request: &Request) -> Verdict {
         self.evaluate(self.policies_for(request.act), caller, request).unwrap_or_else(Verdict::failed)
     }
 
-    /// Decides by all policies as they are written, as slowly as that is: what `decide` must say as well.
+    /// The slow reference evaluation, with all policies unmodified. `decide` must give the same result.
     pub fn decide_as_written(&self, principal: &Principal, request: &Request) -> Verdict {
         let decide = |caller| self.evaluate(&self.policies, &caller, request).unwrap_or_else(Verdict::failed);
         self.caller(principal).map_or_else(|failed| failed, decide)
     }
 
-    /// What the policies of the record's stage say alone: for a record that is read, what the label algebra says
+    /// Evaluates the record stage only. For a read, the result equals that of the label algebra
     /// (`model::access::grants::visible`).
     pub fn decide_record(&self, principal: &Principal, request: &Request) -> Verdict {
         let decide = |caller| self.evaluate(&self.record_policies, &caller, request).unwrap_or_else(Verdict::failed);
@@ -77,7 +77,7 @@ impl Bundle {
             None,
         )
         .map_err(|_| "the request".to_string())?;
-        // The action is handed in for the groups that it is in.
+        // The action entity is supplied for its group memberships.
         let entities = [caller.entity.clone(), action.clone()].into_iter().chain(record);
         let entities = Entities::from_entities(entities, None).map_err(|_| "the entities".to_string())?;
         let response = self.authorizer.is_authorized(&asked, policies, &entities);
@@ -86,11 +86,11 @@ impl Bundle {
 
     fn verdict(&self, response: &cedar_policy::Response) -> Verdict {
         let diagnostics = response.diagnostics();
-        // Cedar keeps them in a set without order.
+        // Cedar returns them in an unordered set.
         let mut policies: Vec<String> = diagnostics.reason().map(ToString::to_string).collect();
         policies.sort_unstable();
         let name = |error: &AuthorizationError| match error {
-            // Not its text, which may tell of the caller.
+            // Omit the error text, which may contain the caller's data.
             AuthorizationError::PolicyEvaluationError(error) => format!("policy `{}`", error.policy_id()),
         };
         let mut errors: Vec<String> = diagnostics.errors().map(name).collect();
@@ -100,7 +100,7 @@ impl Bundle {
         }
         let mut codes: Vec<Denial> = diagnostics.reason().filter_map(|id| self.codes.get(id)).copied().collect();
         if codes.is_empty() {
-            // No gate refused and no policy opened it.
+            // No policy forbade the request, and none permitted it.
             codes.push(Denial::Closed);
         }
         codes.sort_unstable();
@@ -110,7 +110,7 @@ impl Bundle {
 }
 
 impl Verdict {
-    /// Nothing was decided, which is a refusal.
+    /// An evaluation failure, which is a denial.
     fn failed(error: String) -> Self {
         Self { allowed: false, codes: vec![Denial::Closed], policies: Vec::new(), errors: vec![error] }
     }

@@ -1,5 +1,5 @@
-//! Callers, records and circumstances as the policies see them. Built for each decision without the schema, which is checked in
-//! tests: what is built here has every attribute that it names.
+//! Converts callers, records and request contexts to Cedar entities. They are built for each decision without schema
+//! validation; tests check that they have every attribute in the schema.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -19,13 +19,13 @@ use crate::request::{Act, Object, Recipient, Request};
 /// A function with the window of the transaction that carries it.
 pub type Transaction = (Function, UnixMillis, UnixMillis);
 
-/// The names of the schema, read once.
+/// The names in the schema, parsed once.
 #[derive(Debug)]
 pub struct Vocabulary {
     user: EntityTypeName,
     record: EntityUid,
     service: EntityUid,
-    /// Each with the groups that it is in.
+    /// Each action with its groups.
     actions: BTreeMap<&'static str, Entity>,
     known: Entities,
 }
@@ -75,7 +75,7 @@ impl Vocabulary {
         self.user == *kind
     }
 
-    /// Whether what an act is done to is of this kind.
+    /// Whether an act's resource is of this type.
     pub fn is_of(&self, act: Act, kind: &EntityTypeName) -> bool {
         if act.is_to_record() { self.record.type_name() == kind } else { self.service.type_name() == kind }
     }
@@ -85,14 +85,14 @@ impl Vocabulary {
         self.actions.get(act.name())
     }
 
-    /// The name of the record that is asked for, or of what is asked for without one.
+    /// The id of the requested record, or of the resource used for a request without one.
     pub fn resource(&self, request: &Request) -> &EntityUid {
         if request.object.is_some() { &self.record } else { &self.service }
     }
 
     /// A caller.
     pub fn caller(&self, principal: &Principal) -> Result<Entity, String> {
-        // Without `..`: a new fact must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Principal {
             user,
             agency,
@@ -170,7 +170,7 @@ impl Vocabulary {
     }
 }
 
-/// The circumstances of a request.
+/// The Cedar context of a request.
 pub fn circumstances(transactions: &[Transaction], request: &Request) -> Result<Context, String> {
     let Request { act: _, function, station, purpose, now, object: _, recipient, system, consent } = request;
     let open = transactions
@@ -204,7 +204,7 @@ fn texts<'a>(texts: impl IntoIterator<Item = &'a str>) -> Value {
     Value::new_set(texts.into_iter().map(text))
 }
 
-/// A time as a whole number; one beyond the numbers of Cedar is its last, and none is 0, which is always over.
+/// A time as an integer, clamped to Cedar's maximum. None becomes 0, which is always in the past.
 fn until(time: Option<UnixMillis>) -> Value {
     Value::new_long(time.map_or(0, |time| i64::try_from(time.0).unwrap_or(i64::MAX)))
 }

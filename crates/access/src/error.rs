@@ -1,10 +1,10 @@
-//! Why a text of policies is not taken.
+//! Errors in policy text.
 
 use model::base::error::Invalid;
 
 use crate::corpus::CorpusError;
 
-/// Why a text of policies is not taken. The messages name policies, which are no secret, and no person.
+/// Why policy text is rejected. The messages name policies, which are not secret, and never a person.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum BundleError {
     #[error(transparent)]

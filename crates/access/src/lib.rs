@@ -1,8 +1,9 @@
-//! The access decision of the gate: may this caller do this, here, now, to this record? It is made once for each request, by
-//! policies in Cedar that privacy officers can read (`policies/`), checked and parsed once ([`Bundle`]). The label algebra of
-//! `crates/model/src/access/` says for each record of a list what the record policies here say for one; tests hold them together.
+//! Access control: may this caller perform this act on this record, here and now? Each request is decided once, by
+//! Cedar policies that privacy officers can read (`policies/`), which are parsed and validated once ([`Bundle`]). The
+//! label algebra in `crates/model/src/access/` filters lists with the same results as the record policies here; tests
+//! check that they agree.
 //!
-//! Nothing here reads a clock, does I/O or is called while a log entry is applied: an entry carries the decision.
+//! Nothing here reads a clock, does I/O or runs while a log entry is applied: the entry carries the decision.
 
 mod bundle;
 mod compile;

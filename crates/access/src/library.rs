@@ -1,6 +1,5 @@
-//! Texts of policies that were checked and parsed, each once: that takes far longer than a decision by them, and
-//! whoever puts policies in force reads one text several times. In the simulation all nodes share a library, as they
-//! share the tables of names.
+//! A cache of parsed and validated policy texts. Parsing takes far longer than a decision, and activation loads the
+//! same text several times. In the simulation all nodes share one library, as they share the name tables.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -11,7 +10,7 @@ use crate::bundle::{Bundle, digest};
 use crate::error::BundleError;
 use crate::nesting;
 
-/// Texts that are kept: those in force, those proposed, and some of before. Beyond it all are forgotten.
+/// The cache capacity: enough for the active, proposed and some earlier texts. The cache is cleared when it overflows.
 const TEXTS_MAX: usize = 16;
 
 /// Policies, by the digest of their text.
@@ -19,12 +18,12 @@ const TEXTS_MAX: usize = 16;
 pub struct Library(Mutex<BTreeMap<[u8; 32], Arc<Bundle>>>);
 
 impl Library {
-    /// The policies that hold as long as nobody has put any.
+    /// The default policies, used until others are stored.
     pub fn built_in(&self) -> Result<Arc<Bundle>, BundleError> {
         self.load(&Bundle::built_in_text())
     }
 
-    /// Checks and takes a text of policies, or gives what it was before.
+    /// Parses and validates policy text, or returns the cached bundle.
     pub fn load(&self, text: &str) -> Result<Arc<Bundle>, BundleError> {
         nesting::check(text)?;
         self.load_at_any_depth(text)
@@ -35,7 +34,7 @@ impl Library {
         if let Some(known) = self.known().get(&key) {
             return Ok(known.clone());
         }
-        // Nobody waits for it: whoever loads the same text meanwhile comes to the same.
+        // Parse without the lock. A concurrent load of the same text gives the same result.
         let bundle = Arc::new(Bundle::load_at_any_depth(text)?);
         let mut known = self.known();
         if known.len() >= TEXTS_MAX {
@@ -45,13 +44,13 @@ impl Library {
         Ok(bundle)
     }
 
-    /// Takes policies of the directory that were in force already.
+    /// Loads stored policies that are already active.
     pub fn of(&self, stored: &PolicyBundle) -> Result<Arc<Bundle>, BundleError> {
         Bundle::check_stored(stored)?;
         self.load_at_any_depth(&stored.text)
     }
 
-    /// Takes policies that are to come into force: they must decide every case of this program's corpus as it says.
+    /// Loads policies for activation. They must give the expected result for every case of the built-in corpus.
     pub fn for_activation(&self, stored: &PolicyBundle) -> Result<Arc<Bundle>, BundleError> {
         nesting::check(&stored.text)?;
         let bundle = self.of(stored)?;

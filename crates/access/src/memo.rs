@@ -27,7 +27,8 @@ const DATES: [(&str, Date); 5] = [
     ("agreementUntil", |it| it.agreement.as_ref().and_then(|agreed| agreed.until)),
 ];
 
-/// The digest of the policies, and the request with the earliest time that they cannot tell from its own.
+/// The digest of the policies, and the request with its time replaced by the earliest time that the policies treat the
+/// same.
 type Key = ([u8; 32], Request);
 
 /// A caller with fixed facts, and the verdicts on their latest requests.
@@ -40,7 +41,7 @@ pub struct Memo {
 }
 
 impl Memo {
-    /// Nothing is decided yet.
+    /// Creates an empty memo.
     pub fn new(bundle: &Bundle, principal: &Principal) -> Result<Self, Verdict> {
         let dates = DATES.iter().map(|(_, date)| date(principal).map_or(0, |date| date.0));
         let windows = principal.transactions.iter().flat_map(|(_, from, to)| [from.0, to.0]);

@@ -1,4 +1,4 @@
-//! What is asked of the gate.
+//! Access requests.
 
 use model::access::function::Function;
 use model::access::labels::{Labels, Visibility};
@@ -10,24 +10,24 @@ use model::records::record::{AccessLevel, RecordHeader, RecordKind};
 /// What the caller wants to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Act {
-    /// Use a function; what it finds is cut by labels.
+    /// Use a function. Its results are filtered by labels.
     Use,
     Create,
     Read,
     Update,
     Remove,
-    /// Let a lookout stay on primary (R22).
+    /// Approve a lookout to remain on primary (R22).
     Approve,
-    /// Record or end an override of a lookout, which leaves it as it is.
+    /// Record or end an override of a lookout, without changing the lookout.
     Override,
     Export,
     Print,
-    /// Renew what lapsed, or log off.
+    /// Renew an expired requirement, or log off.
     Remedy(Remedy),
 }
 
 impl Act {
-    /// All of them.
+    /// All acts.
     pub const ALL: [Self; 12] = [
         Self::Use,
         Self::Create,
@@ -59,13 +59,13 @@ impl Act {
         }
     }
 
-    /// Whether it is done to a record.
+    /// Whether the act targets a record.
     pub const fn is_to_record(self) -> bool {
         !matches!(self, Self::Use | Self::Remedy(_))
     }
 }
 
-/// The record that it is done to, or the draft of one that is created.
+/// The target record, or the draft of a record being created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
     /// With its dataset and owner.
@@ -74,12 +74,12 @@ pub struct Object {
     pub creator: UserId,
     /// A tribal card or an enhanced licence (R19).
     pub enhanced_document: bool,
-    /// Whether the owner has agreed that it is passed on (R27).
+    /// Whether the owner has approved its disclosure (R27).
     pub owner_approves: bool,
 }
 
 impl Object {
-    /// A stored record, of whose passing on nothing is agreed.
+    /// A stored record whose disclosure has not been approved.
     pub fn of(header: &RecordHeader) -> Self {
         Self {
             labels: Labels::of(header),
@@ -90,7 +90,7 @@ impl Object {
         }
     }
 
-    /// What is known of a record by its labels: as much as reading it depends on.
+    /// A record known only by its labels, which is enough to decide a read.
     pub fn labelled(labels: Labels, reader: &UserId) -> Self {
         let level = match &labels.visibility {
             Visibility::LevelOne => AccessLevel::One,
@@ -101,28 +101,28 @@ impl Object {
     }
 }
 
-/// To whom something is passed on (R27).
+/// The recipient of a disclosure (R27).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Recipient {
     /// An agency of the system.
     Member,
-    /// Anybody else who is named in the request and its event.
+    /// Any other recipient, named in the request and its audit event.
     Other,
 }
 
-/// One question to the gate.
+/// One access request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request {
     pub act: Act,
-    /// What a remedy is asked by does not matter.
+    /// Ignored for a remedy.
     pub function: Function,
     pub station: PortId,
     pub purpose: Purpose,
     pub now: UnixMillis,
     pub object: Option<Object>,
     pub recipient: Option<Recipient>,
-    /// A system link asks (R29), as its certificate says.
+    /// The caller is a system link (R29), according to its certificate.
     pub system: bool,
-    /// The banner in force was acknowledged at this log-on (R08).
+    /// The current banner was acknowledged at this log-on (R08).
     pub consent: bool,
 }

@@ -1,4 +1,4 @@
-//! What is checked of a text of policies, and what happens when one cannot be evaluated.
+//! Tests of policy validation, and of policies that fail to evaluate.
 
 use model::access::denial::Denial;
 
@@ -8,7 +8,7 @@ fn built_in() -> Bundle {
     Bundle::built_in().expect("the policies of this program are right")
 }
 
-/// The policies of this program, one text each.
+/// The built-in policies, one text each.
 fn policies(bundle: &Bundle) -> Vec<(String, String)> {
     let policies = bundle.policies.policies().map(|policy| (policy.id().to_string(), policy.to_string()));
     let mut policies: Vec<_> = policies.collect();
@@ -29,15 +29,15 @@ fn refused(text: &str) -> String {
 const OPEN: &str = r#"@id("P") @stage("record") permit (principal, action, resource);"#;
 
 #[test]
-fn the_policies_decide_the_corpus_as_it_is_written() {
+fn the_built_in_policies_pass_the_corpus() {
     let corpus = Corpus::built_in().expect("reads");
     built_in().check_corpus(&corpus).expect("all cases");
     assert!(corpus.requests().count() >= 100, "{}", corpus.requests().count());
 }
 
-/// A text from which any one of them is taken away would not come into force.
+/// Removing any one policy makes the text fail activation.
 #[test]
-fn the_corpus_misses_every_policy_that_is_left_out() {
+fn the_corpus_detects_any_omitted_policy() {
     let (bundle, corpus) = (built_in(), Corpus::built_in().expect("reads"));
     let all = policies(&bundle);
     let mut missed = Vec::new();
@@ -51,8 +51,8 @@ fn the_corpus_misses_every_policy_that_is_left_out() {
     assert_eq!(missed, [""; 0], "policies that no case needs");
 }
 
-/// Declares a test for each rule: its cases of the corpus are decided as they are written, and among them are one that is
-/// allowed and one that is denied with the rule's code.
+/// Declares a test for each rule: its corpus cases must pass, and must include one that is allowed and one that is
+/// denied with the rule's code.
 macro_rules! rules {
     ($($test:ident $rule:literal $code:literal,)+) => {
         $(#[test]
@@ -101,7 +101,7 @@ rules! {
     r30_no_superuser "R30" "CLOSED",
 }
 
-/// Decides the cases of a rule: how many are allowed, and why the others are not.
+/// Runs a rule's cases. Returns the number allowed, and the denial codes of the others.
 fn of_rule<'a>(corpus: &'a Corpus, rule: &str) -> (usize, Vec<&'a Vec<Denial>>) {
     let bundle = built_in();
     let (mut allowed, mut denied) = (0, Vec::new());
@@ -118,7 +118,7 @@ fn of_rule<'a>(corpus: &'a Corpus, rule: &str) -> (usize, Vec<&'a Vec<Denial>>) 
 }
 
 #[test]
-fn a_text_is_refused_by_what_is_wrong_with_it() {
+fn invalid_policy_text_is_refused_with_the_cause() {
     assert!(refused("permit(").starts_with("the policies do not parse"));
     assert_eq!(
         refused(r#"@id("P") permit (principal == ?principal, action, resource);"#),
@@ -147,7 +147,7 @@ fn a_text_is_refused_by_what_is_wrong_with_it() {
 }
 
 #[test]
-fn a_text_that_does_not_go_with_the_schema_is_refused() {
+fn policy_text_that_violates_the_schema_is_refused() {
     let when = |condition: &str| {
         refused(&format!(
             r#"@id("P") @stage("record") permit (principal, action == Action::"read", resource is Record) when {{ {condition} }};"#
@@ -157,9 +157,9 @@ fn a_text_that_does_not_go_with_the_schema_is_refused() {
         "principal.clearance > 3",
         "resource.level == \"1\"",
         "principal.functions.contains(3)",
-        // Past the creator, who is not handed in.
+        // Reads an attribute of the creator, whose entity is not supplied.
         "resource.creator.active",
-        // Never holds, which is a warning.
+        // Is never true, which causes a warning.
         "resource.level == 1 && !(resource.level == 1) && false",
     ] {
         assert!(
@@ -183,14 +183,14 @@ fn r30_no_policy_is_for_one_person() {
 }
 
 #[test]
-fn r30_a_permit_for_everything_opens_nothing_that_a_gate_closes() {
+fn r30_a_blanket_permit_overrides_no_forbid_policy() {
     let bundle = Bundle::load(&format!("{}\n{OPEN}", built_in().text())).expect("loads");
     bundle.check_corpus(&Corpus::built_in().expect("reads")).expect("all cases as before");
 }
 
-/// Cedar skips a gate that errs, which opens it; here it is a refusal that says so.
+/// Cedar skips a forbid policy that fails, which would allow the request. Here it is a denial with an error.
 #[test]
-fn a_gate_that_cannot_be_evaluated_refuses_and_says_so() {
+fn a_forbid_policy_that_fails_denies_and_reports_the_error() {
     assert!(first(&built_in()).allowed);
     let overflow = r#"@id("R04-planted") @code("COURSE") @stage("standing")
         forbid (principal, action, resource) when { context.now + 9223372036854775807 < 0 };"#;
@@ -209,7 +209,7 @@ fn a_gate_that_cannot_be_evaluated_refuses_and_says_so() {
 }
 
 #[test]
-fn a_record_that_is_missing_or_too_many_is_a_refusal_that_says_so() {
+fn a_missing_or_unexpected_record_denies_and_reports_the_error() {
     let corpus = Corpus::built_in().expect("reads");
     let (principal, request) = corpus.requests().next().expect("a case");
     for act in Act::ALL {
@@ -220,7 +220,7 @@ fn a_record_that_is_missing_or_too_many_is_a_refusal_that_says_so() {
 }
 
 #[test]
-fn what_is_handed_to_the_policies_goes_with_the_schema() {
+fn entities_conform_to_the_schema() {
     let (bundle, schema) = (built_in(), bundle::schema().expect("parses"));
     for (principal, request) in Corpus::built_in().expect("reads").requests() {
         let caller = bundle.vocabulary.caller(principal).expect("builds");
@@ -234,7 +234,7 @@ fn what_is_handed_to_the_policies_goes_with_the_schema() {
 }
 
 #[test]
-fn a_stored_bundle_comes_into_force_if_it_was_checked_against_what_this_program_has() {
+fn a_stored_bundle_is_activated_only_if_it_was_validated_against_this_version() {
     let user = |text: &str| model::base::ids::UserId::new(text).expect("a code");
     let library = Library::default();
     let stored = built_in().stored(1, user("ann"), user("bob")).expect("right");
@@ -276,7 +276,7 @@ fn a_text_is_read_once_and_one_that_is_refused_is_refused_again() {
 }
 
 #[test]
-fn a_corpus_says_what_is_wrong_with_it() {
+fn an_invalid_corpus_is_refused_with_the_cause() {
     let text = include_str!("../policies/decisions.json");
     let wrong = |from: &str, to: &str| Corpus::read(&text.replacen(from, to, 1)).expect_err("refused").to_string();
     assert!(wrong("\"about\"", "\"abuot\"").starts_with("cannot parse the test corpus"));
@@ -285,9 +285,9 @@ fn a_corpus_says_what_is_wrong_with_it() {
     assert!(wrong("[\"BI_NONE\"]", "[\"BI\"]").contains("unknown reason of a refusal `BI`"));
 }
 
-/// The policies that an act is not shown would have said nothing, nor would the heads that are left out.
+/// Excluding policies and removing heads for an act does not change its decisions.
 #[test]
-fn each_act_is_decided_as_by_all_policies_as_they_are_written() {
+fn specialised_policies_decide_like_the_originals() {
     let (bundle, corpus) = (built_in(), Corpus::built_in().expect("reads"));
     for (principal, request) in corpus.requests() {
         assert_eq!(bundle.decide(principal, request), bundle.decide_as_written(principal, request));
@@ -296,9 +296,9 @@ fn each_act_is_decided_as_by_all_policies_as_they_are_written() {
     assert!(shown(Act::Use) < shown(Act::Read) && shown(Act::Read) < bundle.len());
 }
 
-/// A head that asks for more than an act stays.
+/// A head that constrains more than the act is kept.
 #[test]
-fn heads_that_are_unusual_hold_as_they_are_written() {
+fn unusual_heads_keep_their_meaning() {
     let corpus = Corpus::built_in().expect("reads");
     let heads = [
         "principal is User, action, resource",

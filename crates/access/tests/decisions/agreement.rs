@@ -1,5 +1,6 @@
-//! For callers and records by chance: the record policies say what the labels say, the gates say code by code what the checks
-//! in Rust say, and whatever is taken from a caller, he sees and may no more than before. `PORTCULLIS_LONG=1` tries a million.
+//! Property tests with random callers and records: the record policies agree with the labels, the forbid policies give
+//! the same codes as the Rust checks, and removing a caller's privilege never grants more access. `PORTCULLIS_LONG=1`
+//! runs a million cases.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +20,7 @@ use proptest::sample::{select, subsequence};
 const CASES: u32 = 20_000;
 const CASES_LONG: u32 = 1_000_000;
 
-/// Few names, so that callers and records often meet.
+/// Few names, so that callers and records often match.
 const AGENCIES: [&str; 3] = ["CBP", "ICE", "NYPD"];
 const USERS: [&str; 3] = ["smith", "jones", "brown"];
 const CLASSES: [&str; 6] = ["agency:CBP", "agency:ICE", "gangs", "fraud", "level4:CBP", "level4:ICE"];
@@ -48,7 +49,7 @@ fn port(text: &str) -> PortId {
     PortId::new(text).expect("a code")
 }
 
-/// Few times, so that boundaries are often met.
+/// Few times, so that boundaries are often hit.
 fn time() -> impl Strategy<Value = UnixMillis> {
     (0u64..4).prop_map(UnixMillis)
 }
@@ -122,7 +123,7 @@ fn principal() -> impl Strategy<Value = Principal> {
     })
 }
 
-/// A caller who may do most things, so that what is taken away decides.
+/// A caller with most privileges, so that removing one changes the decision.
 fn able() -> impl Strategy<Value = Principal> {
     (principal(), any::<[bool; 4]>()).prop_map(|(by_chance, [member, expires, temporary, limited])| {
         let later = Some(UnixMillis(if expires { 3 } else { 9 }));
@@ -153,7 +154,7 @@ fn able() -> impl Strategy<Value = Principal> {
     })
 }
 
-/// What a function is for.
+/// The act that a function is used for.
 fn act_of(function: Function) -> Act {
     match function {
         Function::LookoutCreate | Function::RecordCreate | Function::DocumentFeed | Function::CrossingRecord => {
@@ -178,7 +179,7 @@ fn act_of(function: Function) -> Act {
     }
 }
 
-/// A request whose function is for its act.
+/// A request whose function matches its act.
 fn apt() -> impl Strategy<Value = Request> {
     (request(), object()).prop_map(|(by_chance, object)| {
         let act = act_of(by_chance.function);
@@ -227,7 +228,7 @@ fn request() -> impl Strategy<Value = Request> {
         })
 }
 
-/// What the checks in Rust say of a request before its record is looked at, with what only the request knows.
+/// The denials from the Rust checks that precede the record stage, plus those that depend only on the request.
 fn denials_in_rust(principal: &Principal, asked: &Request) -> BTreeSet<Denial> {
     let (function, now) = (asked.function, asked.now);
     match (asked.act, asked.system) {
@@ -268,7 +269,7 @@ const BEFORE_THE_RECORD: [Denial; 14] = [
     Denial::SystemLink,
 ];
 
-/// The caller with one thing less, for each thing that he has.
+/// Variants of the caller, each with one privilege removed.
 fn with_less(principal: &Principal, function: Function) -> Vec<Principal> {
     let mut all = Vec::new();
     let mut less = |change: &dyn Fn(&mut Principal)| {
@@ -371,7 +372,7 @@ proptest! {
             let open = remedy(&principal, asked_for, asked.now);
             prop_assert_eq!(verdict.allowed, open.is_ok() && (asked.consent || asked_for == Remedy::LogOff));
         }
-        // To see the whole of a record needs both: the gates before it, and its labels.
+        // Reading a whole record requires passing both the earlier stages and its labels.
         if let (Act::Read, Some(object)) = (asked.act, &asked.object) {
             let hidden = !visible(&Grants::of(&principal), &object.labels);
             prop_assert!(!verdict.allowed || (expected.is_empty() && !hidden));
@@ -379,7 +380,7 @@ proptest! {
     }
 
     #[test]
-    fn the_functions_from_level_8_bear_only_their_acts(principal in able(), asked in request(), object in object()) {
+    fn functions_from_level_8_allow_only_their_own_acts(principal in able(), asked in request(), object in object()) {
         let bearers: [(Function, &[Act]); 11] = [
             (Function::SecondaryInspect, &[Act::Read, Act::Update]),
             (Function::CaseWrite, &[Act::Create, Act::Update]),
@@ -402,7 +403,7 @@ proptest! {
     }
 
     #[test]
-    fn able_callers_are_refused_by_the_same_codes(principal in able(), asked in apt()) {
+    fn privileged_callers_are_refused_with_the_same_codes(principal in able(), asked in apt()) {
         let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &asked));
         let expected = denials_in_rust(&principal, &asked);
         let said: BTreeSet<Denial> = verdict.codes.iter().copied().filter(|it| BEFORE_THE_RECORD.contains(it)).collect();
@@ -411,11 +412,12 @@ proptest! {
     }
 
     #[test]
-    fn whatever_is_taken_from_a_caller_he_may_no_more(principal in able(), asked in apt()) {
+    fn removing_a_privilege_never_grants_access(principal in able(), asked in apt()) {
         let bundle = BUNDLE.with(|bundle| bundle.clone());
         let may = bundle.decide(&principal, &asked).allowed;
         for fewer in with_less(&principal, asked.function) {
-            // Who no longer holds an NCIC function needs no certification: R10 closes on holding, not on lacking.
+            // R10 applies only to holders of an NCIC function, so losing the function also removes the need for
+            // certification.
             if fewer.is_ncic_holder() == principal.is_ncic_holder() {
                 prop_assert!(may || !bundle.decide(&fewer, &asked).allowed, "{fewer:?}");
             }
@@ -423,9 +425,9 @@ proptest! {
     }
 }
 
-/// How often the samples meet each side of what the properties above say of them.
+/// Checks that the samples cover both outcomes of the properties above.
 #[test]
-fn the_samples_meet_both_answers() {
+fn the_samples_cover_both_outcomes() {
     use proptest::strategy::ValueTree;
     use proptest::test_runner::TestRunner;
     let bundle = Bundle::built_in().expect("right");

@@ -1,5 +1,5 @@
-//! Who lets a lookout stay on primary (R22): every approver with every creator, of all categories and agencies, at all
-//! levels, against the rule in plain words.
+//! Who may approve a lookout for primary (R22). Compares every pair of approver and creator, in all categories,
+//! agencies and levels, with a direct statement of the rule.
 
 use model::access::denial::Denial;
 use model::access::function::Function;
@@ -23,7 +23,7 @@ fn station() -> PortId {
     PortId::new("2404").expect("a code")
 }
 
-/// Somebody of each category in each agency, who lacks nothing else.
+/// One user of each category in each agency, with all other requirements met.
 fn people() -> Vec<Principal> {
     let person = |of: &str, category: Category| {
         let user = UserId::new(&format!("{of}-{category}")).expect("a code");
@@ -50,7 +50,7 @@ fn people() -> Vec<Principal> {
     AGENCIES.into_iter().flat_map(|of| Category::ALL.iter().map(move |category| person(of, *category))).collect()
 }
 
-/// A record that an approver may see, or may not as far as its level can hide it from a member of its owner.
+/// A record that an approver may see, or one hidden as far as its level can hide it from a member of the owning agency.
 fn object(level: AccessLevel, owner: &AgencyId, creator: &UserId, shown_to: Option<&UserId>) -> Object {
     let labels = match (level, shown_to) {
         (AccessLevel::Three, None) => vec![format!("C:{owner}/ring")],
@@ -62,7 +62,7 @@ fn object(level: AccessLevel, owner: &AgencyId, creator: &UserId, shown_to: Opti
 }
 
 #[test]
-fn r22_every_pair_of_who_creates_a_lookout_and_who_approves_it() {
+fn r22_every_pair_of_creator_and_approver() {
     let (bundle, people) = (Bundle::built_in().expect("right"), people());
     let mut allowed = 0;
     for approver in &people {
@@ -93,6 +93,6 @@ fn r22_every_pair_of_who_creates_a_lookout_and_who_approves_it() {
             }
         }
     }
-    // Three supervisors, each with 14 others who may have made it, at six of the eight kinds of records.
+    // Three supervisors, each with 14 other possible creators, for six of the eight kinds of records.
     assert_eq!(allowed, 3 * 14 * 6);
 }

@@ -1,4 +1,4 @@
-//! The policies against the rules in Rust and in plain words, and how long a decision takes.
+//! Compares the policies with the Rust checks and the written rules, and measures decision time.
 
 mod agreement;
 mod approval;

@@ -1,5 +1,5 @@
-//! How long a decision and a look at labels take; ignored unless asked for, since it measures and asserts little:
-//! `taskset -c 0 cargo test --release -p portcullis-access -- --ignored --nocapture decisions_per_second`.
+//! Measures decisions and label checks. Ignored by default, since it asserts little: `taskset -c 0 cargo test --release
+//! -p portcullis-access -- --ignored --nocapture decisions_per_second`.
 
 #![expect(clippy::print_stdout, reason = "its figures are what it is for")]
 
@@ -17,7 +17,7 @@ use model::records::record::{AccessLevel, Dataset};
 use portcullis_access::{Act, Bundle, Object, Request};
 
 const DECISIONS: usize = 250_000;
-/// Looks at labels that are timed together: one is shorter than the clock is fine.
+/// Label checks timed as one batch, because a single one is below the clock's resolution.
 const LOOKS: usize = 100;
 
 fn officer() -> Principal {

@@ -1,5 +1,5 @@
-//! Accepting: each handshake in a task of its own, within its time, so that whoever is slow or speaks nonsense holds up nobody
-//! and takes no listener down (T33).
+//! Accepts connections. Each handshake runs in its own task with a timeout, so a slow or malformed client cannot block
+//! others or stop the listener (T33).
 
 use std::io;
 use std::sync::Arc;
@@ -14,13 +14,13 @@ use crate::files::Shown;
 use crate::names::certificate_of;
 use crate::secured::Side;
 
-/// A handshake may take so long.
+/// The handshake timeout.
 const HANDSHAKE: Duration = Duration::from_secs(10);
-/// Handshakes under way at most; more connections wait in the system's queue.
+/// The maximum number of concurrent handshakes. Further connections wait in the kernel's backlog.
 const HANDSHAKES_MAX: usize = 1_024;
 /// Connections that wait to be served.
 const ACCEPTED_MAX: usize = 64;
-/// After a failure to accept.
+/// The delay after a failed accept.
 const PAUSE: Duration = Duration::from_millis(100);
 
 type Connection = (Box<dyn Stream>, Remote);
@@ -83,7 +83,7 @@ async fn accept(mut listener: Box<dyn Listener>, handshake: Handshake, accepted:
             match tokio::time::timeout(HANDSHAKE, shaking).await {
                 Ok(Ok(connection)) => {
                     drop(place);
-                    // The node stops: nobody is served any more.
+                    // Sending fails only when the node is stopping.
                     let _ = accepted.send(connection).await;
                 }
                 Ok(Err(error)) => tracing::info!(%address, %error, "refused a connection"),
@@ -94,7 +94,7 @@ async fn accept(mut listener: Box<dyn Listener>, handshake: Handshake, accepted:
 }
 
 async fn shake(side: Arc<Side>, stream: Box<dyn Stream>, remote: Remote) -> io::Result<(Box<dyn Stream>, Remote)> {
-    // The newest files for each handshake.
+    // Use the latest certificate files for each handshake.
     let acceptor = TlsAcceptor::from(side.material().server.clone());
     let stream = acceptor.accept(stream).await?;
     let nobody = || io::Error::new(io::ErrorKind::InvalidData, "cannot parse the certificate");

@@ -1,5 +1,5 @@
-//! TLS between the authority and those who ask it for certificates. A joiner has no certificate and no CA file yet, so
-//! the client knows the CA by its digest alone, and the server also accepts a client without a certificate.
+//! TLS between the certificate authority and its clients. A joining node has no certificate or CA file yet, so the
+//! client identifies the CA by its digest alone, and the server also accepts a client without a certificate.
 
 use std::io;
 use std::net::IpAddr;
@@ -40,9 +40,9 @@ pub struct Details {
     pub serial: String,
     pub not_before: UnixMillis,
     pub not_after: UnixMillis,
-    /// Of the public key's bits.
+    /// The digest of the public key's bits.
     pub key_sha256: [u8; 32],
-    /// Of the certificate in DER.
+    /// The digest of the certificate in DER.
     pub sha256: [u8; 32],
 }
 
@@ -128,7 +128,7 @@ impl Acceptor {
         Ok(Self(Arc::new(config).into()))
     }
 
-    /// Also returns the certificate that the client has proved, if it showed one.
+    /// Also returns the client's verified certificate, if it presented one.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<(Connection, Option<Details>)> {
         let stream = self.0.accept(stream).await?;
         let shown = stream.get_ref().1.peer_certificates().and_then(|chain| Details::of(chain.first()?));
@@ -147,8 +147,8 @@ pub enum ConnectError {
     Io(#[from] io::Error),
 }
 
-/// Connects to the authority of a CA whose certificate has one of these digests. `identity` names the files of a
-/// certificate to prove, and of its key.
+/// Connects to the authority of a CA whose certificate has one of these digests. `identity` names the files of a client
+/// certificate and its key.
 pub async fn connect(
     address: &str,
     pins: &[[u8; 32]],

@@ -1,5 +1,5 @@
-//! The files of a side: its certificate and key, the authorities it believes, and their revocation lists. Read as a whole and
-//! checked as a whole: what is wrong in one of them leaves what was good before in force.
+//! One endpoint's TLS files: its certificate and key, the trusted CAs, and their revocation lists. They are loaded and
+//! validated together, so an error in any of them leaves the previous set in use.
 
 use std::io::Read;
 use std::ops::Range;
@@ -22,22 +22,22 @@ use sha2::{Digest, Sha256};
 
 use crate::names::certificate_of;
 
-/// Bytes of one file: a revocation list of a large authority has some megabytes.
+/// The maximum file size. The revocation list of a large CA has several megabytes.
 const FILE_BYTES_MAX: u64 = 64 << 20;
-/// The protocol that is spoken inside.
+/// The ALPN protocol.
 const PROTOCOL: &[u8] = b"h2";
-/// What a server takes as well, from those who ask in JSON.
+/// The ALPN protocol that a server also accepts, for JSON clients.
 const OLDER_PROTOCOL: &[u8] = b"http/1.1";
 
 /// Where the files are, all PEM.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Files {
-    /// The own certificate, with those between it and its authority.
+    /// The local certificate, with its intermediates.
     pub certificate: PathBuf,
     pub key: PathBuf,
-    /// The authorities whose certificates are believed.
+    /// The trusted CAs.
     pub authorities: PathBuf,
-    /// Their revocation lists. None: nothing is ever revoked.
+    /// Their revocation lists. If empty, no certificate is treated as revoked.
     pub revoked: Vec<PathBuf>,
 }
 
@@ -54,29 +54,29 @@ pub enum FileError {
     Setup(String),
 }
 
-/// What connections are made with.
+/// The loaded TLS configuration.
 pub(crate) struct Material {
     pub server: Arc<ServerConfig>,
     pub client: Arc<ClientConfig>,
-    /// Judge connections that are open anew.
+    /// The verifiers that recheck open connections.
     of_clients: Arc<dyn ClientCertVerifier>,
     of_servers: Arc<dyn ServerCertVerifier>,
-    /// Names of the own certificate.
+    /// The names in the local certificate.
     pub names: Vec<String>,
-    /// It, and those of its authorities.
+    /// The local certificate and its chain.
     pub own: Shown,
-    /// When it ends.
+    /// The local certificate's expiry.
     pub ends: UnixMillis,
-    /// Tells these files from others.
+    /// Identifies the contents of the files.
     pub digest: [u8; 32],
 }
 
-/// The certificates that a side has shown.
+/// The certificate chain that an endpoint presented.
 pub(crate) struct Shown {
     chain: Vec<CertificateDer<'static>>,
-    /// How the server was addressed; None: it is the client.
+    /// The name by which the server was addressed. None if the chain is a client's.
     server: Option<ServerName<'static>>,
-    /// By which files they were found good, and for which time that holds.
+    /// The digest of the files against which the chain was verified, and the period for which that result is valid.
     good: Mutex<Option<([u8; 32], Range<UnixMillis>)>>,
 }
 
@@ -110,8 +110,8 @@ impl Material {
         self
     }
 
-    /// Judges certificates as a handshake would now. Their signatures are checked again only where the verdict may have changed: by
-    /// other files, or because one of them has ended.
+    /// Verifies a chain as a handshake would now. Signatures are rechecked only if the result may have changed, because
+    /// the files changed or a certificate expired.
     pub fn judge(&self, shown: &Shown, now: UnixMillis) -> Result<(), rustls::Error> {
         let mut good = shown.good.lock().unwrap_or_else(PoisonError::into_inner);
         if good.as_ref().is_some_and(|(digest, time)| *digest == self.digest && time.contains(&now)) {
@@ -128,7 +128,7 @@ impl Material {
     }
 }
 
-/// What the files held at one time.
+/// The contents of the files at one time.
 struct Contents {
     certificate: Vec<u8>,
     authorities: Vec<u8>,
@@ -160,7 +160,7 @@ impl Files {
         })
     }
 
-    /// Whether [`Files::read`] would make the same again. Blocks on the disk.
+    /// Whether [`Files::read`] would give the same result again. Blocks on the disk.
     pub(crate) fn still_make(&self, material: &Material, now: UnixMillis) -> bool {
         now < material.ends && self.contents().is_ok_and(|contents| contents.digest() == material.digest)
     }
@@ -226,7 +226,7 @@ impl Files {
             .with_single_cert(chain.clone(), key.clone_key())
             .map_err(own)?;
         server.alpn_protocols = vec![PROTOCOL.to_vec(), OLDER_PROTOCOL.to_vec()];
-        // Each connection shows its certificate anew: a ticket would outlive a revocation.
+        // Disable session resumption, because a ticket would outlive a revocation.
         server.send_tls13_tickets = 0;
         let mut client = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
@@ -259,7 +259,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, FileError> {
     Ok(bytes)
 }
 
-/// All PEM sections of a kind; an error where there is none or one does not read.
+/// All PEM sections of one kind. Fails if there is none, or if one is malformed.
 pub(crate) fn pem<T: PemObject>(path: &Path, bytes: &[u8]) -> Result<Vec<T>, FileError> {
     let all: Result<Vec<T>, _> = T::pem_slice_iter(bytes).collect();
     match all {

@@ -1,8 +1,8 @@
-//! What a process keeps secret at its edge: mutual TLS 1.3 over any network: both sides show a certificate of the same authorities, a revoked one is
-//! worth nothing from the next look at the lists on, and who connects to a node by name meets no other.
+//! Transport security: mutual TLS 1.3 over any network. Both sides present a certificate from the same CAs, a revoked
+//! certificate is rejected from the next reload of the lists, and connecting to a node by name reaches only that node.
 //!
-//! Assumes that the authorities' files, the own certificate and its key are PEM. Has code in C (aws-lc), so the simulation does
-//! without it.
+//! The CA files, the local certificate and its key must be PEM. The crate contains C code (aws-lc), so the simulation
+//! does not use it.
 
 mod accept;
 #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! What a certificate says of its bearer.
+//! Reads the identity in a certificate.
 
 use model::base::time::UnixMillis;
 use proto::transport::Certificate;
@@ -8,10 +8,10 @@ use x509_parser::prelude::{FromDer, GeneralName, ParsedExtension, X509Certificat
 
 /// The user principal name of Microsoft, as PIV cards carry it.
 const USER_PRINCIPAL_NAME: &str = "1.3.6.1.4.1.311.20.2.3";
-/// Names that are read of one certificate.
+/// The maximum number of names read from one certificate.
 const NAMES_MAX: usize = 64;
 
-/// Reads names, policies and end; None for what is no certificate.
+/// Reads the names, policies and expiry. None if the input is not a certificate.
 pub fn certificate_of(der: &CertificateDer<'_>) -> Option<Certificate> {
     let (_, parsed) = X509Certificate::from_der(der).ok()?;
     let (mut names, mut policies) = (Vec::new(), Vec::new());
@@ -39,7 +39,7 @@ fn text_of(name: &GeneralName<'_>) -> Option<String> {
     }
 }
 
-/// The text within the explicit tag of another name: two headers with short lengths, then UTF-8.
+/// The text inside the explicit tag of an `otherName`: two headers with short lengths, then UTF-8.
 fn principal(value: &[u8]) -> Option<String> {
     let within = |value: &'_ [u8]| -> Option<(u8, usize)> {
         let (tag, length) = (*value.first()?, usize::from(*value.get(1)?));

@@ -1,4 +1,4 @@
-//! Connections that are open, so that those of a certificate that was revoked since are closed.
+//! Tracks open connections, so that they can be closed when their certificate is revoked.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -11,11 +11,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::files::Shown;
 
-/// Tells a connection that it is closed. Every read and write asks, so asking takes no lock.
+/// Signals that a connection is closed. Every read and write checks it, so the check takes no lock.
 #[derive(Default)]
 struct Closing {
     is_closed: AtomicBool,
-    /// Of the task that last used the connection.
+    /// The waker of the task that last used the connection.
     waker: Mutex<Option<Waker>>,
 }
 
@@ -38,7 +38,7 @@ struct Kept {
 pub(crate) struct Connections(Arc<Mutex<Kept>>);
 
 impl Connections {
-    /// Keeps a connection until it is dropped.
+    /// Tracks a connection until it is dropped.
     pub fn keep<S>(&self, stream: S, shown: Shown) -> Guarded<S> {
         let closing = Arc::<Closing>::default();
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -49,9 +49,9 @@ impl Connections {
         Guarded { stream, closing, waker: None, number, connections: self.clone() }
     }
 
-    /// Closes those whose other side is not good any more; says how many.
+    /// Closes the connections whose peer certificate is no longer valid, and returns their number.
     pub fn judge(&self, good: impl Fn(&Shown) -> bool) -> usize {
-        // Judged outside the lock: signatures take a while, and new connections must not wait for that.
+        // Verify outside the lock: checking signatures is slow, and new connections must not wait for it.
         let all: Vec<_> = {
             let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             kept.open.values().cloned().collect()
@@ -61,11 +61,11 @@ impl Connections {
     }
 }
 
-/// A stream that ends when its other side is not good any more.
+/// A stream that closes when its peer's certificate is no longer valid.
 pub(crate) struct Guarded<S> {
     stream: S,
     closing: Arc<Closing>,
-    /// The one that `closing` has.
+    /// The waker currently registered in `closing`.
     waker: Option<Waker>,
     number: u64,
     connections: Connections,

@@ -1,9 +1,8 @@
-//! The root keys of a cluster, as they lie in a file: the newest in the open, for small sites; or
-//! kept by a key service, that is as ciphertext that only the service opens; and those before it, sealed under it. A
-//! service is reached through the plugin that the site runs on the machine, behind which stands a cloud's key
-//! service, Vault, or a PKCS#11 token: it speaks version 2 of the KMS API of Kubernetes.
+//! The file with a cluster's root keys. The newest key is stored in plaintext, for small sites, or as ciphertext that
+//! only a key service can decrypt. Earlier keys are encrypted under the newest. The service is reached through a local
+//! plugin that speaks version 2 of the Kubernetes KMS API, backed by a cloud key service, Vault or a PKCS#11 token.
 //!
-//! The service is asked once, when a node starts: no answer to a traveller waits for it.
+//! The service is called once, when a node starts, so no traveller's answer waits for it.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,11 +19,11 @@ use tokio::net::UnixStream;
 use tonic::transport::Channel;
 use zeroize::Zeroizing;
 
-/// Bytes of a root key.
+/// The size of a root key.
 const KEY_BYTES: usize = 32;
-/// Bytes of a file with one.
+/// The maximum size of a key file.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// How long the service may take to answer, all attempts together: it may be started with the node.
+/// The deadline for the key service, including retries. The service may be starting together with the node.
 pub const DEADLINE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(250);
 
@@ -41,31 +40,31 @@ pub enum RootKeyError {
     Service { socket: PathBuf, reason: String },
 }
 
-/// A key that a service keeps, as the file has it.
+/// The stored form of a key that a key service has encrypted.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Kept {
-    /// Hexadecimal, as all bytes here.
+    /// Hexadecimal, like all bytes in this file.
     ciphertext: String,
-    /// The key of the service.
+    /// The id of the service's key.
     key_id: String,
-    /// What the service wants to see again.
+    /// Metadata that the service needs for decryption.
     annotations: BTreeMap<String, String>,
-    /// Of a key that took the place of another.
+    /// Present if the key replaced an earlier one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     later: Option<Later>,
 }
 
-/// What a file says of a key that is not the first.
+/// The additional fields of a key that is not the first.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Later {
     id: u32,
-    /// What else the file holds, sealed under the key.
+    /// The rest of the file's contents, encrypted under this key.
     beside: String,
 }
 
-/// Reads the root keys of a file; the newest from the service, where that keeps it.
+/// Reads the root keys from a file, decrypting the newest through the key service if necessary.
 pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootKeyError> {
     let file = |reason: String| RootKeyError::File { path: path.to_path_buf(), reason };
     let size = std::fs::metadata(path).map_err(|error| file(error.to_string()))?.len();
@@ -96,7 +95,7 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
     keys_of(path, &key, later)
 }
 
-/// The root keys of a file's text that holds the newest in the open.
+/// Parses a key file whose newest key is in plaintext.
 pub fn of_text(path: &Path, text: &str) -> Result<RootKeys, RootKeyError> {
     let none = || RootKeyError::File {
         path: path.to_path_buf(),
@@ -122,7 +121,7 @@ fn keys_of(path: &Path, key: &Secret, later: Option<(u32, Vec<u8>)>) -> Result<R
     RootKeys::read(id, **key, &beside).map_err(other)
 }
 
-/// The text of a file with the newest key in the open.
+/// The text of a key file with the newest key in plaintext.
 pub fn in_the_open(keys: &RootKeys) -> Result<Zeroizing<String>, RootKeyError> {
     let key = Zeroizing::new(to_hex(&**keys.key()));
     Ok(Zeroizing::new(match keys.beside()? {
@@ -131,7 +130,7 @@ pub fn in_the_open(keys: &RootKeys) -> Result<Zeroizing<String>, RootKeyError> {
     }))
 }
 
-/// Gives the newest key to a service to keep that answers within this time; the text of the file, which is of no use
+/// Encrypts the newest key with a key service, within a deadline. Returns the text of the key file, which is useless
 /// without the service.
 pub async fn kept_by(keys: &RootKeys, socket: &Path, within: Duration) -> Result<String, RootKeyError> {
     let (key, beside) = (keys.key(), keys.beside()?);
@@ -149,14 +148,14 @@ pub async fn kept_by(keys: &RootKeys, socket: &Path, within: Duration) -> Result
     serde_json::to_string_pretty(&kept).map_err(|error| failed(socket, error.to_string()))
 }
 
-/// Names our requests in the service's log.
+/// Identifies our requests in the service's log.
 const UID: &str = "portcullis-root-key";
 
 fn failed(socket: &Path, reason: String) -> RootKeyError {
     RootKeyError::Service { socket: socket.to_path_buf(), reason }
 }
 
-/// Asks the service, as soon as it is there and says that it is well.
+/// Calls the service as soon as it is reachable and reports that it is healthy.
 async fn asked<T>(
     socket: &Path,
     within: Duration,
@@ -187,7 +186,7 @@ async fn asked<T>(
     }
 }
 
-/// A socket of the machine; the address says nothing.
+/// A local Unix socket. The address in a request is ignored.
 struct Socket(PathBuf);
 
 impl Network for Socket {

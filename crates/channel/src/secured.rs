@@ -1,4 +1,4 @@
-//! A network under TLS, and the files that it stands on, looked at again and again.
+//! A network wrapped in TLS, whose certificate files are reloaded periodically.
 
 use std::io;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
@@ -14,15 +14,15 @@ use crate::files::{FileError, Files, Material, Shown};
 use crate::names::certificate_of;
 use crate::open::Connections;
 
-/// How the files are kept up with.
+/// The files and how they are reloaded.
 pub struct Settings {
     pub files: Files,
-    /// Between two looks at the files.
+    /// The reload interval.
     pub look_every: Duration,
     pub clock: Arc<dyn Clock>,
 }
 
-/// What both directions of a side share.
+/// The state shared by incoming and outgoing connections.
 pub(crate) struct Side {
     settings: Settings,
     material: RwLock<Arc<Material>>,
@@ -34,7 +34,7 @@ impl Side {
         self.material.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Reads the files anew; what is wrong with them leaves the last good ones in force. Then judges who is connected.
+    /// Reloads the files, keeping the last valid ones on error, and then rechecks the open connections.
     fn look(&self) {
         let now = self.settings.clock.now();
         if !self.settings.files.still_make(&self.material(), now) {
@@ -65,8 +65,8 @@ pub struct Secured {
 }
 
 impl Secured {
-    /// Secures a network with these files and keeps up with them for as long as it is used. Reads them once, blocking; must
-    /// be called within a runtime.
+    /// Wraps a network in TLS, and reloads the files for as long as it is in use. The first read blocks. Must be called
+    /// within a runtime.
     pub fn over(inner: Arc<dyn Network>, settings: Settings) -> Result<Self, FileError> {
         let material = RwLock::new(Arc::new(settings.files.read(settings.clock.now())?.on_clock(&settings.clock)));
         let side = Arc::new(Side { settings, material, connections: Connections::default() });
@@ -74,17 +74,17 @@ impl Secured {
         Ok(Self { inner, side })
     }
 
-    /// The names of the own certificate.
+    /// The names in the local certificate.
     pub fn names(&self) -> Vec<String> {
         self.side.material().names.clone()
     }
 
-    /// When the own certificate ends.
+    /// When the local certificate expires.
     pub fn ends(&self) -> UnixMillis {
         self.side.material().ends
     }
 
-    /// Why the own certificate is refused by whoever has the same authorities and revocation lists, if it is.
+    /// Why a peer with the same CAs and revocation lists would reject the local certificate, if it would.
     pub fn fault(&self) -> Option<String> {
         let material = self.side.material();
         material.judge(&material.own, self.side.settings.clock.now()).err().map(|error| error.to_string())
@@ -127,8 +127,8 @@ impl Network for Secured {
     }
 }
 
-/// Looks at the files until nobody uses the network any more. A look that panics, by what somebody else wrote into a list, is
-/// one that changed nothing (T33).
+/// Reloads the files until the network is dropped. A reload that panics, for example on a malformed revocation list,
+/// changes nothing (T33).
 async fn keep_up(side: Weak<Side>) {
     loop {
         let Some(pause) = side.upgrade().map(|side| side.settings.look_every) else { return };

@@ -1,4 +1,4 @@
-//! Both sides over loopback, with authorities made here.
+//! Tests of both sides over loopback, with generated CAs.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,7 +20,7 @@ const CLUSTER: &str = "portcullis://cluster/00112233445566778899aabbccddeeff";
 const SOON: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(20);
 
-/// A clock that is set.
+/// A settable clock.
 #[derive(Default)]
 struct Set(AtomicU64);
 
@@ -59,7 +59,7 @@ impl Authority {
         self.dir.path().join(name)
     }
 
-    /// Issues to a bearer (`node/1`), until so many days from now; says the serial number.
+    /// Issues a certificate to a subject (`node/1`) that expires in this many days. Returns its serial number.
     fn issue(&mut self, file: &str, bearer: &str, days: i64) -> u64 {
         self.serial += 1;
         let mut params = CertificateParams::default();
@@ -127,7 +127,7 @@ fn rcgen_days(days: i64) -> time::Duration {
     time::Duration::days(days)
 }
 
-/// Serves one echo after the other; says who connected.
+/// Runs an echo server, and reports each peer that connects.
 async fn serve(side: &Secured) -> (String, tokio::sync::mpsc::UnboundedReceiver<Remote>) {
     let mut listener = side.listen("127.0.0.1:0").await.expect("listens");
     let address = listener.address().expect("address");
@@ -155,14 +155,14 @@ async fn echo(stream: &mut Box<dyn Stream>) -> io::Result<u8> {
     Ok(byte[0])
 }
 
-/// Connects and sends a byte: a server of TLS 1.3 refuses a client after the client's own handshake is done.
+/// Connects and sends a byte, because a TLS 1.3 server rejects a client only after the client's handshake is done.
 async fn meet(side: &Secured, address: &str, name: Option<&str>) -> io::Result<u8> {
     let met = async { echo(&mut side.connect_as(address, name).await?).await };
     timeout(SOON, met).await.expect("in time")
 }
 
 #[tokio::test]
-async fn t15_both_sides_know_who_the_other_is() {
+async fn t15_both_sides_authenticate_each_other() {
     let mut authority = Authority::new("test");
     authority.issue("node-2", "node/2", 30);
     authority.issue("officer", "user/officer", 30);
@@ -183,10 +183,10 @@ async fn t15_another_authority_an_expired_certificate_and_none_are_refused() {
     ours.issue("node-1", "node/1", 30);
     theirs.issue("node-1", "node/1", 30);
     let (address, _met) = serve(&ours.side("node-1")).await;
-    // Who believes ours, and shows what theirs issued.
+    // A client that trusts our CA but presents a certificate from theirs.
     let stranger = Files { authorities: ours.path("ca.pem"), revoked: Vec::new(), ..theirs.files("node-1") };
     meet(&over(stranger).expect("files"), &address, None).await.expect_err("issued by another");
-    // Who believes theirs, and meets a node of ours.
+    // A client that trusts only their CA and connects to our node.
     meet(&theirs.side("node-1"), &address, None).await.expect_err("believes another");
 
     ours.issue("late", "user/late", -1);
@@ -205,14 +205,14 @@ async fn t15_another_authority_an_expired_certificate_and_none_are_refused() {
 }
 
 #[tokio::test]
-async fn a_revoked_certificate_is_worth_nothing_and_its_connections_end() {
+async fn a_revoked_certificate_is_rejected_and_its_connections_are_closed() {
     let mut authority = Authority::new("test");
     authority.issue("node-1", "node/1", 30);
     let serial = authority.issue("officer", "user/officer", 30);
     authority.issue("other", "user/other", 30);
     let node = authority.issue("node-2", "node/2", 30);
     let (address, _met) = serve(&authority.side("node-1")).await;
-    // This side does not know the list: the other one does.
+    // Only the other side has the revocation list.
     let ignorant = |file| over(Files { revoked: Vec::new(), ..authority.files(file) }).expect("files");
     let (officer, other) = (ignorant("officer"), ignorant("other"));
     let mut open = officer.connect_as(&address, None).await.expect("connects");
@@ -224,7 +224,7 @@ async fn a_revoked_certificate_is_worth_nothing_and_its_connections_end() {
     ended.expect_err("closed");
     meet(&officer, &address, None).await.expect_err("revoked");
     assert_eq!(echo(&mut stays).await.expect("the others stay"), b'x');
-    // Revoked the other way round: who knows the list does not stay with such a node.
+    // The reverse case: a client with the list disconnects from a revoked node.
     let (address, _met) = serve(&ignorant("node-2")).await;
     let careful = authority.side("other");
     let mut open = careful.connect_as(&address, None).await.expect("connects");
@@ -257,7 +257,7 @@ async fn t33_broken_files_leave_the_last_good_ones_in_force() {
 }
 
 #[tokio::test]
-async fn who_is_slow_or_speaks_nonsense_holds_up_nobody() {
+async fn a_slow_or_malformed_client_blocks_no_other() {
     let mut authority = Authority::new("test");
     authority.issue("node-1", "node/1", 30);
     authority.issue("officer", "user/officer", 30);
@@ -273,7 +273,7 @@ async fn who_is_slow_or_speaks_nonsense_holds_up_nobody() {
 }
 
 #[test]
-fn a_verdict_that_is_kept_ends_with_the_certificate_and_with_the_files() {
+fn a_cached_verification_ends_on_expiry_or_when_the_files_change() {
     let mut authority = Authority::new("ours");
     authority.issue("node", "node/1", 30);
     let serial = authority.issue("other", "node/2", 1);
@@ -293,7 +293,7 @@ fn a_verdict_that_is_kept_ends_with_the_certificate_and_with_the_files() {
 }
 
 #[test]
-fn files_that_do_not_fit_are_told_apart() {
+fn mismatched_files_give_distinct_errors() {
     let mut authority = Authority::new("test");
     authority.issue("one", "user/one", 30);
     authority.issue("two", "user/two", 30);
@@ -307,7 +307,7 @@ fn files_that_do_not_fit_are_told_apart() {
     assert!(why(Files { authorities: authority.path("one.key"), ..files }).contains("has no PEM section"));
 }
 
-/// Changes some bytes of a file between its armour.
+/// Changes some bytes between a file's PEM header and footer.
 fn mutate(path: &Path, changes: &[(usize, u8)]) -> String {
     let mut bytes = std::fs::read(path).expect("reads");
     let inside = 60..bytes.len() - 60;
@@ -344,7 +344,7 @@ fn t33_a_changed_list_or_certificate_never_panics_and_never_widens() {
             true => Files { revoked: vec![changed], ..authority.files("node-1") },
             false => authority.files("node-1"),
         };
-        // A list that does not read is refused as a whole; one that reads lets the revoked one in no more than before.
+        // A malformed list is rejected entirely. One that parses must still reject the revoked certificate.
         if let Ok(material) = files.read(now) {
             let shown = if list {
                 officer.clone()

@@ -1,5 +1,5 @@
-//! Posts to somebody else's server: over TLS 1.3 with a certificate of the authorities that are named, and in plain
-//! text on loopback alone. Redirections are not followed.
+//! Posts to an external server, over TLS 1.3 verified against the given CAs, or in plaintext on loopback only.
+//! Redirects are not followed.
 
 use std::net::IpAddr;
 use std::path::Path;
@@ -20,10 +20,10 @@ use tokio_rustls::TlsConnector;
 
 use crate::files::{FileError, pem, read};
 
-/// From connecting to the answer's status.
+/// The timeout from connecting to receiving the response status.
 const POST_MAX: Duration = Duration::from_secs(15);
 
-/// Why nothing was posted, as far as anybody here knows.
+/// Why a post was not confirmed.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
     #[error("the address of a webhook is https://HOST[:PORT]/PATH, or http:// with a host on loopback")]
@@ -56,7 +56,7 @@ pub struct Webhook {
 }
 
 impl Webhook {
-    /// `authorities` is a file in PEM, read for `https` alone.
+    /// `authorities` is a PEM file, read only for `https`.
     pub fn new(url: &str, authorities: &Path) -> Result<Self, WebhookError> {
         let uri: Uri = url.parse().map_err(|_| WebhookError::Address)?;
         let host = uri.host().ok_or(WebhookError::Address)?.trim_matches(['[', ']']).to_string();
@@ -117,7 +117,8 @@ async fn exchange(
     request: Request<Full<Bytes>>,
 ) -> Result<Reply, WebhookError> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(away)?;
-    // Once the answer and the sender are dropped the connection ends; should it fail before, the answer says so.
+    // The connection ends once the response and the sender are dropped. An earlier failure is reported through the
+    // response.
     let status = async move {
         sender.send_request(request).await.map(|answer| Reply {
             status: answer.status(),
@@ -144,7 +145,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_is_posted_to_by_the_authorities_that_are_named_and_by_no_others()
+    async fn a_webhook_trusts_only_the_configured_cas()
     -> Result<(), Box<dyn std::error::Error>> {
         let made = || rcgen::generate_simple_self_signed(["127.0.0.1".to_string()]);
         let (own, other, dir) = (made()?, made()?, tempfile::tempdir()?);

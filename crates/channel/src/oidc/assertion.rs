@@ -1,4 +1,4 @@
-//! `private_key_jwt` (RFC 7523): the portal proves itself to a provider with a token that it signs.
+//! `private_key_jwt` (RFC 7523): the portal authenticates to a provider with a token that it signs.
 
 use std::path::Path;
 

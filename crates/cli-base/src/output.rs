@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn t31_no_sign_of_a_text_commands_a_terminal_and_names_of_all_scripts_stay() {
+    fn t31_control_characters_are_escaped_and_names_in_all_scripts_are_kept() {
         let all: String = (char::MIN..=char::MAX).collect();
         assert!(!printable(&all).contains(|c: char| c.is_control() && c != '\n' && c != '\t'));
         assert_eq!(printable("a\u{1b}[2K\rb\u{9b}A\u{202e}"), r"a\u{1b}[2K\u{d}b\u{9b}A\u{202e}");

@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_the_whole_does_not_look_so_and_what_is_little_is_shown() {
+    fn rounding_never_shows_a_false_100_percent_or_zero() {
         for (share, text) in [
             (0.934, "93"),
             (0.9949, "99"),

@@ -68,7 +68,7 @@ pub fn check_leaf(raw: &RawLeaf, now: UnixMillis) -> Result<Leaf, ChainError> {
 /// Facts about a year's leaves other than their root.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Summary {
-    /// How the year before ended, as the first leaf says.
+    /// The end of the previous year, as recorded in the first leaf.
     pub follows: Option<YearEnd>,
     /// Answers recorded twice because an append was retried.
     pub repeated: u64,
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_year_is_read_by_itself_and_holds_no_event_of_another() {
+    fn a_year_verifies_alone_and_holds_no_event_of_another_year() {
         let before = chain(&testing::log(5)).expect("holds");
         let end = YearEnd { year: 2026, size: 5, root: before.root() };
         let shard = Shard { year: 2027, first: 5, follows: Some(end) };
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_stands_twice_is_counted_and_two_answers_to_one_request_are_a_fault() {
+    fn a_duplicate_answer_is_counted_and_conflicting_answers_are_an_error() {
         let mut leaves = testing::log(3);
         let mut leaf = Leaf::read(&leaves[0].leaf).expect("a leaf");
         leaf.header.answer = Some([1; 32]);

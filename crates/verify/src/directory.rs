@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_year_exports_with_the_indexes_that_its_events_have_and_under_no_other_year() {
+    fn a_later_year_exports_with_its_own_indexes_and_only_as_that_year() {
         let temp = tempfile::tempdir().expect("directory");
         let end = YearEnd { year: 2026, size: 700, root: [7; 32] };
         let shard = Shard { year: 2027, first: 700, follows: Some(end) };
@@ -491,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn the_checkpoint_is_of_what_is_there() {
+    fn the_checkpoint_must_match_the_exported_leaves() {
         let dir = tempfile::tempdir().expect("directory");
         let (mut writer, mut chain) = (Writer::create(dir.path()).expect("creates"), Chain::default());
         let mut before = String::new();

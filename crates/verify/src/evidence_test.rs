@@ -114,7 +114,7 @@ fn events_of_two_years_verify_and_a_change_of_any_byte_of_any_file_is_found() {
 }
 
 #[test]
-fn t09_a_log_of_ones_own_under_the_name_of_the_true_one_is_found_by_its_signature() {
+fn t09_a_forged_log_with_the_real_name_is_detected_by_its_signature() {
     let (temp, trust) = (tempfile::tempdir().expect("directory"), Trust::of_log(key(1).verifier()));
     for by in [1, 2] {
         let dir = temp.path().join(by.to_string());
@@ -131,7 +131,7 @@ fn t09_a_log_of_ones_own_under_the_name_of_the_true_one_is_found_by_its_signatur
 }
 
 #[test]
-fn what_broke_off_is_gone_on_with_and_another_question_is_not_put_beside_it() {
+fn an_interrupted_export_resumes_and_a_different_search_is_refused() {
     let temp = tempfile::tempdir().expect("directory");
     let [first, second] = years(&key(1));
     let mut writer = Writer::open(temp.path(), asked()).expect("begins");

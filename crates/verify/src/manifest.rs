@@ -1,7 +1,8 @@
-//! What an export directory holds: every file with length and digest, and the size and root of the year of the log.
+//! The manifest of an export directory: every file with its length and digest, and the size and root of that year's
+//! log.
 //!
-//! A manifest has one canonical form, its serialisation, and `manifest.sha256` holds the digest of that (in the form
-//! that `sha256sum -c` reads), so that no byte of any file can change unseen.
+//! A manifest has one canonical serialisation, whose digest is in `manifest.sha256` (in the format of `sha256sum -c`),
+//! so no byte of any file can change undetected.
 
 use cli_base::error::CliError;
 use serde::de::DeserializeOwned;

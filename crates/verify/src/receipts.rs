@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn receipts_come_back_and_the_file_does_not_grow_for_ever() {
+    fn receipts_round_trip_and_the_file_size_is_bounded() {
         let dir = tempfile::tempdir().expect("directory");
         let context = dir.path().join("context.json");
         let file = ReceiptFile { bytes_max: 1_000, ..ReceiptFile::beside(&context, Some(ClusterId([7; 16]))) };
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_receipt_is_missed_in_its_own_log_and_in_no_other() {
+    fn a_receipt_counts_as_missing_only_in_its_own_log() {
         for cluster in [None, Some(ClusterId([7; 16]))] {
             let dir = tempfile::tempdir().expect("directory");
             let context = dir.path().join("context.json");
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_line_costs_itself_and_a_file_of_something_else_is_none() {
+    fn a_torn_line_is_skipped_and_an_unrelated_file_is_refused() {
         let dir = tempfile::tempdir().expect("directory");
         let path = dir.path().join("receipts");
         let line =
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn where_receipts_cannot_be_kept_nothing_fails() {
+    fn a_failure_to_store_receipts_fails_no_call() {
         let dir = tempfile::tempdir().expect("directory");
         let file = ReceiptFile::beside(&dir.path().join("none/context.json"), None);
         (0..2).for_each(|at| keep(&file, UnixMillis(at), &[1; 32]));
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn t09_an_answer_whose_event_is_gone_is_missing_and_one_of_another_time_is_not() {
+    fn t09_a_receipt_without_its_event_is_missing_unless_it_is_from_another_period() {
         let begun = UnixMillis::read("begun", "2027-03-01").expect("a time");
         let ended = begun.after(100 * CLOCK_SKEW_MS);
         for (follows_another, found, missing) in [(true, (1, 2, 1), &[2][..]), (false, (1, 2, 0), &[1, 2])] {

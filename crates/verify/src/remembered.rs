@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kept_checkpoint_is_of_its_log_in_any_epoch() {
+    fn a_saved_checkpoint_applies_to_its_log_in_any_epoch() {
         use model::audit::note::{SignatureKind, SignerKey};
         let (cluster, key) =
             (model::base::ids::ClusterId([7; 16]), SignerKey::new("log", SignatureKind::Log, &[1; 32]).expect("named"));
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn checkpoints_come_back_and_a_damaged_file_is_never_an_empty_one() {
+    fn checkpoints_round_trip_and_a_damaged_file_is_not_treated_as_empty() {
         let dir = tempfile::tempdir().expect("directory");
         let path = beside(&dir.path().join("context.json"));
         let mut remembered = SavedCheckpoints::read(&path).expect("nothing yet");

@@ -148,7 +148,7 @@ fn tamper(draws: &mut Draws, leaves: &mut Vec<RawLeaf>) -> &'static str {
 }
 
 #[test]
-fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
+fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
     // Use tmpfs if there is one: a thousand exports sync eight thousand files.
     let place = Some(Path::new("/dev/shm")).filter(|place| place.is_dir()).map(Path::to_path_buf);
     let temp = tempfile::tempdir_in(place.unwrap_or_else(std::env::temp_dir)).expect("directory");
@@ -284,7 +284,7 @@ fn fork(draws: &mut Draws, leaves: &mut Vec<RawLeaf>, seen: u64) -> &'static str
 }
 
 #[test]
-fn t09_a_fork_or_an_old_state_that_the_log_itself_signs_is_found_by_whoever_kept_a_checkpoint() {
+fn t09_a_signed_fork_or_rollback_is_detected_with_a_saved_checkpoint() {
     let (log_key, trust) = (key(1), Trust::of_log(key(1).verifier()));
     let vkey = log_key.verifier().to_string();
     let leaves = log(LEAVES);

@@ -1,5 +1,5 @@
-//! Replaces a leader before its lease ends, if its machine refuses connections or is silent for longer than its distance
-//! and recent delays explain (decision 55). Voters that still hear the leader refuse the pre-vote.
+//! Replaces a leader before its lease ends, if its machine refuses connections or is silent for longer than its
+//! distance and recent delays explain (decision 55). Voters that still hear the leader refuse the pre-vote.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -104,8 +104,8 @@ impl Suspect {
     }
 }
 
-/// Whether a condition holds throughout a span in which this node runs on time. A node that was paused or starved may
-/// have unread heartbeats, so it does not judge.
+/// Whether a condition holds throughout a period in which this node is scheduled on time. A node that was paused or
+/// starved may have unread heartbeats, so it draws no conclusion.
 async fn holds_for(span: Duration, step: Duration, condition: impl Fn() -> bool) -> bool {
     let end = Instant::now() + span;
     while Instant::now() < end {

@@ -14,7 +14,7 @@ use crate::request::Act;
 pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<Act, PolicySet>, BundleError> {
     let mut all = BTreeMap::new();
     for act in Act::ALL {
-        let can = policies.policies().filter(|policy| can_say(policy, act, vocabulary));
+        let can = policies.policies().filter(|policy| can_apply(policy, act, vocabulary));
         let can = can.map(|policy| headless(policy, vocabulary)).collect::<Result<Vec<_>, _>>()?;
         let can = PolicySet::from_policies(can).map_err(|error| BundleError::Parse(error.to_string()))?;
         all.insert(act, can);
@@ -24,7 +24,7 @@ pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<
 
 /// Whether a policy's head can match an act. An excluded policy could neither apply nor fail, because its head is
 /// evaluated before its conditions.
-fn can_say(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
+fn can_apply(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
     let acts = match policy.action_constraint() {
         ActionConstraint::Any => true,
         ActionConstraint::Eq(action) => vocabulary.is(act, &action),

@@ -11,11 +11,11 @@ pub(crate) const DEPTH_MAX: usize = 200;
 /// The inside of a pair of brackets, or the whole text.
 #[derive(Default)]
 struct Level {
-    /// Of the current list item or policy.
+    /// The operators in the current list item or policy.
     operators: usize,
     ifs: usize,
     deepest_operand: usize,
-    /// Of all items so far.
+    /// The maximum depth of the items so far.
     depth: usize,
 }
 

@@ -333,7 +333,7 @@ fn with_condition(condition: &str) -> String {
     format!("{}\n{head} when {{ {condition} }};", built_in().text())
 }
 
-/// Conditions that nest or chain so many times.
+/// Conditions that nest or chain this many times.
 fn deep_conditions(nested: usize, chained: usize) -> [String; 8] {
     const FALSE: &str = "context.now < 0";
     let around = |before: &str, after: &str| format!("{}{FALSE}{}", before.repeat(nested), after.repeat(nested));

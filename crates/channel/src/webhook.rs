@@ -145,8 +145,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_webhook_trusts_only_the_configured_cas()
-    -> Result<(), Box<dyn std::error::Error>> {
+    async fn a_webhook_trusts_only_the_configured_cas() -> Result<(), Box<dyn std::error::Error>> {
         let made = || rcgen::generate_simple_self_signed(["127.0.0.1".to_string()]);
         let (own, other, dir) = (made()?, made()?, tempfile::tempdir()?);
         let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))

@@ -20,7 +20,7 @@ use crate::stream::broken_off;
 use crate::{Client, ClientError, ErrorKind};
 
 /// A batch fails after this many call deadlines without a response. Several nodes may hang in succession.
-const GIVEN_UP_AFTER: u32 = 4;
+const IDLE_DEADLINES_MAX: u32 = 4;
 
 /// An endpoint's index and its response stream.
 type Answers = (usize, Streaming<v1::BatchResponse>);
@@ -36,7 +36,7 @@ impl Client {
         let rows = (1..).zip(questions).map(|(row, question)| v1::BatchRequest { row, question: Some(question) });
         let mut waiting: VecDeque<v1::BatchRequest> = rows.collect();
         let patience = self.shared.config.deadline;
-        let mut until = Instant::now() + patience * GIVEN_UP_AFTER;
+        let mut until = Instant::now() + patience * IDLE_DEADLINES_MAX;
         let mut backoff = Backoff::new(self.shared.config.backoff);
         while !waiting.is_empty() {
             let rows = &waiting;
@@ -50,7 +50,7 @@ impl Client {
                     Err(failure) => break failure,
                 }
                 waiting.pop_front();
-                until = Instant::now() + patience * GIVEN_UP_AFTER;
+                until = Instant::now() + patience * IDLE_DEADLINES_MAX;
             };
             self.shared.endpoints.after_failure_of(at, &[]);
             let pause = backoff.pause(self.shared.entropy.sixteen()[0]);

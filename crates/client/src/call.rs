@@ -27,14 +27,14 @@ pub(crate) const ANSWER_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 
 /// Maximum number of other endpoints to try after a partial response. It is small so that an unreachable part of the
 /// cluster does not multiply the load on the rest.
-const ELSEWHERE_MAX: usize = 2;
+const EXTRA_ENDPOINTS_MAX: usize = 2;
 
 /// How long to look for a connected node after an island has responded. It is short because an officer is waiting.
-const ISLAND_PATIENCE: Duration = Duration::from_millis(300);
+const CONNECTED_SEARCH_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How complete a response is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Worth {
+pub(crate) enum Quality {
     Whole,
     /// From a node without a quorum. If the client is cut off too, no better response exists, so it does not wait for
     /// one.
@@ -43,7 +43,7 @@ pub(crate) enum Worth {
     Part,
 }
 
-impl Worth {
+impl Quality {
     /// Classifies a primary inspection response.
     pub(crate) fn of(partial: bool, as_of: &Option<v1::AsOf>) -> Self {
         match as_of {
@@ -55,7 +55,7 @@ impl Worth {
 }
 
 /// Decodes and stores a response, and returns its index.
-type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Worth), DecodeError> + Send);
+type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Quality), DecodeError> + Send);
 
 /// One attempt at one endpoint. Also returns the members' addresses, if the node named them.
 pub(crate) async fn send(
@@ -63,12 +63,12 @@ pub(crate) async fn send(
     path: &'static str,
     request: Request<Bytes>,
     decode: Decode<'_>,
-) -> Result<(usize, Worth, MetadataMap), Status> {
+) -> Result<(usize, Quality, MetadataMap), Status> {
     let mut grpc = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
     grpc.ready().await.map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
     let answer = grpc.unary(request, PathAndQuery::from_static(path), RawCodec).await?;
-    let (number, worth) = decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))?;
-    Ok((number, worth, answer.into_parts().0))
+    let (number, quality) = decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))?;
+    Ok((number, quality, answer.into_parts().0))
 }
 
 /// How a call is carried out.
@@ -100,12 +100,12 @@ pub(crate) enum Effect {
 }
 
 /// Tracks whether any attempt may have taken effect, so that the final error reports the outcome correctly.
-struct Course {
+struct OutcomeTracker {
     effect: Effect,
     maybe_done: bool,
 }
 
-impl Course {
+impl OutcomeTracker {
     fn finish(&self, mut error: ClientError, settled: bool) -> ClientError {
         if let Effect::Write(id) = self.effect {
             error.request_id = Some(id);
@@ -117,8 +117,8 @@ impl Course {
 
 /// The delay that a node requested, doubled on each of the first two repeats, plus up to 50% jitter so that clients do
 /// not retry together.
-fn come_again(ms: u64, told_before: u32, random: u8) -> Duration {
-    let asked = Duration::from_millis(ms) * 2_u32.pow(told_before.min(2));
+fn retry_delay(ms: u64, earlier_retries: u32, random: u8) -> Duration {
+    let asked = Duration::from_millis(ms) * 2_u32.pow(earlier_retries.min(2));
     asked + asked / 2 * u32::from(random) / 255
 }
 
@@ -218,7 +218,7 @@ impl Client {
         message: M,
         rpc: Rpc<M, R>,
     ) -> Result<R, ClientError> {
-        self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Worth::Whole).await
+        self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Quality::Whole).await
     }
 
     /// Like [`Self::unary`], but returns a partial response only if no other endpoint gives a complete one within one
@@ -229,9 +229,9 @@ impl Client {
         plan: Plan,
         message: M,
         rpc: Rpc<M, R>,
-        worth: fn(&R) -> Worth,
+        quality: fn(&R) -> Quality,
     ) -> Result<R, ClientError> {
-        self.decoded(plan, rpc.path, message.encode_to_vec().into(), worth).await
+        self.decoded(plan, rpc.path, message.encode_to_vec().into(), quality).await
     }
 
     /// Decodes the answer to an encoded request and keeps its receipt.
@@ -240,12 +240,12 @@ impl Client {
         plan: Plan,
         path: &'static str,
         message: Bytes,
-        worth: fn(&R) -> Worth,
+        quality: fn(&R) -> Quality,
     ) -> Result<R, ClientError> {
         let mut answers = Vec::new();
         let mut decode = |bytes: &[u8]| {
             let answer = R::decode(bytes)?;
-            let decoded = (answers.len(), worth(&answer));
+            let decoded = (answers.len(), quality(&answer));
             answers.push(answer);
             Ok(decoded)
         };
@@ -281,7 +281,7 @@ impl Client {
         }
         let (endpoints, kind) = (&self.shared.endpoints, plan.kind);
         let mut backoff = Backoff::new(self.shared.config.backoff);
-        let mut course = Course { effect: plan.effect, maybe_done: false };
+        let mut tracker = OutcomeTracker { effect: plan.effect, maybe_done: false };
         let mut at = endpoints.current();
         let mut round = Round::default();
         // The last error that a node returned. It is more informative than a transport failure.
@@ -297,7 +297,7 @@ impl Client {
         let (mut renewed, mut proved) = (Vec::new(), false);
         let mut told_to_wait = 0;
         loop {
-            let asked_enough = || elsewhere > ELSEWHERE_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
+            let asked_enough = || elsewhere > EXTRA_ENDPOINTS_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
             if let Some(part) = part.take_if(|_| asked_enough()) {
                 island.into_iter().for_each(|at| endpoints.stay_with_island(at));
                 return Ok(part);
@@ -310,7 +310,7 @@ impl Client {
                         return Ok(part);
                     }
                     let busy = || ClientError::busy(again.saturating_duration_since(Instant::now()));
-                    return Err(course.finish(said.unwrap_or_else(busy), false));
+                    return Err(tracker.finish(said.unwrap_or_else(busy), false));
                 }
             };
             at = turn.at();
@@ -333,10 +333,11 @@ impl Client {
             let (margin, begun) = (timeout / 10, Instant::now());
             let attempt = tokio::time::timeout(timeout + margin, Box::pin(send(channel, path, request, decode))).await;
             let failure = match attempt {
-                Ok(Ok((answer, worth, headers))) => {
+                Ok(Ok((answer, quality, headers))) => {
                     self.shared.clock.learn(&headers);
-                    turn.found_room();
-                    let is_final = worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island());
+                    turn.report_accepted();
+                    let is_final =
+                        quality == Quality::Whole || (quality == Quality::Island && endpoints.stays_with_island());
                     match (is_final, part) {
                         (true, None) => endpoints.worked(at),
                         (true, Some(_)) => endpoints.move_to(at),
@@ -348,8 +349,8 @@ impl Client {
                     if is_final {
                         return Ok(answer);
                     }
-                    if worth == Worth::Island {
-                        until = until.min(Instant::now() + ISLAND_PATIENCE);
+                    if quality == Quality::Island {
+                        until = until.min(Instant::now() + CONNECTED_SEARCH_TIMEOUT);
                         (part, island) = (Some(answer), Some(at));
                         // Pick at random, because the next endpoint may be the one that never responds.
                         let skipped = usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
@@ -370,11 +371,11 @@ impl Client {
             };
             self.note_silence(at, &failure, begun);
             let random = self.shared.entropy.sixteen()[0];
-            let again = |told_before| failure.wait_ms.map(|ms| come_again(ms, told_before, random));
+            let again = |earlier_retries| failure.wait_ms.map(|ms| retry_delay(ms, earlier_retries, random));
             match again(0).filter(|_| failure.error.code == BUSY) {
                 // Other calls wait for the node's hint only, not for this call's increased delay.
-                Some(hint) => turn.found_none(Instant::now() + hint),
-                None if failure.said && failure.error.code != BUSY => turn.found_room(),
+                Some(hint) => turn.report_overloaded(Instant::now() + hint),
+                None if failure.said && failure.error.code != BUSY => turn.report_accepted(),
                 None => drop(turn),
             }
             let again = again(told_to_wait);
@@ -388,7 +389,7 @@ impl Client {
                     until = end.min(Instant::now() + plan.attempt);
                 }
                 match self.renew(session, failure.error, until).await {
-                    Err(error) if part.is_none() => return Err(course.finish(error, false)),
+                    Err(error) if part.is_none() => return Err(tracker.finish(error, false)),
                     Err(_) => until = Instant::now(),
                     Ok(()) => at = endpoints.current(),
                 }
@@ -397,7 +398,7 @@ impl Client {
             if failure.error.code == STEP_UP_NEEDED && plan.session && !proved {
                 proved = true;
                 let stepped_up = Box::pin(self.step_up(session, failure.error, until)).await;
-                stepped_up.map_err(|error| course.finish(error, false))?;
+                stepped_up.map_err(|error| tracker.finish(error, false))?;
                 continue;
             }
             tracing::debug!(endpoint = &*address, code = failure.error.code, retry = failure.retry, "attempt failed");
@@ -406,10 +407,10 @@ impl Client {
                 at = endpoints.step(at, 1);
                 continue;
             }
-            course.maybe_done |= failure.maybe_done;
-            let needs_another_id = plan.has_new_id && !course.maybe_done && failure.error.code == GROUP_DOWN;
+            tracker.maybe_done |= failure.maybe_done;
+            let needs_another_id = plan.has_new_id && !tracker.maybe_done && failure.error.code == GROUP_DOWN;
             if !failure.retry || needs_another_id {
-                return Err(course.finish(failure.error, failure.settles));
+                return Err(tracker.finish(failure.error, failure.settles));
             }
             // Move on, so that a repeated change does not hit the same dead node. A rate-limited caller stays at its
             // node.
@@ -417,8 +418,8 @@ impl Client {
             if failure.error.code != SLOW_DOWN {
                 (at, round_is_over) = round.after_failure(endpoints, at);
             }
-            if course.maybe_done && plan.effect == Effect::Change {
-                return Err(course.finish(failure.error, failure.settles));
+            if tracker.maybe_done && plan.effect == Effect::Change {
+                return Err(tracker.finish(failure.error, failure.settles));
             }
             // The last attempt gets only the rest of the deadline, so its timeout must not hide an earlier error.
             let cut_short = failure.error.code == DEADLINE && timeout < plan.attempt;
@@ -436,7 +437,9 @@ impl Client {
                 pause = pause.max(again);
             }
             if Instant::now() + pause >= until {
-                return Err(course.finish(said.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false));
+                return Err(
+                    tracker.finish(said.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false)
+                );
             }
             if failure.error.code == BUSY {
                 at = Box::pin(round.after_pause(self, pause, at)).await;

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::Request;
 use tonic::transport::Channel;
 
-use crate::call::{Worth, send};
+use crate::call::{Quality, send};
 use crate::endpoints::Endpoints;
 use crate::learned::LEARN_EVERY;
 use crate::round::HEALTH;
@@ -98,7 +98,7 @@ pub(crate) async fn probe_all(endpoints: Arc<Endpoints>) {
 
 async fn probe(channel: Channel, connect: Duration) -> Probed {
     let begun = Instant::now();
-    let mut is_serving = |bytes: &[u8]| Ok((usize::from(bytes == SERVING), Worth::Whole));
+    let mut is_serving = |bytes: &[u8]| Ok((usize::from(bytes == SERVING), Quality::Whole));
     match timeout(connect * 2, send(channel, HEALTH, Request::new(Bytes::new()), &mut is_serving)).await {
         Ok(Ok((1, ..))) => Probed::Serving,
         Ok(Ok(_)) => Probed::Answering,

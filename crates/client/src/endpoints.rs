@@ -21,7 +21,7 @@ use crate::learned::Learned;
 const STAY_WITH_ISLAND: Duration = Duration::from_secs(5);
 
 /// How long a single call may probe an overloaded node before another is let through, in case the first hangs.
-const ASKED_BY_ONE: Duration = Duration::from_millis(250);
+const PROBE_CALL_TIMEOUT: Duration = Duration::from_millis(250);
 /// A hold is lifted once its window exceeds this size and is not fully used.
 const HELD_MAX: usize = 32;
 
@@ -89,7 +89,7 @@ struct Hold {
 impl Hold {
     /// When the next call may be sent.
     fn next(&self) -> Instant {
-        if self.asking < self.window { self.until } else { self.until.max(self.since + ASKED_BY_ONE) }
+        if self.asking < self.window { self.until } else { self.until.max(self.since + PROBE_CALL_TIMEOUT) }
     }
 }
 
@@ -398,14 +398,14 @@ impl Turn<'_> {
     }
 
     /// Reports that the node accepted the call, which widens the window for waiting calls.
-    pub(crate) fn found_room(self) {
+    pub(crate) fn report_accepted(self) {
         if let Some(hold) = self.hold(&mut self.endpoints.busy()) {
             hold.window += 1;
         }
     }
 
     /// Reports that the node is overloaded until the given time.
-    pub(crate) fn found_none(self, until: Instant) {
+    pub(crate) fn report_overloaded(self, until: Instant) {
         let mut busy = self.endpoints.busy();
         let number = self.endpoints.refusals.fetch_add(1, Ordering::Relaxed);
         let until = busy.get(&(self.at, self.kind)).map_or(until, |hold| hold.until.max(until));
@@ -469,40 +469,40 @@ mod tests {
         let (endpoints, now) = (endpoints(), Instant::now());
         assert_eq!(turns(&endpoints, now), 100, "nobody is held up");
         let early = turn(&endpoints, now);
-        turn(&endpoints, now).found_none(now + SECOND);
+        turn(&endpoints, now).report_overloaded(now + SECOND);
         assert_eq!(turns(&endpoints, now), 0);
         assert!(endpoints.turn_from(0, Kind::Batch, now).is_ok(), "another kind");
         // A response that was already in flight says nothing about the current load.
-        early.found_room();
+        early.report_accepted();
         assert_eq!(turns(&endpoints, now), 0);
         for window in 1..=HELD_MAX {
             assert_eq!(turns(&endpoints, now + SECOND), window);
-            turn(&endpoints, now + SECOND).found_room();
+            turn(&endpoints, now + SECOND).report_accepted();
         }
-        turn(&endpoints, now + SECOND).found_room();
+        turn(&endpoints, now + SECOND).report_accepted();
         assert_eq!(turns(&endpoints, now + SECOND), 100, "nobody is held up any longer");
     }
 
     #[tokio::test]
     async fn a_new_rejection_restarts_the_hold_and_a_hung_call_blocks_only_briefly() {
         let (endpoints, now) = (endpoints(), Instant::now());
-        turn(&endpoints, now).found_none(now);
-        (0..4).for_each(|_| turn(&endpoints, now).found_room());
-        turn(&endpoints, now).found_none(now + SECOND);
+        turn(&endpoints, now).report_overloaded(now);
+        (0..4).for_each(|_| turn(&endpoints, now).report_accepted());
+        turn(&endpoints, now).report_overloaded(now + SECOND);
         assert_eq!((turns(&endpoints, now), turns(&endpoints, now + SECOND)), (0, 1));
         // This holds however many calls were admitted before the rejection and succeed after it.
         let before: Vec<_> = (0..8).map_while(|_| endpoints.turn_from(0, Kind::Reading, now).ok()).collect();
-        turn_of(&endpoints, Kind::Reading, now).found_none(now);
+        turn_of(&endpoints, Kind::Reading, now).report_overloaded(now);
         drop(before);
         let early: Vec<_> = (0..4)
             .map(|_| {
-                turn_of(&endpoints, Kind::Reading, now).found_room();
+                turn_of(&endpoints, Kind::Reading, now).report_accepted();
                 turn_of(&endpoints, Kind::Reading, now)
             })
             .collect();
         assert_eq!(early.len(), 4);
-        turn_of(&endpoints, Kind::Reading, now).found_none(now + SECOND);
-        early.into_iter().for_each(Turn::found_room);
+        turn_of(&endpoints, Kind::Reading, now).report_overloaded(now + SECOND);
+        early.into_iter().for_each(Turn::report_accepted);
         let later = now + SECOND;
         let first = turn_of(&endpoints, Kind::Reading, later);
         assert!(endpoints.turn_from(0, Kind::Reading, later).is_err(), "one at a time");
@@ -510,18 +510,18 @@ mod tests {
         let later = now + SECOND;
         let hangs = turn(&endpoints, later);
         assert_eq!(turns(&endpoints, later), 0, "one asks");
-        assert_eq!(turns(&endpoints, later + ASKED_BY_ONE), 1, "another in its stead");
+        assert_eq!(turns(&endpoints, later + PROBE_CALL_TIMEOUT), 1, "another in its stead");
         drop(hangs);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_waiting_call_is_woken_when_another_ends() {
         let (endpoints, now) = (endpoints(), Instant::now());
-        turn(&endpoints, now).found_none(now);
+        turn(&endpoints, now).report_overloaded(now);
         // Start it in the future, so that no other call is let through soon.
         let first = turn(&endpoints, now + 60 * SECOND);
         let waits = endpoints.turn(0, Kind::Question, now + 120 * SECOND);
-        let (second, ()) = tokio::join!(waits, async { first.found_room() });
+        let (second, ()) = tokio::join!(waits, async { first.report_accepted() });
         assert!(second.is_ok() && now.elapsed() < 30 * SECOND);
     }
 }

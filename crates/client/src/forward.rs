@@ -13,7 +13,7 @@ use proto::{metadata, v1};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 
-use crate::call::{Plan, Worth};
+use crate::call::{Plan, Quality};
 use crate::faces::PHOTOGRAPHS_WAIT_MS;
 use crate::federation::{VERIFICATION_WAIT_MS, WAIT_MS_MAX};
 use crate::lookouts::settle;
@@ -94,13 +94,13 @@ impl Client {
         let plan = plan.for_trust(path, message.len());
         let mut answers = Vec::new();
         let mut keep = |bytes: &[u8]| {
-            let worth = match (inspects, screens) {
-                (true, _) => v1::InspectResponse::decode(bytes).map(|it| Worth::of(it.partial, &it.as_of))?,
-                (_, true) => v1::ScreenResponse::decode(bytes).map(|it| Worth::of(it.partial, &it.as_of))?,
-                _ => Worth::Whole,
+            let quality = match (inspects, screens) {
+                (true, _) => v1::InspectResponse::decode(bytes).map(|it| Quality::of(it.partial, &it.as_of))?,
+                (_, true) => v1::ScreenResponse::decode(bytes).map(|it| Quality::of(it.partial, &it.as_of))?,
+                _ => Quality::Whole,
             };
             answers.push(bytes.to_vec());
-            Ok((answers.len() - 1, worth))
+            Ok((answers.len() - 1, quality))
         };
         let chosen = self.answered_boxed(plan, path, message, &mut keep).await?;
         Ok(answers.swap_remove(chosen))

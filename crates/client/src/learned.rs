@@ -56,7 +56,7 @@ impl Learned {
         self.state().asked = Some(Instant::now());
     }
 
-    /// Whether the caller may probe now: there is something to probe, and nobody has within this time.
+    /// Whether the caller may probe now: there are addresses to probe, and no probe has run within this time.
     pub(crate) fn claim_probe(&self, every: Duration) -> bool {
         let mut state = self.state();
         let is_due = !state.nodes.is_empty() && state.probed.is_none_or(|at| at.elapsed() >= every);

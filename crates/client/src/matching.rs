@@ -2,7 +2,7 @@
 
 use proto::{rpc, v1};
 
-use crate::call::Worth;
+use crate::call::Quality;
 use crate::{Client, ClientError};
 
 impl Client {
@@ -19,7 +19,7 @@ impl Client {
     /// Runs one query under two sets of policies. The answer is partial only if two more nodes had no complete one.
     pub async fn compare(&self, message: v1::CompareRequest) -> Result<v1::CompareResponse, ClientError> {
         self.unary_whole(self.read(), message, rpc::matching::COMPARE, |answer| {
-            Worth::of(answer.partial, &answer.as_of)
+            Quality::of(answer.partial, &answer.as_of)
         })
         .await
     }

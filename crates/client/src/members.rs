@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::transport::Channel;
 
-use crate::call::{Worth, send};
+use crate::call::{Quality, send};
 use crate::error::Failure;
 use crate::{Client, ClientError, ErrorKind, Turns};
 
@@ -121,7 +121,7 @@ async fn ask(
     within: Duration,
 ) -> Result<v1::StatusResponse, ClientError> {
     let mut answer = v1::StatusResponse::default();
-    let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Worth::Whole));
+    let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Quality::Whole));
     let sent = timeout(within, send(channel, rpc::cluster::STATUS.path, request, &mut decode)).await;
     match sent {
         Ok(Ok(_)) => Ok(answer),

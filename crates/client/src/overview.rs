@@ -2,7 +2,7 @@
 
 use proto::{rpc, v1};
 
-use crate::call::{Plan, Worth};
+use crate::call::{Plan, Quality};
 use crate::discovery::probe_all;
 use crate::{Client, ClientError};
 
@@ -30,9 +30,9 @@ impl Client {
 
     async fn ask_overview(&self) -> Result<v1::OverviewResponse, ClientError> {
         let plan = self.look();
-        let worth = |answer: &v1::OverviewResponse| if answer.connected { Worth::Whole } else { Worth::Part };
+        let quality = |answer: &v1::OverviewResponse| if answer.connected { Quality::Whole } else { Quality::Part };
         // It waits for every node that does not answer.
         let plan = Plan { attempt: plan.attempt * 2, ..plan };
-        self.unary_whole(plan, v1::OverviewRequest {}, rpc::overview::GET, worth).await
+        self.unary_whole(plan, v1::OverviewRequest {}, rpc::overview::GET, quality).await
     }
 }

@@ -2,7 +2,7 @@
 
 use proto::{rpc, v1};
 
-use crate::call::Worth;
+use crate::call::Quality;
 use crate::lookouts::settle;
 use crate::people::calls;
 use crate::{Client, ClientError};
@@ -33,7 +33,7 @@ impl Client {
     /// ones.
     pub async fn inspect(&self, message: v1::InspectRequest) -> Result<v1::InspectResponse, ClientError> {
         self.unary_whole(self.question(), message, rpc::primary::INSPECT, |answer| {
-            Worth::of(answer.partial, &answer.as_of)
+            Quality::of(answer.partial, &answer.as_of)
         })
         .await
     }
@@ -45,7 +45,7 @@ impl Client {
             return self.inspect(message.inspection.unwrap_or_default()).await;
         }
         self.unary_whole(self.question(), message, rpc::primary::EXAMINE, |answer| {
-            Worth::of(answer.partial, &answer.as_of)
+            Quality::of(answer.partial, &answer.as_of)
         })
         .await
     }

@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use tonic::Request;
 
 use crate::Client;
-use crate::call::{Worth, send};
+use crate::call::{Quality, send};
 use crate::endpoints::Endpoints;
 
 /// The standard health check: it needs no permit and writes no audit event.
@@ -56,7 +56,7 @@ async fn probe(endpoints: &Endpoints, within: Duration) {
     for at in endpoints.usable() {
         let (_, channel) = endpoints.get(at);
         probes.spawn(async move {
-            let mut ignore = |_: &[u8]| Ok((0, Worth::Whole));
+            let mut ignore = |_: &[u8]| Ok((0, Quality::Whole));
             (at, timeout(within, send(channel, HEALTH, Request::new(Bytes::new()), &mut ignore)).await.is_err())
         });
     }

@@ -3,7 +3,7 @@
 use proto::entities::is_long;
 use proto::{rpc, v1};
 
-use crate::call::Worth;
+use crate::call::Quality;
 use crate::{Client, ClientError};
 
 impl Client {
@@ -11,7 +11,7 @@ impl Client {
     /// each fails over independently. The answer is partial only if two more nodes had no complete one.
     pub async fn screen(&self, message: v1::ScreenRequest) -> Result<v1::ScreenResponse, ClientError> {
         self.unary_whole(self.question(), message, rpc::screening::SCREEN, |answer| {
-            Worth::of(answer.partial, &answer.as_of)
+            Quality::of(answer.partial, &answer.as_of)
         })
         .await
     }
@@ -19,7 +19,8 @@ impl Client {
     /// Screens a whole entity, with all its names, dates, nationalities and numbers, in one audited query.
     pub async fn screen_entity(&self, message: v1::ScreenEntityRequest) -> Result<v1::ScreenResponse, ClientError> {
         let plan = if is_long(&message) { self.long_question() } else { self.question() };
-        self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Worth::of(answer.partial, &answer.as_of)).await
+        self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Quality::of(answer.partial, &answer.as_of))
+            .await
     }
 
     /// The same, with the records of the best hits in the same answer and audit event.
@@ -30,7 +31,7 @@ impl Client {
     ) -> Result<v1::ScreenWithRecordsResponse, ClientError> {
         let plan = if message.entity.as_ref().is_some_and(is_long) { self.long_question() } else { self.question() };
         self.unary_whole(plan, message, rpc::entities::SCREEN_WITH_RECORDS, |answer| {
-            Worth::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
+            Quality::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
         })
         .await
     }
@@ -39,7 +40,7 @@ impl Client {
     #[doc(hidden)]
     pub async fn screen_person(&self, message: v1::ScreenPersonRequest) -> Result<v1::ScreenResponse, ClientError> {
         self.unary_whole(self.question(), message, rpc::person_screening::SCREEN, |answer| {
-            Worth::of(answer.partial, &answer.as_of)
+            Quality::of(answer.partial, &answer.as_of)
         })
         .await
     }
@@ -53,7 +54,7 @@ impl Client {
         let entity = message.question.as_ref().and_then(|question| question.entity.as_ref());
         let plan = if entity.is_some_and(is_long) { self.long_question() } else { self.question() };
         self.unary_whole(plan, message, rpc::person_screening::SCREEN_WITH_RECORDS, |answer| {
-            Worth::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
+            Quality::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
         })
         .await
     }

@@ -20,7 +20,7 @@ use proto::{rpc, v1};
 use tokio::time::Instant;
 use tonic::metadata::{Ascii, MetadataValue};
 
-use crate::call::{Plan, Worth};
+use crate::call::{Plan, Quality};
 use crate::endpoints::Kind;
 use crate::{Client, ClientError, ErrorKind};
 
@@ -237,9 +237,9 @@ impl Client {
         let id = self.new_request_id();
         let banner_sha256 = banner_sha256.to_string();
         let message = v1::LogOnRequest { request_id: id.to_string(), banner_sha256, factors };
-        let worth = |begun: &v1::LogOnResponse| if begun.island { Worth::Island } else { Worth::Whole };
+        let quality = |begun: &v1::LogOnResponse| if begun.island { Quality::Island } else { Quality::Whole };
         let begun = self
-            .unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, rpc::sessions::LOG_ON, worth)
+            .unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, rpc::sessions::LOG_ON, quality)
             .await?;
         self.shared.keeper.set(header(Some(begun.session.clone())));
         self.shared.keeper.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;

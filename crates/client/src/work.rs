@@ -7,7 +7,7 @@ use proto::rpc::{self, Bytes};
 use proto::v1;
 use tokio::time::{Instant, timeout};
 
-use crate::call::{Worth, send};
+use crate::call::{Quality, send};
 use crate::error::Failure;
 use crate::{Client, ClientError};
 
@@ -33,7 +33,7 @@ impl Client {
         for at in order {
             let (address, channel) = endpoints.get(at);
             let mut state = v1::WorkState::default();
-            let mut decode = |bytes: &[u8]| state.merge(bytes).map(|()| (0, Worth::Whole));
+            let mut decode = |bytes: &[u8]| state.merge(bytes).map(|()| (0, Quality::Whole));
             let sent = send(channel, rpc::work::WAIT.path, self.request(message.clone(), limit), &mut decode);
             let answer = timeout(limit, Box::pin(sent)).await;
             let failure = match answer {

@@ -66,7 +66,7 @@ fn commits_to(leaf: &[u8], payload: &[u8]) -> bool {
 }
 
 /// Verifies the log, its payloads and its checkpoint with independent code only.
-fn others_believe(dir: &Path, vkey: &str) -> Option<()> {
+fn others_verify(dir: &Path, vkey: &str) -> Option<()> {
     let read = |path: String| std::fs::read(dir.join(path)).ok();
     let checkpoint = others_read(&read("checkpoint".into())?, vkey)?;
     let mut tree: MemoryBackedTree<Sha256, Vec<u8>> = MemoryBackedTree::new();
@@ -158,7 +158,7 @@ fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
     let note = signed(&leaves, &log_key);
     let whole = temp.path().join("whole");
     write(&whole, &leaves, &note);
-    assert!(ours_believes(&whole, &trust) && others_believe(&whole, &vkey).is_some(), "the true log");
+    assert!(ours_believes(&whole, &trust) && others_verify(&whole, &vkey).is_some(), "the true log");
     let mut draws = Draws(9);
     let mut found = BTreeMap::new();
     for turn in 0..TRIES {
@@ -170,7 +170,7 @@ fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
         let checkpoint = if forged { signed(&altered, &key(2)) } else { note.clone() };
         write(&dir, &altered, &checkpoint);
         assert!(!ours_believes(&dir, &trust), "try {turn}: {how}, forged {forged}");
-        assert!(others_believe(&dir, &vkey).is_none(), "try {turn}: {how}, forged {forged}, by others");
+        assert!(others_verify(&dir, &vkey).is_none(), "try {turn}: {how}, forged {forged}, by others");
         *found.entry((how, forged)).or_insert(0) += 1;
         std::fs::remove_dir_all(&dir).expect("removes");
     }
@@ -239,7 +239,7 @@ fn others_see_growth(leaves: &[RawLeaf], note: &Note, vkey: &str, kept: &RootHas
 }
 
 /// Renumbers and retimes events as the log would, leaving no trace of removed ones.
-fn record_anew(leaves: &mut [RawLeaf]) {
+fn renumber(leaves: &mut [RawLeaf]) {
     for (at, raw) in (0..).zip(leaves) {
         let mut leaf = Leaf::read(&raw.leaf).expect("a leaf");
         (leaf.index, leaf.recorded_ms, leaf.port_sequence) = (at, 2_000 + at, Some(at + 1));
@@ -304,7 +304,7 @@ fn t09_a_signed_fork_or_rollback_is_detected_with_a_saved_checkpoint() {
 
         let mut other = leaves.clone();
         let how = fork(&mut draws, &mut other, size);
-        record_anew(&mut other);
+        renumber(&mut other);
         let note = signed(&other, &log_key);
         assert!(trust.check(&note).is_ok(), "it has the log's own signature");
         let ours = compare(&read(&other, size), Some(seen)).ok();

@@ -79,7 +79,7 @@ impl Group {
         self.0.keeps_backups.store(keeps, Ordering::Relaxed);
     }
 
-    /// Of the directory: whether this node has a backup location, even if nothing is in it yet.
+    /// On the directory group: whether this node has a backup location, even if nothing is in it yet.
     #[doc(hidden)]
     pub fn keeps_backups(&self) -> bool {
         self.0.keeps_backups.load(Ordering::Relaxed)

@@ -24,7 +24,7 @@ pub trait RecoveryPeer: Send + Sync {
     fn answer(self: Arc<Self>, group: GroupId, request: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, GroupError>>;
 }
 
-/// By group, where its log begins and whether its watch set may change.
+/// For each group, the start of its log and whether its watch set may change.
 type Known = BTreeMap<GroupId, (u64, bool)>;
 
 /// Where a recovery's log begins, and the position of its source before that applied the uncommitted end of the old log.
@@ -38,7 +38,7 @@ pub(crate) struct Recoveries {
     pub peer: OnceLock<Weak<dyn RecoveryPeer>>,
     /// Set only by tests.
     pub lease: OnceLock<Duration>,
-    /// With the directory's `powers` when it was read.
+    /// Cached with the directory's `powers` count at the time of the read.
     known: Mutex<(Option<u64>, Known)>,
     caps: Mutex<BTreeMap<GroupId, Cap>>,
 }

@@ -1,4 +1,5 @@
-//! Has this node's data directory confirmed after a start, and keeps the witnesses' records of it current (decision 92).
+//! Gets this node's data directory confirmed after a start, and keeps the witnesses' records of it current (decision
+//! 92).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
@@ -31,7 +32,7 @@ const DEADLINE: Duration = Duration::from_secs(1);
 const GRACE: Duration = Duration::from_millis(500);
 /// How often a node without a vote asks the voters for their incarnations, if it has no other reason to call them.
 const WATCH_PERIOD: Duration = Duration::from_secs(30);
-/// After such a silence of the directory the voters may have restarted, so it asks at once.
+/// After the directory has been silent this long, the voters may have restarted, so the node asks them at once.
 const WATCH_SILENCE: Duration = Duration::from_secs(3);
 /// The addresses that the node was last started with, one per line.
 pub(super) const CONTACTS_FILE: &str = "CONTACTS";
@@ -46,7 +47,7 @@ pub(super) fn save_contacts(engine: &dyn Engine, given: &BTreeSet<String>) -> Re
     engine.write_file(CONTACTS_FILE, &lines)
 }
 
-/// A node that is asked.
+/// A node that is asked to confirm this data directory.
 #[derive(Default)]
 struct Witness {
     is_busy: bool,
@@ -66,7 +67,7 @@ struct Reply {
     address: String,
     node: Option<NodeId>,
     wanted_all: bool,
-    /// The record of it that it was shown, if this node watches it.
+    /// This node's record of the witness, as last sent to it, if this node watches it.
     shown: Option<Option<Incarnation>>,
     /// Whether its copies were found to have no entry that this node, as the only voter, has lost.
     is_compared: bool,
@@ -168,7 +169,7 @@ impl Attester {
         }
     }
 
-    /// Every set of voters that may be in force. This node's own may be as outdated as its directory.
+    /// Every set of voters that may be active. This node's own may be as outdated as its data directory.
     fn electorates(&self) -> Vec<Members> {
         let founders = || Some(Electorate { voters: self.groups.0.founders.get()?.clone(), index: 0, committed: 0 });
         let own = self.groups.electorate().or_else(founders);
@@ -186,7 +187,7 @@ impl Attester {
         }
         let Ok(mut members) = self.groups.members() else { return BTreeMap::new() };
         let mut unheard = router.incarnations().unheard();
-        // A copy of the directory that is being rebuilt lists nobody.
+        // A copy of the directory that is being rebuilt lists no members.
         if members.contains_key(&router.me()) {
             unheard.retain(|node| members.contains_key(node));
         }
@@ -272,7 +273,8 @@ impl Attester {
         (witness.has_answered, witness.recorded, witness.electorate) = (true, testimony.recorded, testimony.electorate);
         witness.watched_at = Some(Instant::now());
         if let Some((own, shown)) = testimony.all.remove(&testimony.witness).zip(shown) {
-            // It has found what it was shown in its own history, so a copy cannot overwrite the evidence against it.
+            // The witness has found the record that it was sent in its own history, so a copy cannot overwrite the
+            // evidence against it.
             if let Err(error) = self.groups.write_records([(testimony.witness, own)], |old, _| old == shown) {
                 tracing::warn!(%error, "the incarnation of a voter was not saved");
             }

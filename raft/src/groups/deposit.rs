@@ -63,7 +63,7 @@ impl Groups {
         let members = self.get(GroupId::Directory).map(|directory| directory.status().addresses).unwrap_or_default();
         let voters = self.electorate().into_iter().flat_map(|it| it.voters.voters).flatten().map(NodeId);
         let voters = BTreeSet::from_iter(voters);
-        // A copy of the directory that is being rebuilt lists nobody.
+        // A copy of the directory that is being rebuilt lists no members.
         let knows_members = !members.is_empty() && !voters.is_empty();
         if let Some(last) = &mut last {
             if knows_members {

@@ -22,7 +22,7 @@ use crate::storage::{self, StorageError};
 
 /// Which of a group's stores for mirrors holds its journal.
 const SIDE: u8 = 2;
-/// The pause between two rounds of syncing, trimming and scrubbing, and after a failure.
+/// The delay between rounds of syncing, trimming and scrubbing, and after a failure.
 const LOOK: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(10);
 
@@ -55,7 +55,8 @@ impl Groups {
         Some(self.layout().ok()??.ports.contains_key(&self.router().me()))
     }
 
-    /// A group's journal, if this node keeps one. Nobody pulls from a port, and an audit group's watch set is a few rows.
+    /// A group's journal, if this node keeps one. No node pulls from a port, and an audit group's watch set is a few
+    /// rows.
     pub(crate) fn disk_journal(&self, group: &Group) -> Option<Arc<DiskJournal>> {
         let id = group.id();
         if let Some(known) = self.open_journals().get(&id) {
@@ -117,8 +118,8 @@ impl Groups {
         }
     }
 
-    /// After a purge or the destruction of a key, drops the steps up to the last that has an erased ciphertext. Most
-    /// purges erase only what is older than the journal, which then stays whole.
+    /// After a purge or the destruction of a key, drops the steps up to the last one with an erased ciphertext. Most
+    /// purges erase only data older than the journal, which then stays intact.
     async fn scrub_journal(&self, group: &Group, disk: &Arc<DiskJournal>) -> Result<(), GroupError> {
         let mut fences = Vec::new();
         for group in [group, self.get(GroupId::Directory)?] {

@@ -160,7 +160,7 @@ struct Inner {
     /// The highest number of a records group here. Every request walks these groups, and most places are empty.
     last_records: AtomicU16,
     routing: Mutex<Option<Arc<Routing>>>,
-    /// With the directory's `powers` when it was read.
+    /// Cached with the directory's `powers` count at the time of the read.
     layout: Mutex<Option<(u64, Option<Arc<Layout>>)>>,
     shared: Arc<Shared>,
     engine: Arc<dyn Engine>,

@@ -42,7 +42,7 @@ struct Offer {
     files: Vec<(String, u64, [u8; 32])>,
 }
 
-/// When an offer was last asked for, and the offer or why there is none, once that is known.
+/// When an offer was last requested, and the offer or its error once that is known.
 type Offering = (Instant, Option<std::result::Result<Offer, GroupError>>);
 
 /// At most one for each group.

@@ -130,7 +130,8 @@ impl Reseed {
         }
     }
 
-    /// Notes how much of the state is committed. That outlasts a restart and a later plan, until the replica has a new log.
+    /// Records how much of the state is committed. The record survives a restart and a later plan, until the replica
+    /// has a new log.
     fn store_cap(&self) -> storage::Result<()> {
         let (id, recoveries) = (self.group.id(), &self.group.shared().recoveries);
         let position = self.group.machine().replica_position();

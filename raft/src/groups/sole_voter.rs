@@ -35,7 +35,7 @@ pub type Committed = Vec<(GroupId, Mark)>;
 #[derive(Clone, Copy)]
 pub(super) struct LogEnd {
     index: u64,
-    /// Of its vote. Every entry since the start has a later one.
+    /// The term of its vote. Every entry since the start has a later term.
     term: u64,
 }
 
@@ -70,7 +70,8 @@ impl Groups {
         Ok(self.require_entries("its backup", backed_up.await)?)
     }
 
-    /// Refuses an empty directory of a node that has written backups. An only voter would found its cluster again.
+    /// Refuses an empty directory of a node that has written backups. A sole voter would otherwise bootstrap its
+    /// cluster again.
     pub(super) async fn check_blank(&self, backed_up: BoxFuture<'static, Committed>) -> Result<()> {
         match planted(KnownBug::LostDiskVotes) || backed_up.await.is_empty() {
             true => Ok(()),
@@ -119,7 +120,7 @@ impl Groups {
         self.require_entries(&format!("node {}", member.0), entries).is_ok()
     }
 
-    /// None if the member did not answer. One that says that it cannot tell has no entries.
+    /// None if the member did not answer. A member that cannot determine its entries counts as having none.
     async fn ask_committed(&self, member: &Peer) -> Option<Committed> {
         let (router, id) = (self.router(), GroupId::Directory);
         let (route, deadline) = (Some(router.route(id, member.0)), DEADLINE + router.patience(member));

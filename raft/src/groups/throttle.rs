@@ -11,7 +11,7 @@ const DEFAULT_MIB: u32 = 64;
 /// How much unused time is credited, so that fetching a chunk counts towards its pause.
 const BURST: Duration = Duration::from_millis(100);
 
-/// When the bytes so far are paid for.
+/// The time at which the bytes transferred so far fit the rate.
 #[derive(Default)]
 pub(super) struct Throttle(Mutex<Option<Instant>>);
 

@@ -68,7 +68,7 @@ impl Groups {
         Ok(())
     }
 
-    /// Refuses a directory that was found to be outdated, whoever is in reach now.
+    /// Refuses a directory that was marked as outdated, regardless of which peers are reachable now.
     pub(super) fn require_unmarked(&self) -> Result<()> {
         let Some(reason) = self.0.engine.read_file(OUTDATED_FILE)? else { return Ok(()) };
         let reason = String::from_utf8_lossy(&reason);

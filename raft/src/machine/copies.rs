@@ -46,7 +46,7 @@ pub(super) struct Copies {
 
 #[derive(Clone, Default)]
 struct Current {
-    /// Changes whenever reads turn to another copy.
+    /// Changes whenever reads switch to another copy.
     number: u64,
     /// The complete mirror, if there is one.
     mirror: Option<Arc<Mirror>>,
@@ -124,7 +124,7 @@ impl Machine {
         read(&current)
     }
 
-    /// Changes whenever reads turn to another copy.
+    /// Changes whenever reads switch to another copy.
     #[doc(hidden)]
     pub fn copy_number(&self) -> u64 {
         self.with_current(|current| current.number)
@@ -194,7 +194,7 @@ impl Machine {
         (!self.0.copies.is_erased.load(Ordering::SeqCst)).then_some(answer)
     }
 
-    /// Runs `read` once, on one moment of the copy that serves.
+    /// Runs `read` once, on a consistent view of the serving copy.
     pub(super) fn view(&self, is_watch_read: bool, read: &mut dyn FnMut(State<'_>) -> Result<()>) -> Result<()> {
         let mut is_done = false;
         while !is_done {
@@ -226,7 +226,8 @@ impl Machine {
         format!("mirror-{}", self.0.group)
     }
 
-    /// Is not empty while the log may lack entries that this node has acknowledged. It outlives a damaged mirror.
+    /// This file is non-empty while the log may lack entries that this node has acknowledged. It outlives a damaged
+    /// mirror.
     fn served_file(&self) -> String {
         format!("{}.served", self.mirror_file())
     }
@@ -342,8 +343,8 @@ impl Machine {
             || (self.lacks_replica(&mirrored, me) && mirrored.index() >= self.replica_position().index())
     }
 
-    /// Turns to the mirror once this node has left the group, and to the replica once it has joined and caught up. Either
-    /// waits for the search index.
+    /// Switches to the mirror once this node has left the group, and to the replica once it has joined and caught up.
+    /// Both switches wait for the search index.
     pub(crate) async fn switch_copy(&self, me: NodeId) -> Result<()> {
         let Current { mirror: Some(mirror), reads_mirror, .. } = self.current() else { return Ok(()) };
         if self.staged_mirror().is_some() {

@@ -12,7 +12,7 @@ use crate::storage::{Engine, Part, REMEDY_DAMAGED, REMEDY_RESTART, Result, Stora
 
 const REBUILDING: &[u8] = b"rebuilding";
 
-/// How far the repair of a store is. It is kept in a file of the node.
+/// The progress of a store's repair. It is kept in a file of the node.
 #[derive(PartialEq, Eq)]
 pub(crate) enum Phase {
     Sound,
@@ -65,7 +65,7 @@ impl Machine {
         self.rebuilding(part).store(is_rebuilding, Ordering::SeqCst);
     }
 
-    /// Whether either store is.
+    /// Whether either store is being rebuilt.
     pub(crate) fn is_under_repair(&self) -> bool {
         Part::ALL.into_iter().any(|part| self.is_rebuilding(part))
     }

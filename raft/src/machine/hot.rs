@@ -25,7 +25,7 @@ const TABLES: [&[u8]; 11] = [
     PORT_SEQUENCES.tag,
     SESSION_SEQUENCES.tag,
 ];
-/// A full cache starts again empty.
+/// The cache is cleared when it is full.
 const ROWS_MAX: usize = 16_384;
 /// A tag and a slot.
 const SLOT_PREFIX_BYTES: usize = 3;
@@ -85,7 +85,7 @@ impl HotRows {
         Ok(cached.years.insert(Arc::new(years)).clone())
     }
 
-    /// Follows a batch that goes to the store.
+    /// Updates the cache with a batch that is being written to the store.
     pub(super) fn note(&self, batch: &[Op]) {
         let mut cached = self.cached();
         for op in batch {

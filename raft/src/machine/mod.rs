@@ -211,7 +211,7 @@ impl Machine {
         *self.0.progress.borrow()
     }
 
-    /// Reads the state at one moment. A mirror fails on any table that it does not have whole.
+    /// Reads a consistent view of the state. A mirror fails on any table that it does not have in full.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> Result<T>) -> Result<T> {
         self.read_as(false, read)
     }

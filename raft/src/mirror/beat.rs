@@ -18,7 +18,7 @@ use crate::types::{Position, StoredLogId};
 
 /// A port hears of a quiet records group once in this many heartbeats.
 pub(super) const PORT_BEATS: u32 = 4;
-/// How long a stamp dates the source's moments.
+/// How long a stamp can be used to convert the source's timestamps.
 const STAMP_VALID_MS: u64 = 5_000;
 const STAMPS_KEPT: usize = 4;
 /// Two monotonic clocks may differ in speed by one part in this many.
@@ -55,7 +55,7 @@ pub(super) struct Entry {
     /// The final values of the rows that changed.
     pub rows: Rows,
     pub has_all_documents: bool,
-    /// By the source's monotonic clock, a moment up to which nothing later was committed.
+    /// A time, by the source's monotonic clock, up to which nothing later was committed.
     pub fresh_ms: Option<u64>,
     pub leader: Option<NodeId>,
 }
@@ -125,7 +125,8 @@ impl Dating {
         }
     }
 
-    /// The latest moment here that is certainly not after the source's. None if no stamp came shortly before that.
+    /// The latest local instant that is certainly not after the source's time. None if no stamp arrived shortly before
+    /// it.
     pub fn earliest(&self, source_ms: u64) -> Option<Instant> {
         let by_stamp = |(sent_ms, came_ms): &(u64, u64)| {
             let passed = source_ms.checked_sub(*came_ms).filter(|passed| *passed <= STAMP_VALID_MS)?;
@@ -192,7 +193,7 @@ mod tests {
         assert_eq!(dating.earliest(70_000), None);
         dating.note(100, 70_000);
         assert_eq!([69_999, 70_000, 71_000].map(|ms| dating.earliest(ms)), [None, at(100), at(1_098)]);
-        // This one waited half a second on its way.
+        // This stamp was delayed by half a second in transit.
         dating.note(3_100, 73_500);
         assert_eq!([74_000, 75_500, 78_501].map(|ms| dating.earliest(ms)), [at(4_092), at(5_096), None]);
         // The source was last confirmed before it paused for a minute.

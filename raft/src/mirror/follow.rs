@@ -32,7 +32,7 @@ use crate::types::Position;
 
 /// Entries of beats that wait for a busy mirror. It misses older ones, and pulls.
 const NEWS_MAX: usize = 16;
-/// Pulls that overlap on a long link.
+/// The maximum number of overlapping pulls on a slow link.
 const OVERLAP_MAX: u128 = 5;
 /// The next source is asked after this time, plus what the last pull took.
 pub(super) const HEDGE_AFTER: Duration = Duration::from_millis(150);
@@ -413,7 +413,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Whether reads may turn to a complete new mirror of a records group.
+    /// Whether reads may switch to a complete new mirror of a records group.
     async fn may_serve(&mut self, mirror: &Arc<Mirror>) -> Result<bool, GroupError> {
         let (groups, group, round_trip) = (self.groups.clone(), self.group.clone(), self.round_trip());
         let (machine, directory) = (group.machine(), groups.get(GroupId::Directory)?);
@@ -421,7 +421,8 @@ impl Follower {
         if is_held && machine.next_as(Some(mirror)).is_none() {
             return Ok(false);
         }
-        // An older program could build another mirror on that side, which the mark would then pass off as complete.
+        // An older software version could build another mirror on that side, which the marker would then wrongly show
+        // as complete.
         let is_indexed = machine.prepare_mirror(mirror, directory.machine().level() >= Level::REPAIR).await?;
         let Some(building) = self.building.as_mut() else { return Ok(false) };
         if is_held || !is_indexed {
@@ -432,7 +433,8 @@ impl Follower {
         if !self.is_port || group.is_mirror() || is_asked {
             return Ok(true);
         }
-        // Queries may turn to this group at once, and need the age of its copy. If it has no leader, the directory vouches.
+        // Queries may switch to this group at once, and need its staleness. If it has no leader, the directory's watch
+        // mark provides that.
         if let Some((sent, index)) = building.confirmed {
             group.pulled(sent, index, round_trip);
             return Ok(true);

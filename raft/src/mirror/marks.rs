@@ -85,7 +85,7 @@ pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
             Marks::Unknown => sleep_until(shared.next_beat(heartbeat * 2)).await,
             Marks::Missed => sleep_until(soon).await,
             Marks::Reached if directory.awaits_commit() => sleep_until(soon).await,
-            // A leader is told nothing. Its heartbeat has confirmed it by then.
+            // A leader receives no notification. Its heartbeat has confirmed it by then.
             Marks::Reached if directory.leads() => sleep_until(shared.next_beat(heartbeat) + gap).await,
             Marks::Reached => {
                 drop(timeout_at(shared.next_beat(heartbeat) + heartbeat, directory.confirmed_again()).await);

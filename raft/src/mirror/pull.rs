@@ -40,7 +40,7 @@ pub(super) struct Pull {
     /// Where a new copy continues.
     pub page_from: Option<Vec<u8>>,
     pub wants_all_documents: bool,
-    /// Only a port may make a mirror pull in turn, so pulls never form a cycle.
+    /// Only a port's pull may cause a mirror to pull in turn, so pulls never form a cycle.
     pub is_port: bool,
     /// Whether a read is waiting. Other pulls of ports wait for the source's beat, and share one request to the leader.
     pub is_urgent: bool,
@@ -237,7 +237,7 @@ impl Group {
             awaits_key.set(awaits_key.get() || (is_reported && host.awaits_key(record)));
             is_reported
         })?;
-        // A document that cannot be read counts as reported, and would stay in the mirror for good.
+        // A document that cannot be read counts as reported, and would stay in the mirror permanently.
         if awaits_key.get() { Err(self.unavailable("this node lacks the key of a document")) } else { Ok(()) }
     }
 

@@ -30,7 +30,7 @@ const SILENCE_MAX: Duration = Duration::from_secs(2);
 const SETTLED: Duration = Duration::from_secs(10);
 /// For this long after a source fails, a port tries it last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
-/// The pause after a failure doubles this often.
+/// The maximum number of times that the delay after a failure doubles.
 const DOUBLINGS_MAX: u32 = 5;
 /// Round trips within one such step count as equal.
 const DISTANCE_STEP_MS: u128 = 10;

@@ -24,7 +24,8 @@ const STAMP_EVERY: Duration = Duration::from_secs(3);
 const LATE: Duration = Duration::from_secs(1);
 /// A port gives up a source that has not been able to confirm the directory for this long.
 const UNCONFIRMED: Duration = Duration::from_secs(2);
-/// The age up to which a source's copy of a records group spares a pull. Watch marks give its lookouts a finer one.
+/// The maximum staleness of a source's copy of a records group that makes a pull unnecessary. Watch marks give a
+/// tighter bound for its lookouts.
 const RECORDS_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// An entry of a beat, dated by this node's clock.
@@ -157,7 +158,7 @@ impl Subscription {
         let lag = lag.ok_or_else(|| Status::aborted("a beat is from the future, so this node's clock stood still"))?;
         self.lags = [lag, if self.distance.is_some() { self.lags[0] } else { lag }];
         let distance = *self.distance.insert(self.distance.map_or(lag, |least| least.min(lag)));
-        // Pulls take no more than the link carries.
+        // Fall back to pulls, which never request more than the link carries.
         match lag > distance + LATE {
             true => Err(Status::resource_exhausted("the beats queue up on their way")),
             false => Ok(()),

@@ -31,7 +31,7 @@ struct Asked {
 
 pub(super) struct Chunks<'a> {
     ask: Ask<'a>,
-    /// Of each file, the first byte that was not asked for, and its length.
+    /// For each file, the first byte not yet requested, and its length.
     files: Vec<(u64, u64)>,
     /// All files before this one were asked for.
     file: usize,
@@ -94,7 +94,8 @@ impl<'a> Chunks<'a> {
 mod tests {
     use super::*;
 
-    /// Fetches files from a sender that replies after a delay with at most so many bytes. Returns the round trips taken.
+    /// Fetches files from a sender that replies after a delay with at most `reply_max` bytes. Returns the round trips
+    /// taken.
     async fn round_trips(files: &[(u64, u64)], reply_max: u64, delay: Duration) -> u128 {
         let zeros = Bytes::from(vec![0; reply_max as usize]);
         let ask = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {

@@ -78,7 +78,7 @@ pub struct GroupNetwork {
     group: Arc<OnceLock<WeakGroup>>,
     target: NodeId,
     address: String,
-    /// Between heartbeats, as openraft last stated it.
+    /// The heartbeat interval that openraft last specified.
     interval: Duration,
 }
 

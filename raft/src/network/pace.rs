@@ -21,7 +21,7 @@ struct Ranks {
 /// What the senders of one group share.
 pub(crate) struct Pace {
     ranks: Mutex<Ranks>,
-    /// Until when nothing may be held back. Any change also sends the entries that are.
+    /// Nothing may be held back until this time. Any change also sends the entries that are held.
     prompt_until: watch::Sender<Option<Instant>>,
 }
 
@@ -86,7 +86,7 @@ impl Pace {
 mod tests {
     use super::*;
 
-    /// The spare ones of nodes 2 to 6, when node 1 leads so many voters.
+    /// The spare followers among nodes 2 to 6, when node 1 leads this many voters.
     fn spare(pace: &Pace, voters: u64) -> Vec<u64> {
         (2..=6).filter(|node| pace.is_spare(NodeId(*node), NodeId(1), (1..=voters).map(NodeId))).collect()
     }

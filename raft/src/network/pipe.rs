@@ -203,7 +203,7 @@ async fn exchange_directly(
                 return io::Error::new(io::ErrorKind::TimedOut, "the peer does not answer");
             }
             if is_silent {
-                // If the queue is full, other calls ask instead.
+                // If the queue is full, the other calls serve as the ping.
                 drop(pings.try_send(peer::Call { id: PING, body: None }));
             }
             has_asked = is_silent;

@@ -85,7 +85,7 @@ impl PeerService {
         Ok((group.clone(), from))
     }
 
-    /// As [`Self::admit`], for the messages whose answers are promises.
+    /// Like [`Self::admit`], for Raft messages, whose responses are binding promises.
     fn admit_to_raft(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let admitted = self.admit(remote, route)?;
         self.groups.router().incarnations().require_confirmed()?;

@@ -195,8 +195,8 @@ impl Window<'_> {
         if may_wait { self.follower.commit_delay() } else { Duration::ZERO }
     }
 
-    /// Leaves the last commit index in an append until the next is due. Only while the append's own entries are not all
-    /// committed: their commit brings another append, so the newest index is never left out for good.
+    /// Keeps the previous commit index in an append until the next is due. This applies only while the append has
+    /// uncommitted entries: their commit causes another append, so the newest index is always sent eventually.
     fn ration_commit(&mut self, append: &mut Append) {
         let Some(pace) = self.follower.pace() else { return };
         let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();

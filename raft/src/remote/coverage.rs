@@ -1,7 +1,7 @@
-//! How far the records groups have their pointers (decision 86). From feature level 14.
+//! How far the pointers of each records group are complete (decision 86). From feature level 14.
 //!
-//! A claim names only log indexes, so it stays true however late it arrives and whoever passes it on. Each node dates it
-//! by what it has itself heard of the groups' logs.
+//! A claim names only log indexes, so it stays true however late it arrives and whichever node relays it. Each node
+//! dates it by what it has itself heard of the groups' logs.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::atomic::Ordering;
@@ -57,10 +57,10 @@ impl Claim {
 /// What a node knows. It is kept in memory only.
 #[derive(Default)]
 pub(crate) struct Claims {
-    /// Of the groups that it leads.
+    /// The claim for the groups that this node leads.
     own: Claim,
     waiting: VecDeque<Claim>,
-    /// The sum of those whose needs its copies meet.
+    /// The union of the claims whose requirements this node's copies meet.
     accepted: Claim,
 }
 

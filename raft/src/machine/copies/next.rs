@@ -1,5 +1,5 @@
-//! The copy that reads turn to next (decision 102). It waits until the search index has reached it, and the old copy
-//! answers meanwhile.
+//! The copy that reads switch to next (decision 102). It waits until the search index has caught up with it, and the
+//! old copy serves meanwhile.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -30,7 +30,7 @@ impl NextCopy {
         self.indexed.store(index, Ordering::SeqCst);
     }
 
-    /// What [`Self::note_indexed`] was last told.
+    /// The index last passed to [`Self::note_indexed`].
     pub fn indexed(&self) -> Option<u64> {
         Some(self.indexed.load(Ordering::SeqCst)).filter(|index| *index > 0)
     }
@@ -111,7 +111,8 @@ impl Machine {
         Ok(false)
     }
 
-    /// Whether reads may turn to the adopted mirror or to the replica. If not, stages it. The position lock must be held.
+    /// Whether reads may switch to the adopted mirror or to the replica. If not, stages it. The position lock must be
+    /// held.
     pub(super) fn prepare(&self, mirror: Option<&Arc<Mirror>>) -> Result<bool> {
         if !self.0.group.is_records() {
             return Ok(true);

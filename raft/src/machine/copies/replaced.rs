@@ -36,7 +36,7 @@ impl Machine {
         Ok(())
     }
 
-    /// After the installation, turns to the snapshot or stages it. The position lock must be held.
+    /// After the installation, switches to the snapshot or stages it. The position lock must be held.
     pub(in crate::machine) fn stage_snapshot(&self) -> Result<()> {
         if self.reads_replaced() {
             self.0.progress.send_modify(|progress| progress.installs += 1);
@@ -45,8 +45,8 @@ impl Machine {
         Ok(())
     }
 
-    /// Sets whether a snapshot may wait for the search index, and turns to one that need not wait any longer. Returns
-    /// whether one still waits.
+    /// Sets whether a snapshot may wait for the search index, and switches to one that need not wait any longer.
+    /// Returns whether one still waits.
     pub(crate) async fn switch_to_snapshot(&self, may_wait: bool) -> Result<bool> {
         self.0.copies.may_retain.store(may_wait, Ordering::SeqCst);
         if !self.reads_replaced() {

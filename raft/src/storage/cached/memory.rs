@@ -10,7 +10,7 @@ use super::filter::Filter;
 use super::rows::Rows;
 use crate::storage::{Op, after_prefix};
 
-/// Empty ranges that are remembered. A full map starts again.
+/// The maximum number of cached empty ranges. The map is cleared when it is full.
 const EMPTY_RANGES_MAX: usize = 4_096;
 
 /// Whether a table has keys with a prefix.

@@ -236,7 +236,7 @@ pub(crate) fn digest(texts: &[&str]) -> [u8; 32] {
     hash.finalize().into()
 }
 
-/// The denial code of a forbid policy, from the rule number at the start of its name.
+/// The `@code` of a forbid policy. It must belong to the rule whose number starts the name of the policy.
 fn code_of(policy: &Policy, name: &str) -> Result<Option<Denial>, String> {
     let code = policy.annotation("code");
     match (policy.effect(), code) {

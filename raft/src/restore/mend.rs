@@ -57,7 +57,7 @@ impl Restoring {
                     (losses.events, losses.undone) = (losses.events + mended.lost, losses.undone + mended.ahead);
                 }
                 Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += mended.lost + mended.ahead,
-                // Revocation floors can be dropped: any decision that one would have refused expired long ago.
+                // Lost revocation floors do not count: any decision that one would have refused expired long ago.
                 _ => {}
             }
             let first = Lane { to: Destination::Group(FIRST), ..lane };

@@ -1,6 +1,6 @@
-//! The policies that can say anything of one act, without their heads: Cedar looks at every policy that it is given, and builds
-//! its head anew in every decision, which is half of the time that one takes. Which act is asked and whether it is done to a
-//! record are known before, so the heads are looked at once. Tests hold the result against the policies as they are written.
+//! Specialises the policies for each act by removing their heads. Cedar evaluates every policy that it is given and
+//! rebuilds its head in each decision, which takes half of the time. The act, and whether it targets a record, are
+//! known in advance, so the heads are evaluated once. Tests compare the result with the unmodified policies.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::request::Act;
 pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<Act, PolicySet>, BundleError> {
     let mut all = BTreeMap::new();
     for act in Act::ALL {
-        let can = policies.policies().filter(|policy| can_say(policy, act, vocabulary));
+        let can = policies.policies().filter(|policy| can_apply(policy, act, vocabulary));
         let can = can.map(|policy| headless(policy, vocabulary)).collect::<Result<Vec<_>, _>>()?;
         let can = PolicySet::from_policies(can).map_err(|error| BundleError::Parse(error.to_string()))?;
         all.insert(act, can);
@@ -22,9 +22,9 @@ pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<
     Ok(all)
 }
 
-/// Whether the head of a policy lets it say anything of an act. What is left out would neither hold nor err: its head is looked
-/// at before its conditions.
-fn can_say(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
+/// Whether a policy's head can match an act. An excluded policy could neither apply nor fail, because its head is
+/// evaluated before its conditions.
+fn can_apply(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
     let acts = match policy.action_constraint() {
         ActionConstraint::Any => true,
         ActionConstraint::Eq(action) => vocabulary.is(act, &action),
@@ -36,7 +36,7 @@ fn can_say(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
     }
 }
 
-/// A policy whose action is known to be asked, without what is known by that. A head that asks for more stays as it is.
+/// Removes the constraints that a known action already satisfies. A head with further constraints is left unchanged.
 fn headless(policy: &Policy, vocabulary: &Vocabulary) -> Result<Policy, BundleError> {
     let anybody = match policy.principal_constraint() {
         PrincipalConstraint::Any => true,

@@ -42,7 +42,7 @@ struct Offer {
     files: Vec<(String, u64, [u8; 32])>,
 }
 
-/// When an offer was last asked for, and the offer or why there is none, once that is known.
+/// When an offer was last requested, and the offer or its error once that is known.
 type Offering = (Instant, Option<std::result::Result<Offer, GroupError>>);
 
 /// At most one for each group.
@@ -54,7 +54,7 @@ fn failed(id: GroupId, error: impl ToString) -> StorageError {
     StorageError::Broken { what: "rebuilding a state", place, reason, remedy: "restart the node" }
 }
 
-/// An empty log in memory, for the stopped Raft instance that stands in while a state is rebuilt.
+/// An empty in-memory log for the stopped placeholder Raft instance used while a state is rebuilt.
 pub(super) fn blank_log(id: GroupId) -> Result<LogStore> {
     let metrics = LogMetrics::new(&Registry::default()).map_err(|error| failed(id, error))?;
     Ok(Logs::start(Arc::new(MemoryStore::default()), metrics).group(id))

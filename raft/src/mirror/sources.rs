@@ -22,15 +22,15 @@ use crate::group::Group;
 use crate::groups::Groups;
 use crate::remote::Peer;
 
-/// The time between two looks at the layout and the leaders.
+/// The interval between checks of the layout and the leaders.
 const LOOK: Duration = Duration::from_millis(500);
 /// No stream is opened while the directory has been silent for this long. Pulls find it again.
 const SILENCE_MAX: Duration = Duration::from_secs(2);
 /// A stream that lasts this long counts as a success, and a port may then change to a nearer source.
 const SETTLED: Duration = Duration::from_secs(10);
-/// A port chooses a source that has failed last for this long.
+/// For this long after a source fails, a port tries it last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
-/// The pause after a failure doubles this often.
+/// The maximum number of times that the delay after a failure doubles.
 const DOUBLINGS_MAX: u32 = 5;
 /// Round trips within one such step count as equal.
 const DISTANCE_STEP_MS: u128 = 10;

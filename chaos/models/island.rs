@@ -1,10 +1,11 @@
-//! The hand-over of an island's two spools: every answer that left is in the audit log, once and in order, whatever one
-//! device or the connection does; and what two devices do together is never silent (promises NoUnauditedAnswer and Available; decision 15).
+//! Models the upload of an island's two spools. Every released answer reaches the audit log once and in order, despite
+//! any failure of one device or of the connection. Data that both devices lose is always reported (NoUnauditedAnswer
+//! and Available; decision 15).
 //!
-//! Runs the functions of `model::cluster::island`. The port writes an event to both devices, one after the other, and then lets
-//! its answer leave; it may crash between any two steps. Entries are delivered one by one, each at any time, any number
-//! of times or never, so every cut of every batch and every broken connection is among that. What the log has it has
-//! for good, so an old answer of it is as good as a new one, and either device forgets by itself.
+//! Runs the functions of `model::cluster::island`. The port writes an event to both devices in turn and then releases
+//! the answer; it may crash between any two steps. Each entry is delivered separately, at any time, any number of times
+//! or never, which covers every partial batch and broken connection. The log never loses an entry, so an old
+//! acknowledgement is as valid as a new one, and each device discards entries independently.
 //!
 //! Bounds: 4 events, any number of crashes, one device lost and replaced (both, in the second run, which has 3 events);
 //! in the third run 3 events, and once both devices lose their newest entries or the same older one. Explored to the
@@ -22,17 +23,17 @@ use crate::support::{fails, holds};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mistake {
-    /// The answer leaves when one device has its event.
+    /// The answer is released when only one device has its event.
     ReleasesAfterOne,
-    /// After a crash the port goes on from the device that has less.
+    /// After a crash the port resumes from the shorter spool.
     GoesOnFromShorter,
-    /// What one device alone holds is delivered before the other one has it.
+    /// An entry is delivered before both devices have it.
     DeliversBeforeComplete,
-    /// The log takes an entry whatever comes before it.
+    /// The log accepts entries out of order.
     TakesOutOfOrder,
-    /// The log takes a spool that is delivered once more as if it were new.
+    /// The log treats a redelivered spool as new.
     TakesTwice,
-    /// The log takes nothing after a gap, and nobody says that there is one.
+    /// The log rejects everything after a gap, and the gap is never declared.
     NoWordOfGaps,
 }
 
@@ -40,7 +41,7 @@ enum Mistake {
 struct HandOver {
     events: u8,
     losses: u8,
-    /// How often both devices are harmed alike.
+    /// How many faults may hit both devices in the same way.
     harms: u8,
     mistake: Option<Mistake>,
 }
@@ -49,7 +50,7 @@ const ONE_LOST: HandOver = HandOver { events: 4, losses: 1, harms: 0, mistake: N
 const BOTH_LOST: HandOver = HandOver { events: 3, losses: 2, harms: 0, mistake: None };
 const HARMED: HandOver = HandOver { events: 3, losses: 0, harms: 1, mistake: None };
 
-/// What the audit group has of the node's chain.
+/// The audit group's copy of the node's chain.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Log {
     tip: Place,
@@ -98,12 +99,12 @@ impl Log {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct State {
     spools: [Option<Spool>; 2],
-    /// An event that is being written, and how many there were.
+    /// The event being written, and the number of events so far.
     writing: Option<SpoolEntry>,
     events: u8,
-    /// Places of answers that left.
+    /// The chain positions of released answers.
     released: BTreeSet<Place>,
-    /// Entries that were sent, and whether as the first after a gap.
+    /// Sent entries, each with whether it was declared the first after a gap.
     sent: BTreeSet<(SpoolEntry, bool)>,
     log: Log,
     losses: u8,
@@ -122,16 +123,16 @@ enum Action {
     Lose(usize),
     /// A new device begins as a copy of the other one.
     Replace(usize),
-    /// Two new devices begin where the log says that the chain ends.
+    /// Two new devices start at the end of the chain as the log reports it.
     ReplaceBoth,
     Send(SpoolEntry),
-    /// The port hears that an entry has something missing before it, and says that it does not have that either.
+    /// The port learns of a gap before an entry, and declares that it cannot fill the gap.
     DeclareGap(SpoolEntry),
     Arrive(SpoolEntry, bool),
     Forget(usize),
-    /// Both devices are set back: their newest entries are gone.
+    /// Both devices are rolled back and lose their newest entries.
     SetBack(usize),
-    /// The same entry of both devices cannot be read any more.
+    /// The same entry becomes unreadable on both devices.
     Rot(usize),
 }
 
@@ -168,7 +169,7 @@ impl State {
         true
     }
 
-    /// Whether everything that is held can be handed over once nothing fails any more.
+    /// Whether all spooled entries can be uploaded once failures stop.
     fn heals(&self, mistake: Option<Mistake>) -> bool {
         let mut state = self.clone();
         while state.complete() {}
@@ -276,7 +277,7 @@ impl Model for HandOver {
             Action::Crash => state.writing = None,
             Action::Complete => state.completed = state.complete(),
             Action::Lose(number) => {
-                // What was being written is not answered any more.
+                // The answer whose event was being written is never released.
                 (state.spools[number], state.writing) = (None, None);
                 state.losses += 1;
             }

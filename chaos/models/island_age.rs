@@ -1,12 +1,12 @@
-//! When an island is open: never on a copy that is too old, and once it has closed for that it stays closed until a
-//! newer copy comes, whatever is restarted and whatever its clock says (decision 15).
+//! Models when an island is open. It never serves from a copy that is too old, and once closed for that reason it stays
+//! closed until a newer copy arrives, regardless of restarts and of its clock (decision 15).
 //!
-//! Runs `model::cluster::island::mode`. What the port remembers over a restart is what its spools hold: the times of its events,
-//! among them the closing of the island. No port can tell a clock that was set back while it was down and nothing was
-//! spooled since from a right one, so there the age is understated, by as much at most.
+//! Runs `model::cluster::island::mode`. Only the spools survive a restart: they hold the times of the port's events,
+//! including the closing of the island. If the clock was set back while the port was down and nothing has been spooled
+//! since, the port cannot detect it. It then understates the age by at most the size of that step.
 //!
 //! Bounds: 9 seconds, a copy that may be 3 seconds old, an authorisation for 6, one clock set back by 2 seconds, any
-//! number of restarts and returns. Explored to the end.
+//! number of restarts and returns. Explored exhaustively.
 
 use model::base::time::UnixMillis;
 use model::cluster::island::{Closed, Mode, Outlook, mode};
@@ -21,9 +21,9 @@ const SET_BACK: u64 = 2;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mistake {
-    /// The closing is no event of the spools.
+    /// The closing is not recorded in the spools.
     ClosingIsForgotten,
-    /// The clock is believed against the spools.
+    /// The clock is trusted even when the spools contradict it.
     TrustsTheClock,
 }
 
@@ -32,7 +32,7 @@ struct Age {
     mistake: Option<Mistake>,
 }
 
-/// All times are in seconds since the beginning, which is second 10 so that a clock can be set back.
+/// All times are in seconds. They start at 10 so that a clock can be set back.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct State {
     now: u64,
@@ -42,7 +42,7 @@ struct State {
     newest_spooled: u64,
     /// The copy that was found too old.
     closed_for: Option<u64>,
-    /// What the newest answer did: true age of its copy, whether the copy had been found too old before.
+    /// For the latest answer: the true age of its copy, and whether that copy had already been found too old.
     answered: Option<(u64, bool)>,
     ran_back: bool,
 }
@@ -52,12 +52,12 @@ enum Action {
     SecondPasses,
     SetBack,
     Cut,
-    /// The process begins anew while nobody is in reach: it has to find that out again.
+    /// The process restarts with no peer reachable, and must detect its isolation again.
     Restart,
-    /// A quorum is in reach and the copy follows.
+    /// A quorum is reachable and the copy catches up.
     Return,
     Answer,
-    /// The island notices that its copy is too old, closes and says so in its spools.
+    /// The island notices that its copy is too old, closes, and records that in its spools.
     Close,
 }
 
@@ -66,7 +66,7 @@ impl State {
         let at = |second: u64| UnixMillis(second * 1_000);
         let spooled = if mistake == Some(Mistake::TrustsTheClock) { 0 } else { self.newest_spooled };
         let outlook = Outlook {
-            // By the monotonic clock, which begins with the process.
+            // Measured by the monotonic clock, which starts with the process.
             alone_ms: self.cut_at.map_or(0, |cut| (self.now - cut) * 1_000),
             authorised_until: at(10 + AUTHORISED_UNTIL),
             copy_at: at(self.copy_at),
@@ -123,7 +123,7 @@ impl Model for Age {
             Action::Cut | Action::Restart => state.cut_at = Some(state.now),
             Action::Return => {
                 state.cut_at = None;
-                // The time of a copy is the log's, which is right.
+                // A copy carries the log's time, which is correct.
                 state.copy_at = state.now;
             }
             Action::Answer => {

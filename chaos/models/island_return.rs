@@ -1,13 +1,15 @@
-//! The return of a port that was alone: each of its answers is judged by all that it could not know, late hits and
-//! revoked officers alike, and nobody who was revoked gets an answer in the cluster's own mode (promise NoMissedLookout; decision 15).
+//! Models the reconnection of an offline port. Each of its answers is rechecked against everything that it could not
+//! know, both late hits and revoked officers, and no revoked user gets an answer in connected mode (NoMissedLookout;
+//! decision 15).
 //!
-//! Runs `model::cluster::island`: `take`, `judge` and `holds_against`. Centrally, lookouts that match one traveller come, change
-//! and go, and the officer is revoked; the directory's floor reaches the audit group a while later, as a message. The
-//! port has a copy of both that follows when it is connected, as far as it likes. What should have been shown is kept
-//! by the model itself, moment by moment, and compared with what was judged from the history.
+//! Runs `take`, `judge` and `holds_against` of `model::cluster::island`. In the core, lookouts that match one traveller
+//! are created, changed and removed, and the officer is revoked; the directory's revocation floor reaches the audit
+//! group later, as a message. The port has a copy of both, which may lag by any amount and advances only while
+//! connected. The model tracks what should have been shown at each moment, and compares it with the recheck, which uses
+//! the history.
 //!
-//! Bounds: 2 answers of the island, 2 times alone; with 3 changes of two lookouts, or with 1, a revocation and a
-//! question in the cluster's mode. Explored to the end.
+//! Bounds: 2 offline answers and 2 offline periods; either 3 changes of two lookouts, or 1 change, a revocation and a
+//! query in connected mode. Explored exhaustively.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +20,7 @@ use stateright::{Model, Property};
 use crate::support::{fails, holds};
 
 const ALONE_MAX: u8 = 2;
-/// The epoch of the officer's profile before he is revoked, and the floor afterwards.
+/// The epoch of the officer's profile before the revocation, and the floor afterwards.
 const EPOCH: u64 = 1;
 const FLOOR: u64 = 2;
 
@@ -32,9 +34,9 @@ enum Mistake {
     JudgedByTheAuditFloor,
     /// The audit group refuses a late event whose decision is below its floor.
     LateEventsMeetTheFloor,
-    /// The island does not look at the floors that it has received.
+    /// The island ignores the floors that it has received.
     IslandIgnoresFloors,
-    /// The audit group does not look at its floors.
+    /// The audit group ignores its floors.
     ApplyIgnoresFloors,
 }
 
@@ -44,7 +46,7 @@ struct Return {
     changes: u64,
     /// Answers of the island.
     answers: usize,
-    /// Whether the officer is revoked, and asks in the cluster's mode too.
+    /// Whether the officer is revoked, and also queries in connected mode.
     officer: bool,
     mistake: Option<Mistake>,
 }
@@ -54,13 +56,13 @@ const OFFICER: Return = Return { changes: 1, answers: 2, officer: true, mistake:
 
 type Version = (RecordId, u64);
 
-/// How far an answer of the island is.
+/// The progress of an offline answer.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Stage {
     Spooled,
     Taken,
     Refused,
-    /// What was found: missed, withdrawn, revoked.
+    /// The result of the recheck: missed, withdrawn, revoked.
     Judged(Vec<Version>, Vec<Version>, bool),
 }
 
@@ -68,9 +70,9 @@ enum Stage {
 struct Answer {
     copied: u64,
     shown: BTreeSet<Version>,
-    /// What was in force when it was given, or came into force since: what it should have shown.
+    /// The versions that it should have shown: those in force when it was given or at any time since.
     due: BTreeSet<Version>,
-    /// What was shown and was no more in force when it was given.
+    /// The versions that it showed although they were no longer in force.
     outdated: BTreeSet<Version>,
     /// Whether the officer was revoked already, and whether the port knew.
     revoked: bool,
@@ -93,8 +95,8 @@ struct State {
     /// The position of the port's copy.
     copied: u64,
     answers: Vec<Answer>,
-    /// An answer in the cluster's mode, decided on and under way to the audit group; and whether one was released to a
-    /// revoked officer.
+    /// An authorised answer in connected mode whose event is in flight to the audit group, and whether an answer was
+    /// released to a revoked officer.
     under_way: Option<u64>,
     asked: bool,
     refused: bool,
@@ -107,15 +109,15 @@ enum Action {
     Update(u8),
     Remove(u8),
     Revoke,
-    /// The audit group takes the floor; the revocation is acknowledged.
+    /// The audit group applies the floor; the revocation is acknowledged.
     FloorArrives,
     Cut,
     Connect,
-    /// The port's copies of the records and of the directory follow.
+    /// The port's copies of the records and of the directory catch up.
     CopyRecords,
     CopyFloor,
     AnswerAlone,
-    /// In the cluster's mode: the gate decides, then the audit group takes the event and the answer leaves.
+    /// In connected mode: the request is authorised, then the audit group logs the event and the answer is released.
     Decide,
     Release,
     HandOver(usize),
@@ -137,7 +139,7 @@ impl State {
         self.history.iter().rev().find(|version| version.record == record)
     }
 
-    /// Ends what is in force of a record and lets a new version take its place, or none.
+    /// Ends a record's current version, and replaces it with a new one if `goes_on` is set.
     fn change(&mut self, record: RecordId, goes_on: bool) {
         self.position += 1;
         let position = self.position;
@@ -217,7 +219,7 @@ impl Model for Return {
             actions.extend((state.copied < state.position).then_some(Action::CopyRecords));
             actions.extend((state.port_floor < state.floor).then_some(Action::CopyFloor));
             actions.extend((self.officer && !state.asked).then_some(Action::Decide));
-            // In order of the chain: `island.rs` shows that the log takes them in no other.
+            // In chain order: `island.rs` shows that the log accepts no other.
             let next = state.answers.iter().position(|answer| answer.stage == Stage::Spooled);
             actions.extend(next.map(Action::HandOver));
         } else {
@@ -262,7 +264,7 @@ impl Model for Return {
             }
             Action::Decide => {
                 state.asked = true;
-                // The gate knows what the port's copy of the directory knows.
+                // Authorisation uses the port's copy of the directory.
                 match holds_against(EPOCH, state.port_floor) {
                     true => state.under_way = Some(EPOCH),
                     false => state.refused = true,
@@ -298,7 +300,7 @@ impl Model for Return {
                     _ => true,
                 })
             }),
-            // No clock of a port tells whether a lookout that came after the copy went before the answer.
+            // A port's clock cannot tell whether a lookout created after the copy was removed before the answer.
             Property::always(NO_OTHERS, |_, state: &State| {
                 let since = |answer: &Answer, version: &Version| {
                     let found = state.history.iter().find(|other| (other.record, other.version) == *version);

@@ -1,15 +1,16 @@
-//! A write across a records group and the audit group, by clients that lose answers and try again under one request id:
-//! it takes place once or not at all, what a client is told stays true, and each change has exactly one event (promises
-//! Durable, Linearizable, NoUnauditedAnswer, NoMissedLookout).
+//! Models a write across a records group and the audit group, by clients that lose responses and retry with the same
+//! request id. The write takes effect at most once, a reported outcome stays true, and each change has exactly one
+//! event (Durable, Linearizable, NoUnauditedAnswer, NoMissedLookout).
 //!
-//! Runs `model::command::decide` for `CreateRecord`, `UpdateRecord`, `Deliver` and `Acknowledge`. An attempt is an entry that
-//! was sent: it may be applied at any time, any number of times, or never, whether or not somebody still waits for its
-//! answer; that is every loss, repetition and change of leaders. What a client concludes is what `crates/client/src/error.rs`
-//! does: a refusal by a rule is final, a lapsed decision and a request that is too old are not.
+//! Runs `model::command::decide` for `CreateRecord`, `UpdateRecord`, `Deliver` and `Acknowledge`. An attempt is an
+//! entry that was sent. It may be applied at any time, any number of times or never, whether or not the client still
+//! waits, which covers every loss, duplication and leader change. Clients interpret outcomes as
+//! `crates/client/src/error.rs` does: a refusal by a rule is final, while a lapsed decision and a request that is too
+//! old are not.
 //!
 //! Bounds: one client that creates a record with 3 attempts, decided on by nodes of which one has a clock 1.5 s ahead, at
 //! log times of now, 3 s later, and a day and 3 s later; or one client that creates it and two that change the same version
-//! of it, with 1, 2 and 1 attempts. At most 2 refusals that leave an event. Explored to the end.
+//! of it, with 1, 2 and 1 attempts. At most 2 refusals that leave an event. Explored exhaustively.
 
 use std::collections::BTreeSet;
 
@@ -27,14 +28,14 @@ use crate::support::{
     AUDIT, BEGIN, Group, Recorded, acknowledge, asked, code, create, deliver, fails, holds, request, token, update,
 };
 
-/// What a leader stamps, one after the other.
+/// The successive timestamps that the leader assigns.
 const TIMES: [UnixMillis; 3] = [BEGIN, UnixMillis(BEGIN.0 + 3_000), UnixMillis(BEGIN.0 + REQUEST_ID_MEMORY_MS + 3_000)];
 /// How far the clock of one of the nodes is ahead of the leader's.
 const AHEAD_MS: u64 = 1_500;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mistake {
-    /// Each attempt is made under a request id of its own.
+    /// Each attempt uses a new request id.
     RequestIdPerAttempt,
     /// A replica that was restored from a snapshot has no request ids.
     SnapshotWithoutRequests,
@@ -55,18 +56,18 @@ struct Writes {
 struct Bounds {
     /// Attempts of each client. The first one creates the record, the others change its first version.
     attempts: &'static [u8],
-    /// How many of the times come.
+    /// How many of `TIMES` are used.
     times: usize,
     /// Whether one of the nodes has a clock that is ahead.
     ahead: bool,
 }
 
-/// One client that tries again and again while time passes.
+/// One client that keeps retrying while time passes.
 const PATIENT: Bounds = Bounds { attempts: &[3], times: 3, ahead: true };
 /// Three clients, two of which change the same version.
 const RIVALS: Bounds = Bounds { attempts: &[1, 2, 1], times: 1, ahead: false };
 
-/// An attempt of a client: its number and when the node that it spoke to decided on it.
+/// A client's attempt: its number, and when the receiving node authorised it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Attempt {
     client: usize,
@@ -74,12 +75,12 @@ struct Attempt {
     made_at: UnixMillis,
 }
 
-/// What a client says in the end.
+/// The final outcome that a client reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Word {
-    /// The record has this version by my change.
+    /// The client's change produced this version.
     Done(u64),
-    /// My change did not and will not take place.
+    /// The client's change has not taken effect and never will.
     Refused,
     Unknown,
 }
@@ -95,7 +96,7 @@ struct Client {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct State {
-    /// Which of the times the leader's clock shows.
+    /// The leader's current time, as an index into `TIMES`.
     time: usize,
     records: Group,
     audit: Group,
@@ -157,7 +158,7 @@ impl Writes {
         state.records.apply(&envelope)
     }
 
-    /// Every event that a group holds of a client's requests: leaves, and what the outbox has beyond them.
+    /// All events of a client's requests: the audit leaves, and the outbox messages that are not yet leaves.
     fn events(&self, state: &State, client: usize) -> Vec<Recorded> {
         let mut all = state.audit.leaves.clone();
         for (lane, sequence, event) in state.records.events() {
@@ -173,7 +174,7 @@ impl Writes {
         self.events(state, client).iter().filter(|event| event.verdict == Some(Verdict::Changed)).count()
     }
 
-    /// Versions that a client's content stands in; the content names the client.
+    /// The versions that hold a client's content. The content identifies the client.
     fn versions(&self, state: &State, client: usize) -> Vec<u64> {
         let all = state.records.records.values().flatten();
         let of_client = all.filter(|record| record.header.content == token(client as u8));
@@ -182,7 +183,7 @@ impl Writes {
 }
 
 impl Client {
-    /// What `crates/client/src/error.rs` makes of an outcome.
+    /// Interprets an outcome as `crates/client/src/error.rs` does.
     fn hears(&mut self, outcome: &Outcome, mistake: Option<Mistake>) {
         self.waits_for = None;
         let is_final = |code| {
@@ -192,9 +193,9 @@ impl Client {
         match (outcome, code(outcome)) {
             (Outcome::Changed(changed), _) => self.word = Some(Word::Done(changed.version)),
             (_, Some(code)) if is_final(code) => self.word = Some(Word::Refused),
-            // The next attempt is decided on anew.
+            // The next attempt is authorised again.
             (_, Some(RefusalCode::DecisionLapsed)) => {}
-            // The refusal itself says that nobody knows: another copy of the entry may have been applied a moment before.
+            // This refusal means that the outcome is unknown: a duplicate of the entry may just have been applied.
             (_, Some(RefusalCode::RequestTooOld)) => self.word = Some(Word::Unknown),
             other => unreachable!("{other:?}"),
         }
@@ -278,7 +279,7 @@ impl Model for Writes {
         (state != *last).then_some(state)
     }
 
-    /// Refusals that nothing remembers have an event each time, so what is evidence alone is bounded here.
+    /// A refusal that is not remembered emits an event each time, so the number of such events is bounded here.
     fn within_boundary(&self, state: &State) -> bool {
         let refused = |client| {
             let events = self.events(state, client);
@@ -295,7 +296,7 @@ impl Model for Writes {
             Property::always(TOLD, |model: &Writes, state: &State| {
                 state.clients.iter().enumerate().all(|(number, client)| match client.word {
                     Some(Word::Done(version)) => model.versions(state, number) == [version],
-                    // Also what comes later: an attempt that is still under way is tried from here on.
+                    // This also covers the future: attempts still in flight are explored from this state.
                     Some(Word::Refused) => model.versions(state, number).is_empty(),
                     Some(Word::Unknown) | None => true,
                 })

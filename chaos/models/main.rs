@@ -1,12 +1,12 @@
-//! Models of the protocols that are ours and not openraft's, each explored whole within the bounds that it states.
+//! Models of our own protocols (not openraft's), each explored exhaustively within its stated bounds.
 //!
-//! A model is a small world (groups, messages under way, devices) around the pure functions that the product runs, and
-//! every order of their steps, every loss, repetition and crash within its bounds is tried. Messages under way are a
-//! set that only grows: whatever was sent once may arrive at any time, any number of times, or never. Beside each model
-//! stand variants with a mistake planted in them, which the checker must find, or the model proves nothing.
+//! A model is a small world (groups, messages in flight, devices) around the product's pure functions. The checker
+//! tries every order of steps and every loss, duplication and crash within the bounds. The set of messages in flight
+//! only grows, so a sent message may arrive at any time, any number of times or never. Each model has variants with an
+//! injected mistake, which the checker must find; otherwise the model proves nothing.
 //!
-//! `cargo test --release -p chaos --test models -- --nocapture` shows how much was explored, and the way to each
-//! mistake.
+//! `cargo test --release -p chaos --test models -- --nocapture` prints how many states were explored, and a
+//! counterexample for each mistake.
 
 mod island;
 mod island_age;

@@ -1,12 +1,13 @@
-//! Delivery of an outbox: each message takes effect once, in the order of its lane, and is not forgotten before (promise Durable of events).
+//! Models outbox delivery: each message takes effect once, in the order of its queue, and is not discarded before that
+//! (Durable, for events).
 //!
-//! Runs `model::command::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox/`
-//! does. A records group has two replicas of which either may believe that it leads and deliver, one of them as far
-//! behind as it likes: that is every change of leaders and every crash, since what a replica has applied is a prefix of
+//! Runs `model::command::decide` for `CreateRecord` (which posts), `Deliver` and `Acknowledge`; a round is what
+//! `raft/src/outbox/` does. A records group has two replicas. Either may believe that it is the leader and deliver, and
+//! one may lag by any amount. This covers every leader change and crash, since a replica has always applied a prefix of
 //! the log.
 //!
 //! Bounds: 3 messages, of one lane and of two, and rounds of at most 2; each delivery and each answer arrives at any
-//! time, any number of times or never, and the replica that lags does so without bound. Explored to the end, whatever
+//! time, any number of times or never, and the replica that lags does so without bound. Explored exhaustively, whatever
 //! the depth.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,7 +31,7 @@ const TWO_LANES: [u16; 3] = [0, 0, 1];
 enum Mistake {
     /// A replica that was restored from a snapshot has no cursors.
     SnapshotWithoutCursors,
-    /// The sender forgets what it sent, not what the receiver said that it has.
+    /// The sender discards what it has sent, rather than what the receiver has acknowledged.
     ForgetsOnceSent,
     /// A round takes the newest messages.
     NewestFirst,
@@ -70,10 +71,11 @@ struct State {
     audit: Group,
     /// Every message that was ever posted.
     posted: BTreeMap<(Lane, u64), Held<Posted>>,
-    /// Deliveries that were sent, and cursors that the receiver told.
+    /// Sent deliveries, and the cursors that the receiver returned.
     sent: BTreeSet<Cursors>,
     told: BTreeSet<Cursors>,
-    /// Whether a delivery brought nothing new, and whether a replica that lags sent what was forgotten already.
+    /// Whether a delivery was a pure duplicate, and whether the lagging replica sent messages that were already
+    /// discarded.
     again: bool,
     late: bool,
 }
@@ -83,13 +85,13 @@ enum Action {
     Write(usize),
     /// The replica that lags applies one entry.
     CatchUp,
-    /// Whoever believes that it leads begins a round.
+    /// A replica that believes it is the leader starts a round.
     Round {
         behind: bool,
     },
     Arrive(Cursors),
     Acknowledge(Cursors),
-    /// The audit group goes on with a replica that was restored from a snapshot.
+    /// The audit group continues on a replica that was restored from a snapshot.
     Restore,
 }
 
@@ -118,7 +120,7 @@ impl State {
         delivery.iter().map(|key| (*self.posted[key]).clone()).collect()
     }
 
-    /// Proposes to the source; what changes nothing is no entry worth keeping.
+    /// Proposes an entry to the source. Entries that change nothing are not kept.
     fn propose(&mut self, entry: Entry, writes: &[Envelope]) -> bool {
         let before = self.source.clone();
         self.source.apply(&self.envelope_of(&entry, writes));
@@ -134,7 +136,7 @@ impl State {
         self.source.version(RecordId::of_request(writes[number].request)) > 0
     }
 
-    /// The leaves of each lane, as sequences; None for a leaf that no message became.
+    /// The sequence numbers of each queue's leaves; None if a leaf matches no message.
     fn taken(&self) -> Option<BTreeMap<Lane, Vec<u64>>> {
         let places: BTreeMap<Recorded, (Lane, u64)> = self
             .posted
@@ -154,7 +156,7 @@ impl State {
         Some(lanes)
     }
 
-    /// Whether everything arrives once nothing fails any more: rounds of the leader, one after the other.
+    /// Whether the leader's successive rounds deliver everything once failures stop.
     fn heals(&self, mistake: Option<Mistake>) -> bool {
         let mut state = self.clone();
         for _ in 0..=self.posted.len() {
@@ -193,7 +195,7 @@ impl Model for Delivery {
 
     fn actions(&self, state: &State, actions: &mut Vec<Action>) {
         for number in 0..self.writes.len() {
-            // The writes of a slot in one order: another one gives the same states under other names.
+            // Fix the order of a slot's writes: other orders give the same states up to renaming.
             let waits = |before| self.slots[before] == self.slots[number] && !state.written(before, &self.writes);
             if !(0..number).any(waits) && !state.written(number, &self.writes) {
                 actions.push(Action::Write(number));

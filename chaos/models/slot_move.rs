@@ -1,18 +1,18 @@
-//! The move of a slot between two records groups, with writes, retries, messages and questions all the while: one group
-//! at most takes writes, no request takes place twice and none is answered otherwise than before, no message is lost or
-//! doubled in effect, no question misses what was acknowledged, and a move that is called off leaves everything as it
-//! was (promises Durable, Linearizable, NoMissedLookout; decision 16).
+//! Models a slot move between two records groups, with concurrent writes, retries, messages and queries. At most one
+//! group accepts writes, no request takes effect twice or changes its answer, each message takes effect exactly once,
+//! no query misses an acknowledged write, and a cancelled move changes nothing (Durable, Linearizable, NoMissedLookout;
+//! decision 16).
 //!
-//! Runs `model::cluster::slot_move` for what either group may do, and `model::command::decide` for what it does: `CreateRecord`,
-//! `UpdateRecord`, `Deliver` (to the audit group, and in its place to the slot, with events for messages) and
-//! `Acknowledge`. Whoever carries the move may die, repeat and delay each step, also one of a move that
-//! is over: every step of every move that was ever begun is tried at any time, on nothing but facts that stay true.
-//! Writes and messages may reach either group at any time.
+//! Runs `model::cluster::slot_move` for what each group may do, and `model::command::decide` for what it does:
+//! `CreateRecord`, `UpdateRecord`, `Deliver` (to the audit group, and to the slot, with events as its messages) and
+//! `Acknowledge`. The coordinator may crash, and may repeat or delay any step, even of a finished move. So every step
+//! of every started move is tried at any time, based only on facts that stay true. Writes and messages may reach either
+//! group at any time.
 //!
-//! Bounds: 2 groups and 2 writes of one record; 2 moves (there again, or there and back) and 1 message; or 1 move, 2 messages
-//! and 1 part copied before the slot is frozen; or 2 moves and one question that reads the groups at two moments; or 1 move
-//! with log times that differ over the day after which request ids are forgotten. At most 4 events of the slot. Explored to
-//! the end.
+//! Bounds: 2 groups and 2 writes of one record; 2 moves (the same way twice, or there and back) and 1 message; or 1
+//! move, 2 messages and 1 part copied before the slot is frozen; or 2 moves and one query that reads the groups at
+//! different moments; or 1 move with log times on both sides of the day after which request ids expire. At most 4
+//! events of the slot. Explored exhaustively.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,13 +38,13 @@ use crate::support::{
 pub const SLOT: SlotId = SlotId(0);
 const SENDER: SlotId = SlotId(1);
 const GROUPS: [GroupId; 2] = [GroupId::Records(0), GroupId::Records(1)];
-/// What the leaders of the two groups stamp, before and after a day: one of them is ahead.
+/// The timestamps of the two groups' leaders, before and after a day has passed. One leader's clock is ahead.
 const TIMES: [[UnixMillis; 2]; 2] = [
     [BEGIN, BEGIN],
     [UnixMillis(BEGIN.0 + REQUEST_ID_MEMORY_MS + 1_000), UnixMillis(BEGIN.0 + REQUEST_ID_MEMORY_MS - 500)],
 ];
 
-/// Events of the slot: one of each write, and two of refusals that nothing remembers.
+/// The slot's events: one for each write, and two for refusals that are not remembered.
 const EVENTS_MAX: u64 = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,13 +55,13 @@ pub enum Mistake {
     CursorsStay,
     /// The last sequences of lanes that come from the slot do not move.
     SequencesStay,
-    /// The taker owns the slot as soon as the directory's map says so, whatever the owner does.
+    /// The destination owns the slot as soon as the directory's map says so, regardless of the current owner.
     OwnsByTheMap,
-    /// Parts are taken after the taker has sealed what it has.
+    /// The destination accepts parts after it has sealed its copy.
     TakesLateParts,
     /// The owner's log time does not move.
     LogTimeStays,
-    /// Each group answers a question for the slots that it owns as of its own position, and for no other.
+    /// Each group answers a query only for the slots that it owns at its own log position.
     EachAnswersForItself,
     /// The slot is dropped while events of it are undelivered.
     DropsUndelivered,
@@ -95,7 +95,7 @@ struct SlotMove {
 /// A part that was read for a move, and its digest.
 type Read = (MoveId, Which, u64);
 
-/// What a question read of a group.
+/// What a query read from a group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 struct Seen {
     claim: Claim,
@@ -106,7 +106,7 @@ struct Seen {
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 struct Question {
-    /// The version that was acknowledged when it was asked.
+    /// The newest acknowledged version when the query began.
     due: u64,
     seen: [Option<Seen>; 2],
 }
@@ -118,9 +118,9 @@ struct State {
     day: usize,
     early: u8,
     moves: Vec<MoveId>,
-    /// Parts under way.
+    /// Parts in flight.
     read: BTreeMap<Read, Part>,
-    /// Facts that stay true: what was announced frozen, what was sealed, called off, handed over at a log time, and
+    /// Facts that stay true: which moves were announced as frozen, sealed, cancelled, transferred at a log time, and
     /// adopted.
     announced: BTreeMap<MoveId, merkle::Hash>,
     sealed: BTreeMap<MoveId, merkle::Hash>,
@@ -200,7 +200,7 @@ impl SlotMove {
         }
     }
 
-    /// The effects that each message has had, in either group.
+    /// How often each message has taken effect, in either group.
     fn effects(&self, state: &State) -> Vec<usize> {
         let count = |posted: &Posted| {
             let Message::Audit(event) = &posted.message else { unreachable!("no directory") };
@@ -210,7 +210,7 @@ impl SlotMove {
         self.messages.iter().map(count).collect()
     }
 
-    /// The newest version that somebody was told of.
+    /// The newest version that was acknowledged to a client.
     fn acknowledged(&self, state: &State) -> u64 {
         let done = |said: &Said| match said {
             Said::Done(version) => *version,
@@ -223,7 +223,7 @@ impl SlotMove {
         side.group.outbox.is_empty() || self.mistake == Some(Mistake::DropsUndelivered)
     }
 
-    /// What the question concludes from what it read: none is a partial answer.
+    /// The query's result from what it read; None for a partial answer.
     fn concluded(&self, seen: [Seen; 2]) -> Option<u64> {
         if self.mistake == Some(Mistake::EachAnswersForItself) {
             let owned = seen.iter().filter(|seen| matches!(seen.claim, Claim::Owns(_)));
@@ -337,8 +337,7 @@ impl SlotMove {
         Some(())
     }
 
-    /// Ends what is under way, once nothing fails any more: by finishing the move, or by calling it off where that is
-    /// possible.
+    /// Settles a pending move once failures stop, by finishing it or, where possible, by cancelling it.
     fn settled(&self, state: &State, forward: bool) -> State {
         let mut state = state.clone();
         for side in 0..2 {
@@ -349,7 +348,7 @@ impl SlotMove {
                 let _ = self.step(&mut state, Action::Clear(taker, id));
                 continue;
             }
-            // What the taker keeps of an earlier ownership goes first.
+            // First deliver the events that the destination still has from an earlier ownership.
             self.deliver_events(&mut state, taker);
             self.acknowledge(&mut state, taker);
             for id in state.moves.clone() {
@@ -376,7 +375,7 @@ impl SlotMove {
                 let _ = self.deliver_messages(&mut state, (1, self.bounds.messages), side);
             }
         }
-        // Twice: what one group holds may wait for what the other one does.
+        // Twice, because one group's messages may wait for the other's.
         for side in [0, 1, 0, 1] {
             self.deliver_events(&mut state, side);
             self.acknowledge(&mut state, side);
@@ -384,7 +383,7 @@ impl SlotMove {
         state
     }
 
-    /// Whether a state that has come to rest has one owner, every effect once, and the same answers as ever.
+    /// Whether a settled state has one owner, every effect exactly once, and unchanged answers.
     fn is_right(&self, state: &State) -> bool {
         let Some(owner) = state.sides.iter().position(|side| side.holding.answer() == Answer::Take) else {
             return false;
@@ -420,7 +419,7 @@ impl Model for SlotMove {
             holding,
             staged: BTreeMap::new(),
         };
-        // The map of each group lets it write: whether it may is for its holding to say.
+        // Both groups' maps allow the write, so that only the holding decides.
         let sides = [side(GROUPS[0], map, Holding::first()), side(GROUPS[1], moved, Holding::never())];
         vec![State {
             sides,
@@ -453,7 +452,7 @@ impl Model for SlotMove {
                 }
             }
             actions.extend([Action::DeliverEvents(side), Action::Acknowledge(side)]);
-            // Steps that fit what the group is, of whichever move: what does not fit the move is refused.
+            // Offer the steps of any move that fit the group's state. Steps of the wrong move are refused.
             let any = state.moves.iter().copied();
             match of.holding.role {
                 Role::Owner { .. } => {
@@ -508,7 +507,7 @@ impl Model for SlotMove {
         (state != *last).then_some(state)
     }
 
-    /// A request that is too old is refused with an event each time it comes; two such events are as good as more.
+    /// A request that is too old emits a refusal event on every attempt. Two such events are enough to explore.
     fn within_boundary(&self, state: &State) -> bool {
         state.sides.iter().flat_map(|side| side.group.posted.values()).all(|posted| *posted <= EVENTS_MAX)
     }
@@ -517,7 +516,8 @@ impl Model for SlotMove {
         let mut properties = vec![
             Property::always(ONE_OWNER, |_, state: &State| {
                 let owners = state.sides.iter().filter(|side| side.owns()).count();
-                // Between hand-over and adoption nobody does, and the taker has all that it needs to.
+                // Between transfer and adoption the slot has no owner, and the destination has everything that it needs
+                // to adopt it.
                 let handed_over = state.sides.iter().any(|side| {
                     matches!(side.holding.role, Role::Taker { id, sealed: Some(_) } if state.handed.contains_key(&id))
                 });
@@ -541,7 +541,7 @@ impl Model for SlotMove {
                 state.called_off.iter().any(|id| state.sealed.contains_key(id))
             }),
         ];
-        // It costs more than all the others, so it is asked where it may tell something of its own.
+        // This property costs more than all others together, so it is checked only where it can find something new.
         let settles = [None, Some(Mistake::SequencesStay), Some(Mistake::DropsUndelivered)].contains(&self.mistake);
         if settles && !self.bounds.question {
             properties.push(Property::always(SETTLES, |model: &SlotMove, state: &State| {

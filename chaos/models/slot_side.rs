@@ -1,4 +1,5 @@
-//! One group's side of a move: what it has of the slot, what of that is copied, and what was staged of another group's.
+//! One group's side of a move: its data of the slot, the parts that are copied, and the parts staged from the other
+//! group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -42,7 +43,7 @@ pub struct Side {
     pub staged: BTreeMap<Which, Part>,
 }
 
-/// A digest that tells values of a model apart.
+/// A digest that distinguishes the values of a model.
 pub fn digest<T: Hash>(value: &T) -> u64 {
     let mut hasher = DefaultHasher::new();
     value.hash(&mut hasher);
@@ -58,7 +59,7 @@ fn to_slot(lane: &Lane) -> bool {
 }
 
 impl Side {
-    /// One part of what it has.
+    /// One part of the group's data of the slot.
     pub fn part(&self, which: Which, mistake: Option<Mistake>) -> Part {
         let stock = &self.group;
         match which {
@@ -83,12 +84,12 @@ impl Side {
         }
     }
 
-    /// All that moves with the slot.
+    /// Everything that moves with the slot.
     pub fn parts(&self, mistake: Option<Mistake>) -> BTreeMap<Which, Part> {
         [Which::Records, Which::Lanes].map(|which| (which, self.part(which, mistake))).into()
     }
 
-    /// The digest of what it has of the slot, or of what is staged.
+    /// The digest of the slot's data, or of the staged parts.
     pub fn digest_of(parts: &BTreeMap<Which, Part>) -> merkle::Hash {
         let mut hash = [0; 32];
         hash[..8].copy_from_slice(&digest(parts).to_be_bytes());
@@ -103,7 +104,7 @@ impl Side {
         self.staged.insert(which, part);
     }
 
-    /// What is staged becomes the slot.
+    /// Installs the staged parts as the slot's data.
     pub fn adopt(&mut self, log_time: UnixMillis) {
         let staged = std::mem::take(&mut self.staged);
         self.group = self.group.changed(|stock| {
@@ -122,7 +123,7 @@ impl Side {
         });
     }
 
-    /// Has nothing of the slot any more but what is in the outbox.
+    /// Drops all data of the slot except its outbox messages.
     pub fn forget(&mut self, mistake: Option<Mistake>) {
         self.group = self.group.changed(|stock| {
             stock.records.clear();

@@ -1,19 +1,18 @@
-//! Log, state, snapshot and purge of a group's replicas over crashes: no entry is purged above what the state has
-//! durably, what was acknowledged is never lost, and a replica that was restored from another's snapshot is what the
-//! log says (promises Durable, SameAnswer; decision 5).
+//! Models a replica's log, state, snapshots and log purges across crashes. No entry beyond the durable state is purged,
+//! no acknowledged entry is lost, and a replica restored from another's snapshot matches the log (Durable, SameAnswer;
+//! decision 5).
 //!
-//! The order of steps is that of `raft/src/machine/mod.rs`, `raft/src/log_store.rs` and the engines: appends and purges
-//! of the log are durable in their order, at the latest with the next sync; the state has no log of its own and may be
-//! flushed at any time, whole; a checkpoint is taken of a flushed state, then named in a small file, and only then the
-//! log is purged, with or without a tail; a received snapshot replaces the state in one step, after its own checkpoints
-//! were dropped, and only then the log below it is purged. A crash takes what is not durable and any part of the rest.
-//! What openraft does at a start (fill a hole between log and state by a purge, take a snapshot where there is none) is
-//! done here too. Entries are real: `model::command::decide` for writes with retries, deliveries that come twice, and
-//! acknowledgements.
+//! The order of steps follows `raft/src/machine/mod.rs`, `raft/src/log_store.rs` and the engines. Log appends and
+//! purges become durable in order, at the next sync at the latest. The state has no write-ahead log and may be flushed
+//! atomically at any time. A checkpoint is taken of a flushed state and named in a small file; only then is the log
+//! purged, with or without a tail. A received snapshot replaces the state atomically, after the local checkpoints are
+//! dropped; only then is the log below it purged. A crash may lose any part of what is not durable. The model also does
+//! what openraft does at startup: it closes a gap between log and state by a purge, and takes a snapshot if there is
+//! none. Entries are real: `model::command::decide` runs for retried writes, duplicate deliveries and acknowledgements.
 //!
 //! Bounds: one replica with all its layers and 2 crashes; once as the leader, which commits what it has synced, once as
 //! a follower, which gets entries and snapshots from a leader that may purge at any time; of a records group with a log
-//! of 4 entries and of an audit group with one of 3. Explored to the end.
+//! of 4 entries and of an audit group with one of 3. Explored exhaustively.
 
 use std::collections::BTreeMap;
 
@@ -29,13 +28,13 @@ const CRASHES_MAX: u8 = 2;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mistake {
-    /// The log is purged up to what is applied, snapshot or not.
+    /// The log is purged up to the applied index, even without a snapshot.
     PurgesWhatIsApplied,
-    /// A checkpoint is taken while the state's newest writes are in memory alone.
+    /// A checkpoint is taken while the state's newest writes are only in memory.
     CheckpointWithoutFlush,
-    /// What is received is purged from the log before it is the state.
+    /// The log is purged up to a received snapshot before that is installed.
     PurgesBeforeInstall,
-    /// Cursors and request ids are no part of a snapshot.
+    /// Snapshots omit cursors and request ids.
     SnapshotWithoutMemory,
 }
 
@@ -78,10 +77,10 @@ struct At {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Replica {
-    /// What of the log survives a crash, and what was written after it.
+    /// The durable part of the log, and the writes after it.
     log: Range,
     unsynced: Vec<LogOp>,
-    /// The state that is read, and the one that survives a crash.
+    /// The visible state, and the durable one.
     seen: At,
     flushed: At,
     checkpoints: BTreeMap<u64, Group>,
@@ -91,7 +90,7 @@ struct Replica {
     taking: Option<u64>,
     /// The newest snapshot, as Raft knows it.
     snapshot: u64,
-    /// A snapshot that was received whole, and whether the own checkpoints are dropped already.
+    /// A fully received snapshot, and whether the local checkpoints have been dropped.
     received: Option<(At, bool)>,
     /// The last entry that this replica acknowledged.
     acknowledged: u64,
@@ -103,7 +102,7 @@ impl Replica {
         self.log.after(&self.unsynced)
     }
 
-    /// The snapshot that a start finds.
+    /// The snapshot that the replica would find at startup.
     fn current(&self) -> Option<u64> {
         self.named.filter(|index| self.checkpoints.contains_key(index))
     }
@@ -123,13 +122,13 @@ impl Replica {
         self.checkpoints.retain(|other, _| *other == index);
     }
 
-    /// A loss of power that leaves some of what was not synced, and the start after it.
+    /// Loses power, keeps some of the unsynced writes, and restarts.
     fn crash(&mut self, left: usize, mistake: Option<Mistake>) {
         self.log = self.log.after(&self.unsynced[..left]);
         self.unsynced.clear();
         self.seen = self.flushed.clone();
         self.taking = None;
-        // What was received lies in its directory and is asked for again.
+        // A received snapshot is left unused in its directory, and is requested again.
         self.received = None;
         if self.log.last < self.seen.index {
             self.unsynced.push(LogOp::Purge(self.seen.index));
@@ -142,7 +141,7 @@ impl Replica {
     }
 }
 
-/// The leader of a follower, as far as the follower meets it: everything that it has is committed.
+/// The leader as its follower sees it. All its entries are committed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 struct Leader {
     range: Range,
@@ -159,7 +158,7 @@ struct State {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Action {
     LeaderAppends,
-    /// The leader takes a snapshot and purges up to it, but for so many entries.
+    /// The leader takes a snapshot and purges its log up to it, except for a tail of entries.
     LeaderPurges {
         tail: u64,
     },
@@ -174,7 +173,7 @@ enum Action {
     Receive,
     DropCheckpoints,
     Install,
-    /// So many of the writes that were not synced survive.
+    /// A crash that this many unsynced writes survive.
     Crash(usize),
 }
 
@@ -202,7 +201,7 @@ impl Storage {
         Self::new(follows, Group::new(GroupId::Records(0), Some(SlotMap::even(1))), entries, mistake)
     }
 
-    /// Deliveries of which one comes again, and one half.
+    /// Deliveries, including a full and a partial duplicate.
     fn audit(follows: bool, mistake: Option<Mistake>) -> Self {
         let lane = Lane { from: SlotId(0), to: Destination::Group(AUDIT) };
         let message = |sequence: u64| {
@@ -264,7 +263,7 @@ impl Model for Storage {
             }
         }
         if replica.received.is_none() {
-            // After an install Raft appends to what the state is, not to what the log was.
+            // After an install, Raft appends after the state's index rather than after the old log.
             let whole = range.last >= replica.seen.index;
             let fed = !self.follows || (range.last < leader.range.last && range.last >= leader.range.purged);
             actions.extend((range.last < all && whole && fed).then_some(Action::Append));
@@ -333,7 +332,7 @@ impl Model for Storage {
                 let (snapshot, _) = replica.received.take()?;
                 replica.seen = snapshot.clone();
                 replica.flushed = snapshot;
-                // A snapshot of its own follows at once; until it is there, nothing is purged.
+                // A local snapshot follows at once; nothing is purged until then.
                 replica.snapshot = 0;
                 replica.installed = true;
             }
@@ -358,7 +357,7 @@ impl Model for Storage {
                     && right(replica.flushed.index, &replica.flushed.group)
                     && replica.checkpoints.iter().all(|(index, group)| right(*index, group))
             }),
-            // A start would want to install its own checkpoint, which is no received snapshot.
+            // At startup it would try to install its own checkpoint, which is not a received snapshot.
             Property::always(NOT_AHEAD, |_, State { replica, .. }: &State| {
                 replica.current().is_none_or(|snapshot| snapshot <= replica.flushed.index)
             }),

@@ -1,8 +1,8 @@
 //! What the models share: a group's state in memory, requests and envelopes, and how a model is checked.
 //!
-//! A [`Group`] applies real envelopes through `model::command::decide` and keeps what that writes; it stands for the committed
-//! and applied state of a Raft group. Log time moves only as a model says, and the index of an entry is never stored by
-//! what the models run, so that states which differ in nothing else are one state to the checker.
+//! A [`Group`] applies real envelopes through `model::command::decide` and stores the resulting writes. It represents
+//! the committed and applied state of a Raft group. Log time advances only when a model says so, and entry indexes are
+//! never stored, so that the checker merges states which differ only in those.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -40,7 +40,7 @@ pub const BEGIN: UnixMillis = UnixMillis(1_800_000_000_000);
 /// The group of the events' audit log, as `model::command::remember` names it.
 pub const AUDIT: GroupId = GroupId::Audit(0);
 
-/// Explores a model whole and says how large it is; any property that does not hold is a panic with a way to it.
+/// Explores a model exhaustively and prints its size. Panics with a counterexample if a property fails.
 pub fn holds<M>(name: &str, model: M)
 where
     M: Model + Send + Sync + 'static,
@@ -55,7 +55,7 @@ where
     eprintln!("{name}: {states} states, depth {depth}, {:.1} s", begun.elapsed().as_secs_f64());
 }
 
-/// A model with a mistake planted in it: the checker must find that a property does not hold. Says a shortest way there.
+/// Checks that a model with an injected mistake violates `property`, and prints a shortest counterexample.
 pub fn fails<M>(name: &str, model: impl Fn() -> M, property: &'static str)
 where
     M: Model + Send + Sync + 'static,
@@ -72,7 +72,7 @@ where
     let Some(mut steps) = found else {
         panic!("{name}: `{property}` holds in all {states} states, so the model does not see the mistake");
     };
-    // The checker keeps the last way that it came upon, not the first: look for a shorter one until there is none.
+    // The checker keeps the last counterexample that it found, not the first, so search until there is no shorter one.
     while let (Some(shorter), _) = find(steps.len() + 1) {
         steps = shorter;
     }
@@ -129,7 +129,7 @@ impl<T> Debug for Held<T> {
     }
 }
 
-/// An event's place in an audit log: whose request it was, and what came of it.
+/// An event in an audit log: its request and outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Recorded {
     pub request: RequestId,
@@ -149,7 +149,7 @@ pub struct Stock {
     pub map: Option<Held<SlotMap>>,
     pub records: BTreeMap<RecordId, Vec<Held<StoredRecord>>>,
     pub tokens: BTreeSet<(Token, RecordId)>,
-    /// What search was told to look at.
+    /// The record versions in the search feed.
     pub fed: BTreeSet<(RecordId, u64)>,
     pub requests: BTreeMap<(SlotId, RequestId), Held<Remembered>>,
     pub posted: BTreeMap<Lane, u64>,
@@ -282,8 +282,8 @@ impl Stock {
                 self.leaves.push(recorded(index, &leaf));
             }
             Write::PutFrontier(frontier) => self.frontier = Held::new(frontier),
-            // Nobody asks by these here, and numbers of events would make two states of what is one to the rules
-            // explored. What is due follows from the records.
+            // No model reads these, and event numbers would split states that are equivalent under the explored rules.
+            // Due deadlines can be derived from the records.
             Write::PutDeadline(..)
             | Write::Table(_)
             | Write::DeleteDeadline(..)
@@ -346,7 +346,7 @@ fn recorded(index: u64, leaf: &StoredLeaf) -> Recorded {
     Recorded::of(&leaf.open(index).expect("the leaf is whole").header)
 }
 
-/// The number-th request made at a time whose record lies in a slot.
+/// The request id with this number and time whose record falls in `slot`.
 pub fn request(slot: SlotId, number: u8, at: UnixMillis) -> RequestId {
     let mut random = [0; 16];
     random[6] = number;
@@ -358,7 +358,7 @@ pub fn request(slot: SlotId, number: u8, at: UnixMillis) -> RequestId {
     tried.find(|request| RecordId::of_request(*request).slot() == slot).expect("some id lies in the slot")
 }
 
-/// The envelope of a command that somebody asked for under a request id, decided on just now.
+/// The envelope of a user's command with a request id, authorised at `made_at`.
 pub fn asked(request: RequestId, command: Command, made_at: UnixMillis) -> Envelope {
     let epochs = Epochs::default();
     let decision =
@@ -366,7 +366,7 @@ pub fn asked(request: RequestId, command: Command, made_at: UnixMillis) -> Envel
     Envelope { request, caller: Some(caller()), decision: Some(decision), time: made_at, command, signature: None }
 }
 
-/// The envelope of what the cluster does by itself.
+/// The envelope of a command that the cluster issues itself.
 pub fn of_the_cluster(command: Command) -> Envelope {
     let request = RequestId([0; 16]);
     Envelope { request, caller: None, decision: None, time: UnixMillis(0), command, signature: None }
@@ -378,18 +378,18 @@ pub fn create(request: RequestId, content: u8) -> Command {
     Command::CreateRecord(CreateRecord { draft, event: event(request, EventKind::Create) })
 }
 
-/// Gives a record another content, if it still has the version.
+/// Replaces a record's content if it still has the expected version.
 pub fn update(request: RequestId, id: RecordId, expected_version: u64, content: u8) -> Command {
     let event = event(request, EventKind::Update);
     Command::UpdateRecord(UpdateRecord { draft: draft(id, content), expected_version, event })
 }
 
-/// Hands messages to their receiver.
+/// Delivers messages to their receiver.
 pub fn deliver(messages: Vec<Posted>) -> Envelope {
     of_the_cluster(Command::Deliver(Deliver { messages }))
 }
 
-/// Forgets what the receiver has.
+/// Discards the messages that the receiver has acknowledged.
 pub fn acknowledge(lanes: Vec<(Lane, u64)>) -> Envelope {
     of_the_cluster(Command::Acknowledge(Acknowledge { lanes }))
 }

@@ -1,6 +1,6 @@
-//! Kills at a step of an answer's way through the audit (T08): at the end of the very millisecond in which an answer came to it. What the
-//! process gave to its disk and to its sockets by then stays or is lost as with any crash. It cannot end in the midst of its tasks: tokio
-//! aborts where a runtime is shut down from inside and tasks wake each other as they go.
+//! Kills a process at a chosen step of auditing an answer (T08), at the end of the millisecond in which the step is
+//! reached. Data already written to its disk and sockets survives or is lost as in any crash. The process cannot be
+//! stopped in the middle of its tasks: tokio aborts if a runtime is shut down from inside while tasks wake each other.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -9,21 +9,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::disk::Left;
 
-/// A step of an answer's way. The node tells of the first two and of the last but one; its disk shows the others.
+/// A step of auditing an answer. The node reports `Drafted`, its queueing and `Released`; the disk observes the others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Step {
-    /// The answer is made, and its event is in no queue.
+    /// The answer is computed, and its event is not yet queued.
     Drafted,
     Queued,
-    /// An entry with events stands in a log, and nobody has heard of it.
+    /// An entry with events is in a log, and is not yet replicated.
     Proposed,
     /// A quorum has it, and this replica has not applied it.
     Committed,
-    /// It is applied, and nobody is told what came of it.
+    /// The entry is applied, and its outcome is not yet reported.
     Applied,
-    /// The answer may leave, and has not.
+    /// The answer may be sent, but has not been.
     Released,
-    /// It has left.
+    /// The answer has been sent.
     Answered,
 }
 
@@ -32,7 +32,7 @@ impl Step {
     pub const ALL: [Self; 7] =
         [Self::Drafted, Self::Queued, Self::Proposed, Self::Committed, Self::Applied, Self::Released, Self::Answered];
 
-    /// As `report` counts it.
+    /// The name under which `report` counts it.
     pub fn mark(self) -> &'static str {
         match self {
             Self::Drafted => "killed with an event drafted",
@@ -54,7 +54,7 @@ pub struct Kill {
     pub down_ms: u64,
 }
 
-/// Where a process may be killed; clones are the same place.
+/// The kill switch of a process; clones share it.
 #[derive(Clone, Default)]
 pub struct Brink(Arc<Mutex<Inner>>);
 
@@ -69,12 +69,12 @@ impl Brink {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The process is killed the next time that it comes to the step.
+    /// Kills the process the next time that it reaches the step.
     pub fn arm(&self, kill: Kill) {
         self.inner().armed = Some(kill);
     }
 
-    /// It is not killed any more.
+    /// Cancels the pending kill.
     pub fn spare(&self) {
         self.inner().armed = None;
     }
@@ -84,7 +84,7 @@ impl Brink {
         self.inner().armed.is_some_and(|kill| kill.step == step)
     }
 
-    /// The process has come to a step, and is gone when its millisecond is over.
+    /// Notes that the process has reached a step. A kill takes effect at the end of the millisecond.
     pub fn reached(&self, step: Step) {
         let mut inner = self.inner();
         if let Some(kill) = inner.armed.take_if(|kill| kill.step == step) {
@@ -92,7 +92,7 @@ impl Brink {
         }
     }
 
-    /// What the node tells of its steps.
+    /// The hook through which the node reports its steps.
     pub fn steps(&self) -> Steps {
         let brink = self.clone();
         Steps::told(move |step| match step {
@@ -105,7 +105,7 @@ impl Brink {
         })
     }
 
-    /// Lets the process run, and says how it is killed, if it came to the step meanwhile.
+    /// Runs the process, and returns the kill if it reached the armed step.
     pub fn watch(&self, run: impl FnOnce()) -> Option<Kill> {
         run();
         self.inner().fallen.take()

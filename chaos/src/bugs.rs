@@ -1,4 +1,5 @@
-//! The bank of known bugs: each is planted, and seeds are run until an oracle catches it. It proves that the net catches.
+//! The bank of injected bugs. Each is enabled in turn and seeds are run until an oracle catches it, which shows that
+//! the oracles work.
 
 use std::collections::BTreeMap;
 use std::io::Write;
@@ -15,9 +16,9 @@ use crate::world::World;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
-/// Seeds that a bug may take to be caught.
+/// The maximum number of seeds tried for a bug.
 const SEEDS_MAX: u64 = 100;
-/// Timings of its recorded world that are tried before them.
+/// The number of timings of its recorded world that are tried before those seeds.
 const TIMINGS_MAX: u64 = 12;
 
 /// Lines of `bug trial oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
@@ -195,7 +196,7 @@ fn first_catch(bug: Bug, trials: &[Trial], others: &mut Vec<String>) -> Result<O
     Ok(caught)
 }
 
-/// The oracles that a bug is made for: caught by another one, it may be something else that was caught.
+/// The oracles that must catch a bug. An alarm of any other oracle may have a different cause.
 fn aims(bug: KnownBug) -> &'static [&'static str] {
     use KnownBug as Bug;
     match bug {
@@ -294,7 +295,7 @@ pub fn find(name: &str) -> Result<Bug> {
     })
 }
 
-/// Without its bug each trial must pass, or something else was caught.
+/// Each trial must pass without its bug; otherwise the alarm had a different cause.
 fn require_passes(caught: &BTreeMap<Bug, Catch>) -> Result<()> {
     let (mut ledger, mut jobs, mut failure) = (Ledger::open()?, BTreeMap::new(), None);
     for (bug, (trial, _)) in caught {
@@ -315,7 +316,7 @@ fn require_passes(caught: &BTreeMap<Bug, Catch>) -> Result<()> {
     failure.map_or(Ok(()), |failure| Err(failure.into()))
 }
 
-/// The world in which a bug was once found, or one made for it, where few drawn ones come to it.
+/// A saved world for a bug that few random worlds trigger: the one in which it was found, or one written for it.
 fn kept_world(bug: KnownBug) -> Option<&'static str> {
     match bug {
         KnownBug::LeaderAlwaysFresh => {
@@ -353,7 +354,7 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
     }
 }
 
-/// Runs the bugs of these names, or all of them, or as many as are to be rotated; true if each was caught.
+/// Runs the named bugs, all bugs, or a rotating subset. Returns whether each was caught.
 pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     bank_recording(names, rotate, None)
 }

@@ -1,4 +1,4 @@
-//! Clocks that differ, drift and jump, one a process.
+//! Per-process clocks that differ, drift and jump.
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,7 +7,7 @@ use model::base::time::{Clock, Entropy, UnixMillis};
 
 use crate::rng::Rng;
 
-/// When the simulated time begins: 2026-12-31T23:59:45Z, so that each run crosses a new year while it is at its worst.
+/// The start of simulated time: 2026-12-31T23:59:45Z, so that each run crosses a new year during its faults.
 pub const EPOCH_MS: u64 = 1_798_761_585_000;
 
 /// A day.
@@ -20,15 +20,15 @@ pub struct WallClock {
     now_ms: AtomicU64,
     /// How far this clock is ahead.
     ahead_ms: AtomicI64,
-    /// How much faster it runs, in millionths.
+    /// How much faster it runs, in parts per million.
     drift_ppm: AtomicI64,
-    /// While the process stands still, the time that it stopped at, plus one.
+    /// While the process is paused, the time at which it stopped, plus one.
     stands_at: AtomicU64,
     has_uptime: bool,
 }
 
 impl WallClock {
-    /// The clock of a machine that also tells its uptime, which no jump moves.
+    /// The clock of a machine that also reports its uptime, which jumps do not affect.
     pub fn with_uptime() -> Self {
         Self { has_uptime: true, ..Self::default() }
     }
@@ -40,7 +40,7 @@ impl WallClock {
         }
     }
 
-    /// True time goes on.
+    /// Advances true time.
     pub fn set_now_ms(&self, now_ms: u64) {
         self.now_ms.store(now_ms, Ordering::Relaxed);
     }
@@ -53,7 +53,7 @@ impl WallClock {
     /// Sets how much faster it runs.
     pub fn set_drift_ppm(&self, ppm: i64) {
         let (before, now) = (self.drift_ppm.swap(ppm, Ordering::Relaxed), self.now_ms.load(Ordering::Relaxed));
-        // What it gained so far stays.
+        // Keep the drift accumulated so far.
         self.jump_ms((before - ppm) * now as i64 / 1_000_000);
     }
 
@@ -80,7 +80,7 @@ impl Clock for WallClock {
 pub struct SeededEntropy(Mutex<Rng>);
 
 impl SeededEntropy {
-    /// A stream of its own.
+    /// Creates an independent stream.
     pub fn new(seed: u64, domain: u64) -> Arc<Self> {
         Arc::new(Self(Mutex::new(Rng::new(seed, domain))))
     }

@@ -1,4 +1,4 @@
-//! Which places of the product's code a run passed: each log event of ours counts as a mark, whether or not it is written.
+//! Coverage of the product's code: each of our log events counts as a mark, whether or not it is printed.
 
 use tracing::field::Field;
 use tracing::{Event, Level, Subscriber};
@@ -18,8 +18,8 @@ pub const SELF_TEST_ALARM: &str = "the self-test raised an alarm";
 pub struct CodeMarks(Trace);
 
 impl CodeMarks {
-    /// Counts for the whole process from now on, and prints the events that `log` selects. False if somebody else
-    /// listens already.
+    /// Installs the counter for the whole process, and prints the events that `log` selects. Returns false if a
+    /// subscriber is already installed.
     pub fn install(trace: &Trace, log: Option<EnvFilter>) -> bool {
         let ours = filter_fn(|metadata| metadata.is_event() && metadata.target().starts_with("portcullis_"));
         let marks = tracing_subscriber::registry().with(Self(trace.clone()).with_filter(ours));

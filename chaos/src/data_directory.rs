@@ -34,7 +34,7 @@ struct Power {
 /// One attempt at a reset.
 struct Attempt<'a> {
     directory: &'a DataDirectory,
-    /// Who had last committed in each group before the node asked for its floors.
+    /// The last leader to commit in each group before the node requested its floors.
     leaders: BTreeMap<GroupId, Leader>,
 }
 
@@ -50,7 +50,7 @@ impl DataDirectory {
         self.power.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a reset was cut short since this was last asked.
+    /// Whether a reset was interrupted since the last call.
     pub fn take_cut(&self) -> bool {
         std::mem::take(&mut self.power().is_cut)
     }

@@ -1,5 +1,5 @@
-//! A disk that forgets, stalls, fills up and rots, under the same storage traits as RocksDB; what passes through it is shown
-//! to the oracles.
+//! A simulated disk that loses writes, stalls, fills up and corrupts data, behind the same storage traits as RocksDB.
+//! The oracles observe all writes to it.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -22,15 +22,15 @@ use crate::brink::{Brink, Step};
 use crate::rng::Rng;
 use crate::sight::{Sight, group_of};
 
-/// How much of what was not synced a crash leaves.
+/// How much unsynced data survives a crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Left {
     Nothing,
-    /// A drawn number of whole records and perhaps a part of one.
+    /// A random number of whole records, and possibly part of one.
     Part,
-    /// As `Part`, and its last bytes are not those that were written.
+    /// Like `Part`, but the last bytes are corrupt.
     Torn,
-    /// All of it: the process ended, and the operating system went on.
+    /// Everything: only the process died, not the operating system.
     All,
 }
 
@@ -38,7 +38,7 @@ pub enum Left {
 #[derive(Debug, Clone, Default)]
 pub struct Holds {
     pub versions: BTreeSet<(RecordId, u64)>,
-    /// Links from their ends, and ends from their links: from the first the second is found.
+    /// Directed pairs from a link to its ends and from an end to its links: the second can be found from the first.
     pub linked: BTreeSet<(RecordId, RecordId)>,
     /// Each pointer's token and record.
     pub pointers: BTreeSet<(Token, RecordId)>,
@@ -46,13 +46,13 @@ pub struct Holds {
     pub is_covered: bool,
     /// The keys of all rows, if it is a mirror of a records group.
     pub keys: Vec<Vec<u8>>,
-    /// Notices by whom they are for.
+    /// Notices by recipient.
     pub mailboxes: Vec<Mailbox>,
     /// Purged records that still have a row, each with the tag of its table.
     pub remains: BTreeSet<(RecordId, u8)>,
     /// How many of the first leaves are in the archive.
     pub archived: usize,
-    /// The others, by position; none where one does not read.
+    /// The other leaves by position; None for an unreadable one.
     pub leaves: Vec<Option<Hash>>,
 }
 
@@ -68,11 +68,11 @@ pub struct Disk {
 
 struct Control {
     rng: Rng,
-    /// A sync takes so many microseconds, drawn between the two.
+    /// The range of sync durations, in microseconds.
     sync_us: (u64, u64),
     full: bool,
     stalls_mirrors: bool,
-    /// After so many received pieces of a snapshot the driver is told.
+    /// The driver is notified after this many snapshot pieces are received.
     pieces_until_cut: Option<u64>,
     cut: bool,
     spools: [MemoryEngine; 2],
@@ -94,7 +94,7 @@ impl Disk {
         Self { node, memory, control, sight, brink: Brink::default() }
     }
 
-    /// Where the process that writes here may be killed.
+    /// The kill switch of the process that writes to this disk.
     pub fn brink(&self) -> &Brink {
         &self.brink
     }
@@ -108,7 +108,7 @@ impl Disk {
         self.control().sync_us = sync_us;
     }
 
-    /// Fills it up, or makes room again.
+    /// Makes the disk full, or frees space again.
     pub fn set_full(&self, full: bool) {
         self.control().full = full;
     }
@@ -123,17 +123,17 @@ impl Disk {
         self.memory.read_file(&format!("mirror-{group}")).ok()??.first().copied()
     }
 
-    /// Asks to be told when so many pieces of a snapshot have come, or no more to be told.
+    /// Requests a notification after this many snapshot pieces; None cancels it.
     pub fn cut_after_pieces(&self, pieces: Option<u64>) {
         self.control().pieces_until_cut = pieces;
     }
 
-    /// Whether they have, since it was last asked.
+    /// Whether that many pieces have arrived since the last call.
     pub fn cut_is_due(&self) -> bool {
         std::mem::take(&mut self.control().cut)
     }
 
-    /// The node is gone; `left` of what was not synced stays.
+    /// Simulates a crash; `left` says how much unsynced data survives.
     pub fn crash(&self, left: Left, rng: &mut Rng) {
         self.memory.crash_with(&mut Drawn { left, rng });
         self.control().spools.iter().for_each(|spool| spool.crash_with(&mut Drawn { left, rng }));
@@ -162,21 +162,21 @@ impl Disk {
         logs.is_some_and(|(copy, own)| raft::incarnation::is_outdated(node, &*copy, &*own).unwrap_or(false))
     }
 
-    /// Two further devices, which are as slow and as full as this one, and lose power with it.
+    /// Two spool devices, which share this disk's speed, fullness and power failures.
     pub fn spools(&self) -> Vec<Arc<dyn Engine>> {
         let device =
             |memory: &MemoryEngine| Arc::new(Spool { disk: self.clone(), memory: memory.clone() }) as Arc<dyn Engine>;
         self.control().spools.iter().map(device).collect()
     }
 
-    /// Puts an empty device in the place of one of them.
+    /// Replaces one spool device with an empty one.
     pub fn replace_spool(&self, device: usize) {
         self.control().spools[device % 2] = MemoryEngine::default();
     }
 
-    /// Turns over a bit of something that is stored; returns what.
+    /// Flips a bit in stored data, and returns a description of what was damaged.
     pub fn rot(&self, which: Which, number: u64) -> Option<String> {
-        // Entries and votes; records, versions, outbox, leaves: what is read again one day.
+        // Only rows that are read again later: entries and votes, or records, versions, outbox and leaves.
         let tags: &[u8] = if which == Which::Log { &[0x01, 0x02] } else { &[0x11, 0x12, 0x20, 0x40, 0x42, 0x10] };
         let key = self.memory.rot(which, tags, number)?;
         self.sight.rotted(self.node, which, &key);
@@ -188,7 +188,7 @@ impl Disk {
         self.holds_in(group, self.memory.state(group).ok().map(|store| store as Arc<dyn Store>))
     }
 
-    /// The same of a mirror.
+    /// The same for a mirror.
     pub fn mirror_holds(&self, group: GroupId) -> Holds {
         let store = self.mirror_side(group).and_then(|side| self.memory.mirror(group, side).ok());
         let mut holds = self.holds_in(group, store.clone());
@@ -281,13 +281,13 @@ impl Loss for Drawn<'_> {
         match self.left {
             Left::Nothing => 0,
             Left::Part | Left::Torn => self.rng.between(0, bytes as u64) as usize,
-            // The system writes what it was given; what a state held back in the process's own memory is gone.
+            // The operating system writes what it has received; data that a state buffered in process memory is lost.
             Left::All if which == Which::Log => bytes,
             Left::All => self.rng.between(0, bytes as u64) as usize,
         }
     }
     fn received(&mut self, _: Which, bytes: usize) -> usize {
-        // Files are written through the system.
+        // File writes go through the operating system.
         self.journal(Which::Log, bytes)
     }
     fn garbles(&mut self) -> bool {
@@ -329,7 +329,7 @@ impl Engine for Disk {
     }
 }
 
-/// A device for a spool. The oracles see what comes of it in the audit log.
+/// A spool device. The oracles check its effects in the audit log.
 struct Spool {
     disk: Disk,
     memory: MemoryEngine,
@@ -394,7 +394,7 @@ fn puts(op: &Op, tag: u8) -> bool {
     matches!(op, Op::Put(key, _) if key.first() == Some(&tag))
 }
 
-/// Whether a batch brings events of answers into a log.
+/// Whether a batch appends answer events to a log.
 fn proposes_events(batch: &Batch) -> bool {
     let appends = |op: &Op| {
         let Op::Put(key, value) = op else { return false };
@@ -431,7 +431,7 @@ impl Store for Log {
         Ok(())
     }
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        // What the sync covers is settled when it begins; so is what the oracles count as safe.
+        // A sync covers only the writes made before it begins, and only those count as durable for the oracles.
         let (sync, mark) = (self.store.sync(), self.disk.sight.sync_begins(self.disk.node));
         Box::pin(async move {
             self.disk.synced().await;
@@ -529,7 +529,7 @@ impl StateStore for State {
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             self.disk.room()?;
-            // The checkpoint is of the moment at which it is taken, and the time it takes lies before that.
+            // The delay comes first, so that the checkpoint reflects the moment at which it is taken.
             self.disk.synced().await;
             self.store.checkpoint(name).await?;
             self.disk.sight.checkpointed(self.disk.node, self.group);

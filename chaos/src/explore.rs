@@ -1,4 +1,4 @@
-//! A search that the marks guide: a world that reaches a new mark is kept, and its mutations are run.
+//! Coverage-guided search: a world that reaches a new mark is kept, and its mutations are run.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -50,7 +50,8 @@ impl Corpus {
         let count = self.kept.len() as u64;
         let parent = self.kept.get(rng.below(count).max(rng.below(count)) as usize)?;
         let mut world = World { timing: rng.below(1 << 16), ..parent.world.clone() };
-        // Where every oracle judges, the faults were drawn to fit together, and only one more crash is sure to.
+        // In worlds that all oracles judge, the faults were drawn to be compatible, and only an extra crash is safe to
+        // add.
         if !world.family.has_all_oracles() && rng.percent(60) {
             change_faults(&mut world, &rng.pick(&self.kept)?.world, rng);
         } else if let Some(mark) = rng.pick(&parent.code_marks) {

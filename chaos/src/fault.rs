@@ -1,5 +1,5 @@
-//! What goes wrong in a run: each fault with its time, all drawn before the run begins, so that they can be read, and left
-//! out one by one.
+//! The faults of a run. All are drawn with their times before the run begins, so that they can be inspected and removed
+//! one by one.
 
 use std::fmt;
 
@@ -22,18 +22,18 @@ pub struct Fault {
     pub kind: Kind,
 }
 
-/// The sorts of faults. What lasts says for how long; what is broken for good (a
-/// connection, a bit) is replaced by whoever notices. Nodes are named by their numbers.
+/// The kinds of faults. Temporary faults have a duration; permanent damage (a broken connection, a flipped bit) is
+/// repaired by whichever component detects it. Nodes are identified by number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
-    /// The machine loses power and comes back. `silent`: its peers hear nothing of it.
+    /// The machine loses power and restarts. With `silent`, its peers are not notified.
     Crash {
         node: u64,
         left: Left,
         down_ms: u64,
         silent: bool,
     },
-    /// The process is killed where an answer has come to a step of its way through the audit, if it comes there soon.
+    /// The process is killed when an answer reaches a given audit step, if that happens soon.
     KillAt {
         node: u64,
         step: Step,
@@ -55,17 +55,17 @@ pub enum Kind {
         left: Left,
         down_ms: u64,
     },
-    /// All machines are down until the next day: every clock begins a day early, less `short_ms`, and is right from then
-    /// on. So what was written before is a day old `short_ms` after it was.
+    /// All machines are down until the next day. Every clock starts a day minus `short_ms` behind, and is correct after
+    /// this fault. So earlier data becomes a day old `short_ms` after it was written.
     Night {
         down_ms: u64,
         short_ms: u64,
     },
-    /// The process ends in order and is started again.
+    /// The process shuts down gracefully and restarts.
     Bounce {
         node: u64,
     },
-    /// The process stands still.
+    /// The process is paused.
     Pause {
         node: u64,
         for_ms: u64,
@@ -100,24 +100,24 @@ pub enum Kind {
         max_ms: u64,
         for_ms: u64,
     },
-    /// Messages between two nodes wait and come all at once.
+    /// Messages between two nodes are held, and then delivered all at once.
     Hold {
         a: u64,
         b: u64,
         for_ms: u64,
     },
-    /// The connections that a node has made to another are gone.
+    /// A node's connections to another are closed.
     Drop {
         from: u64,
         to: u64,
     },
-    /// They carry nothing any more, and nobody is told.
+    /// Those connections silently stop carrying data.
     HalfOpen {
         from: u64,
         to: u64,
     },
-    /// The connections of the clients to a node carry nothing any more; those to all nodes if it is 0, as when a firewall
-    /// forgets them.
+    /// Client connections to a node silently stop carrying data, as when a firewall drops their state. Node 0 means all
+    /// nodes.
     HalfOpenClients {
         to: u64,
     },
@@ -130,8 +130,8 @@ pub enum Kind {
         node: u64,
         for_ms: u64,
     },
-    /// A bit of something stored turns over, and the node is restarted, so that it meets it. What it cannot read it must not
-    /// serve; the operators replace the node.
+    /// A stored bit flips, and the node is restarted so that it reads the damage. It must not serve what it cannot
+    /// read; the operators replace the node.
     Rot {
         node: u64,
         group: Option<u32>,
@@ -165,14 +165,14 @@ pub enum Kind {
         by_ms: i64,
         for_ms: u64,
     },
-    /// The wall clocks of several nodes step together, and are set right later. In a world with this fault, machines tell
-    /// their uptime, so nodes guard their time and no oracle excuses the step.
+    /// The wall clocks of several nodes step together, and are corrected later. In a world with this fault, machines
+    /// report their uptime, so nodes guard their time and no oracle excuses the step.
     ClockStep {
         nodes: Vec<u64>,
         by_ms: i64,
         for_ms: u64,
     },
-    /// The next snapshot that the node receives is cut off after so many pieces: the connection, or the node itself.
+    /// The node's next incoming snapshot is interrupted after a number of pieces, by a dropped connection or a crash.
     CutTransfer {
         node: u64,
         pieces: u64,
@@ -182,20 +182,20 @@ pub enum Kind {
     Redeliver {
         node: u64,
     },
-    /// The node was bought, and proposes that somebody gets what nobody signed for.
+    /// The node is compromised, and proposes a grant that nobody signed.
     Forge {
         node: u64,
     },
-    /// An operator hands the lead of a group to a node.
+    /// An operator transfers a group's leadership to a node.
     Transfer {
         group: u32,
         to: u64,
     },
-    /// An operator has a snapshot taken of all groups of a node.
+    /// An operator snapshots all groups of a node.
     Snapshot {
         node: u64,
     },
-    /// An operator has all keys of data replaced, and the root key.
+    /// An operator rotates all data encryption keys and the root key.
     RotateKeys,
     /// An operator adds a node.
     AddNode {
@@ -215,28 +215,28 @@ pub enum Kind {
     RemoveNode {
         node: u64,
     },
-    /// The machine loses power, and comes back with a new device in the place of one of its spools.
+    /// The machine loses power, and restarts with one spool device replaced.
     LoseSpool {
         node: u64,
         device: usize,
     },
-    /// A node is stopped in order, and starts with a program of this feature level from now on.
+    /// A node shuts down gracefully, and from then on runs a software version of this feature level.
     Program {
         node: u64,
         level: u16,
     },
-    /// An operator raises the feature level, if he may.
+    /// An operator raises the feature level, if that is allowed.
     RaiseLevel,
-    /// An operator applies a placement with so many voters.
+    /// An operator applies a placement with this number of voters.
     Place {
         voters: u32,
-        /// Members that leave by it, each with the new node that comes for it.
+        /// The members that it removes, each with its replacement.
         #[serde(default)]
         replaced: Vec<(u64, u64)>,
     },
     /// An operator adds the next records group.
     AddGroup,
-    /// An operator has these slots moved to a records group; none: an even share.
+    /// An operator moves these slots to a records group, or an even share if none are given.
     MoveSlots {
         to: u16,
         slots: String,
@@ -248,7 +248,7 @@ pub enum Kind {
         number: u16,
         region: u64,
     },
-    /// As few machines lose power as cost `audit-1` its quorum.
+    /// The fewest machines lose power that leave `audit-1` without a quorum.
     LoseAuditGroup {
         down_ms: u64,
     },
@@ -292,13 +292,13 @@ pub enum Kind {
     },
 }
 
-/// Of a hundred worlds whose nodes all have this program, in so many slots move.
+/// The percentage of worlds in which slots move, among those whose nodes all run the current version.
 const SCALED_PERCENT: u64 = 40;
-/// In so many of those that get no other placement, nodes are replaced by one.
+/// The percentage in which a placement replaces nodes, among worlds that get no other placement.
 const REPLACED_PERCENT: u64 = 30;
 /// Lower seeds lose no disk, so the worlds of `bug-seeds.txt` and of the quick tier do not change.
 const LOST_DISKS_FIRST_SEED: u64 = 10_121;
-/// In so many audit groups are added.
+/// The percentage in which audit groups are added.
 const AUDIT_GROUPS_PERCENT: u64 = 40;
 
 impl Kind {
@@ -372,7 +372,7 @@ impl Kind {
         }
     }
 
-    /// Whether the fault is one of this node, or names a node that is numbered after it.
+    /// Whether the fault names this node or one with a higher number.
     pub fn names(&self, number: u64) -> bool {
         match self {
             Self::Crash { node, .. }
@@ -428,7 +428,7 @@ impl Kind {
         }
     }
 
-    /// Whether a node leaves the cluster by it.
+    /// Whether the fault removes this node from the cluster.
     pub fn ends(&self, number: u64) -> bool {
         match self {
             Self::Rot { node, .. }
@@ -441,7 +441,7 @@ impl Kind {
         }
     }
 
-    /// The nodes that come into the cluster by it.
+    /// The nodes that the fault adds to the cluster.
     pub fn brings(&self) -> Vec<u64> {
         match self {
             Self::AddNode { node, .. } | Self::Join { node } => vec![*node],
@@ -451,7 +451,7 @@ impl Kind {
         }
     }
 
-    /// Whether it befalls a node itself, or the way of clients to it.
+    /// Whether the fault affects this node itself, or the clients' connections to it.
     pub fn befalls(&self, number: u64) -> bool {
         match self {
             Self::Crash { node, .. }
@@ -469,7 +469,7 @@ impl Kind {
         }
     }
 
-    /// What of a node's disk is damaged.
+    /// The part of a node's disk that is damaged.
     pub fn which(group: Option<u32>) -> Which {
         group.and_then(model::base::ids::GroupId::from_number).map_or(Which::Log, Which::State)
     }
@@ -481,8 +481,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// A node is cut off from who leads the directory, and from nobody else: it goes on answering, and does not learn whose access is
-/// taken away.
+/// Cuts a node off from the directory's leader only. It keeps answering, and does not learn of revocations.
 pub fn deaf_to_the_directory(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let mut faults = Vec::new();
     for _ in 0..rng.between(0, 2) {
@@ -496,8 +495,8 @@ pub fn deaf_to_the_directory(world: &World, rng: &mut Rng) -> Vec<Fault> {
     faults
 }
 
-/// The faults of a world, with the port cut off from all other nodes once or twice. Unless it is spared, it loses power meanwhile
-/// and while it hands over.
+/// The faults of a world, with the port cut off from all other nodes once or twice. Unless it is spared, it loses power
+/// while offline and during its upload.
 pub fn around_the_port(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let mut faults = world.faults.clone();
     let Some(Port { node, spared }) = world.port else { return faults };
@@ -525,7 +524,7 @@ pub fn around_the_port(world: &World, rng: &mut Rng) -> Vec<Fault> {
     faults
 }
 
-/// In some worlds whose members would stay what they are, fewer nodes are to vote than all; in others a minority is replaced.
+/// In some worlds with otherwise fixed membership, makes only some nodes voters; in others, replaces a minority.
 pub fn placement(world: &World, rng: &mut Rng) -> Option<Fault> {
     let voters = if world.nodes > 5 && rng.percent(50) { 5 } else { 3 };
     let at_ms = rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 2);
@@ -543,7 +542,8 @@ pub fn placement(world: &World, rng: &mut Rng) -> Option<Fault> {
     (!changes_members(world)).then_some(Fault { at_ms, kind: Kind::Place { voters, replaced } })
 }
 
-/// A group is added and given slots while all else goes on; perhaps that is stopped half way, and perhaps slots go to one of the first groups then.
+/// Adds a group and moves slots to it under load. The move may be stopped halfway, and slots may then move to one of
+/// the original groups.
 pub fn scale_out(world: &World, rng: &mut Rng) -> Vec<Fault> {
     if world.upgraded || !rng.percent(SCALED_PERCENT) {
         return Vec::new();
@@ -557,10 +557,10 @@ pub fn scale_out(world: &World, rng: &mut Rng) -> Vec<Fault> {
     kinds.into_iter().map(|(after, kind)| Fault { at_ms: at_ms + after, kind }).collect()
 }
 
-/// One or two regions are given an audit group. Where the other groups have voters enough to bear it, the first is lost after all other
-/// faults, for so long that all must be answered without it.
+/// Gives one or two regions an audit group. If the other groups have enough voters to survive it, the first of these is
+/// lost after all other faults, for long enough that queries must be answered without it.
 pub fn audit_groups(world: &World, rng: &mut Rng) -> Vec<Fault> {
-    // Its three voters outlive one that leaves; operators here do not place anew after that.
+    // Its three voters survive the removal of one; the simulated operators apply no new placement afterwards.
     let leaving = (1..=world.nodes).filter(|node| world.faults.iter().any(|fault| fault.kind.ends(*node))).count();
     if world.upgraded || leaving > 1 || !rng.percent(AUDIT_GROUPS_PERCENT) {
         return Vec::new();
@@ -578,14 +578,14 @@ pub fn audit_groups(world: &World, rng: &mut Rng) -> Vec<Fault> {
     faults
 }
 
-/// Keys of data and the root key are replaced, and everything is sealed anew while the rest goes on.
+/// Rotates the data encryption keys and the root key, so that everything is re-encrypted under load.
 pub fn rotations(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let count = if rng.percent(50) { rng.between(1, 2) } else { 0 };
     let mut at = || rng.between(world.settle_ms, world.settle_ms + world.faulty_ms);
     (0..count).map(|_| Fault { at_ms: at(), kind: Kind::RotateKeys }).collect()
 }
 
-/// Nodes are killed while answers wait for their events, at every step of their way (T08).
+/// Kills nodes at each step of auditing an answer (T08).
 pub fn at_steps(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let count = rng.between(0, 3);
     let mut kill = || {
@@ -629,7 +629,7 @@ pub fn lose_disk(world: &mut World, rng: &mut Rng) {
     }
 }
 
-/// Bought members try to give rights.
+/// Compromised members try to grant privileges.
 pub fn forgeries(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let count = rng.between(0, 2);
     let mut one = || {
@@ -639,8 +639,9 @@ pub fn forgeries(world: &World, rng: &mut Rng) -> Vec<Fault> {
     (0..count).map(|_| one()).collect()
 }
 
-/// A night after an evening in which lookouts are entered, before all other faults: their first day ends among these. What
-/// is left of it in the morning is longer than any call, so no request grows too old on its way.
+/// An overnight outage, after an evening in which lookouts are entered and before all other faults, so that the
+/// lookouts' first day ends during those faults. The rest of that day is longer than any call, so no request expires in
+/// flight.
 pub fn night(rng: &mut Rng) -> Fault {
     let kind = Kind::Night { down_ms: rng.between(200, 1_500), short_ms: rng.between(12_000, 35_000) };
     Fault { at_ms: rng.between(4_000, 6_000), kind }
@@ -652,7 +653,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let mut faults = Vec::new();
     let (from, to) = (world.settle_ms, world.settle_ms + world.faulty_ms);
     let count = rng.between(6, 20);
-    // Swarm: a run has some sorts of faults only, so that rare ones are not drowned by the frequent.
+    // Swarm testing: a run has only some kinds of faults, so that frequent ones do not drown out rare ones.
     let mut weights: Vec<(u64, u64)> = [24u64, 4, 4, 6, 5, 5, 4, 5, 4, 4, 3, 3, 5, 5, 3, 6, 4, 6, 4, 6, 4, 4, 4]
         .iter()
         .enumerate()
@@ -660,7 +661,8 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
         .collect();
     weights.retain(|(sort, _)| *sort == 0 || rng.percent(60));
     let all: u64 = weights.iter().map(|(_, weight)| weight).sum();
-    // In every third world some nodes alone have trouble, and too few to matter: all must be answered all the time.
+    // In a third of the worlds, faults hit only a few nodes, too few to matter: every query must be answered
+    // throughout.
     let few = rng.percent(33).then(|| {
         let mut nodes = first.clone();
         rng.shuffle(&mut nodes);
@@ -684,7 +686,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
         let mut node = rng.between(1, world.nodes);
         if let Some(few) = &few {
             node = *rng.pick(few).unwrap_or(&node);
-            // What concerns all, or who is in the cluster.
+            // These kinds affect all nodes or the membership.
             if matches!(sort, 1 | 12 | 15 | 19 | 21 | 22) {
                 continue;
             }
@@ -715,7 +717,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
             6 => Kind::Isolate { nodes: side(rng, world.nodes / 2), for_ms },
             7 => Kind::Split { nodes: side(rng, world.nodes - 1), for_ms },
             8 => {
-                // What carries a heartbeat too late still carries entries.
+                // A link that delays heartbeats too much still delivers entries.
                 let most = if rng.percent(30) { 4_000 } else { 400 };
                 Kind::Delay { a: node, b: other, max_ms: rng.between(20, most), for_ms }
             }
@@ -726,16 +728,16 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
             13 => Kind::SlowDisk { node, sync_ms: rng.between(10, 300), for_ms },
             14 => Kind::FullDisk { node, for_ms },
             15 => {
-                // One at a time and few: what a majority has lost nobody can give back.
+                // Damage few nodes, one at a time: data that a majority has lost cannot be recovered.
                 damaged += 1;
                 if damaged > 1 || world.nodes < 3 {
                     continue;
                 }
-                // In a log of the audit most of what is damaged is not read for long, and may be handed on.
+                // In an audit log, most damage stays unread for a long time and may be copied to other nodes.
                 let group = if rng.percent(60) { world.group_number(groups - 1) } else { group };
                 let rotten = rng.percent(70).then_some(group);
                 if let Some(group) = rotten {
-                    // Whoever is damaged leads, and somebody comes who needs its snapshot.
+                    // Make the damaged node the leader, and add a node that needs its snapshot.
                     let mut then = |after, kind| faults.push(Fault { at_ms: at_ms + after, kind });
                     then(2_000, Kind::Transfer { group, to: node });
                     then(2_500, Kind::Crash { node: other, left, down_ms: 4_000, silent: rng.percent(50) });
@@ -748,7 +750,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
                 Kind::ClockJump { node, by_ms: if rng.percent(50) { size } else { -size }, for_ms }
             }
             17 => {
-                // While it is away the others forget the log that it would need.
+                // While it is down, the others purge the log that it would need.
                 let others = first.iter().filter(|other| **other != node);
                 faults
                     .extend(others.map(|other| Fault { at_ms: at_ms + 1_900, kind: Kind::Snapshot { node: *other } }));
@@ -786,8 +788,8 @@ fn changes_members(world: &World) -> bool {
         .any(|fault| matches!(fault.kind, Kind::Rot { .. } | Kind::AddNode { .. } | Kind::RemoveNode { .. }))
 }
 
-/// A rolling upgrade by a hasty operator: he tries what is new and raises the level before the last node is done, and takes the first one
-/// back for a while.
+/// A rolling upgrade by a hasty operator, who tries new features and raises the level before the last node is upgraded,
+/// and downgrades the first node for a while.
 pub fn upgrade(world: &World, rng: &mut Rng) -> Vec<Fault> {
     if !world.upgraded {
         return Vec::new();

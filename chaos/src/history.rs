@@ -1,4 +1,4 @@
-//! What the clients asked and were told, in the order in which it happened.
+//! The clients' requests and responses, in the order in which they happened.
 
 use std::borrow::Cow;
 use std::hash::{DefaultHasher, Hasher};
@@ -13,8 +13,8 @@ use crate::event;
 use crate::topics::arrivals::Arrangement;
 use crate::trace::Trace;
 
-/// A call as a client made it; of a batch each row is one. Who logs on by a password does it at one node, by the code
-/// of a step, and both are right or neither.
+/// A client's call; each row of a batch is one call. A password log-on goes to one node with the one-time code of a
+/// time step, and password and code are both right or both wrong.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Call {
     Create { request: RequestId, message: v1::CreateLookoutRequest },
@@ -65,7 +65,7 @@ pub enum Call {
     Acknowledge { key: String },
 }
 
-/// What a client was told.
+/// The response that a client received.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Answer {
     Changed(v1::ChangeResponse),
@@ -104,25 +104,25 @@ pub enum Answer {
     Chip(String),
 }
 
-/// A question about somebody, with its answer.
+/// A screening query and its answer.
 pub type Asked<'a> = (Cow<'a, v1::ScreenRequest>, Cow<'a, v1::ScreenResponse>);
 
 /// The node's default limit of hits for each traveller at a lane.
 const LANE_HITS: u32 = 10;
 
-/// A call with its end.
+/// A call and its outcome.
 #[derive(Debug, Clone)]
 pub struct Operation {
-    /// Who asks.
+    /// The caller.
     pub user: String,
     pub call: Call,
     /// Set if the call need only be answered while this node is healthy, because it asks no other.
     pub node: Option<u64>,
-    /// Place in the order of all beginnings and ends.
+    /// The position in the total order of call starts and ends.
     pub begun: u64,
     pub begun_ms: u64,
     pub deadline_ms: u64,
-    /// Place, time and what the client was told; none if it never was.
+    /// The position, time and result of its end; None if it never ended.
     pub ended: Option<(u64, u64, Result<Answer, ClientError>)>,
 }
 
@@ -140,7 +140,7 @@ struct Inner {
 }
 
 impl History {
-    /// Nothing yet.
+    /// Creates an empty history.
     pub fn new(trace: Trace) -> Self {
         Self { inner: Arc::default(), trace }
     }
@@ -302,12 +302,12 @@ impl Call {
 }
 
 impl Operation {
-    /// What the client was told, if it was.
+    /// The response, if there was one.
     pub fn answer(&self) -> Option<&Answer> {
         self.ended.as_ref().and_then(|(_, _, told)| told.as_ref().ok())
     }
 
-    /// A question about somebody with its answer, asked by itself or in a batch.
+    /// A screening query and its answer, whether sent alone or in a batch.
     pub fn screening(&self) -> Option<(&v1::ScreenRequest, &v1::ScreenResponse)> {
         match (&self.call, self.answer()?) {
             (Call::Screen { message } | Call::Vet { message }, Answer::Screened(answer)) => Some((message, answer)),
@@ -315,7 +315,7 @@ impl Operation {
         }
     }
 
-    /// The same; and of an inspection the question about each who stood there, and about the vehicle.
+    /// Like `screening`, but an inspection yields one query for each traveller and one for the vehicle.
     pub fn screenings(&self) -> Vec<Asked<'_>> {
         if let Some((message, answer)) = self.screening() {
             return vec![(Cow::Borrowed(message), Cow::Borrowed(answer))];
@@ -346,8 +346,8 @@ impl Operation {
         travellers.chain(vehicle).map(|(message, answer)| (Cow::Owned(message), Cow::Owned(answer))).collect()
     }
 
-    /// The versions of records that the client was told of as made or there, each with its record's id as it stands in
-    /// the answer.
+    /// The record versions that the response reports as written or present, each with the record id as given in the
+    /// response.
     pub fn acknowledged(&self) -> Vec<(&str, u64)> {
         match self.answer() {
             Some(Answer::Changed(change)) => vec![(change.id.as_str(), change.version)],
@@ -361,13 +361,13 @@ impl Operation {
         }
     }
 
-    /// The error that it was told.
+    /// The error that the client received.
     pub fn error(&self) -> Option<&ClientError> {
         self.ended.as_ref().and_then(|(_, _, told)| told.as_ref().err())
     }
 }
 
-/// What a lane asks about a traveller, as anybody else would ask it.
+/// The screening query that is equivalent to a lane's check of a traveller.
 fn question_about(traveller: &v1::Traveller) -> v1::ScreenRequest {
     let v1::Traveller { mrz, name, birth_date, nationality, document, .. } = traveller.clone();
     v1::ScreenRequest { mrz, name, birth_date, nationality, document, limit: LANE_HITS, ..Default::default() }

@@ -1,4 +1,4 @@
-//! The seeds that passed, by the digest of the program that ran them: a run over many seeds that was broken off goes on.
+//! Records the seeds that passed, keyed by the digest of the binary, so that an interrupted run can resume.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions};
@@ -26,7 +26,7 @@ impl Ledger {
         std::fs::create_dir_all(&directory)?;
         let path = directory.join(format!("{digest}.jsonl"));
         let text = std::fs::read_to_string(&path).unwrap_or_default();
-        // A line that was cut off is one that did not pass.
+        // A truncated line counts as not passed.
         let outcomes = text.lines().filter_map(|line| serde_json::from_str::<Outcome>(line).ok());
         let passed = outcomes.map(|outcome| (outcome.seed, outcome)).collect();
         let mut file = OpenOptions::new().create(true).append(true).open(&path)?;
@@ -36,12 +36,12 @@ impl Ledger {
         Ok(Self { passed, file, path })
     }
 
-    /// What came of a seed, if it passed before.
+    /// The outcome of a seed, if it has passed before.
     pub fn passed(&self, seed: u64) -> Option<&Outcome> {
         self.passed.get(&seed)
     }
 
-    /// A seed passed.
+    /// Records that a seed passed.
     pub fn note(&mut self, outcome: &Outcome) -> io::Result<()> {
         let line = serde_json::to_string(outcome)?;
         writeln!(self.file, "{line}")?;

@@ -1,26 +1,27 @@
 //! The machine's monotonic clock, as the thread of a run reads it: it shows simulated time.
 //!
-//! Our own code takes its time from tokio, but libraries read `std::time::Instant`: h2 forgets a stream that it has reset a second
-//! later, and answers a late frame otherwise from then on. By the real clock, what a run sends would depend on how fast the machine is.
-//! There is no way to hand a clock to them, so this program has a `clock_gettime` of its own in place of the C library's.
+//! Our own code takes its time from tokio, but libraries read `std::time::Instant`. For example, h2 forgets a reset
+//! stream after a second, and then answers a late frame differently. With the real clock, a run's traffic would depend
+//! on the machine's speed. These libraries accept no custom clock, so this program overrides the C library's
+//! `clock_gettime`.
 
 use std::cell::Cell;
 use std::marker::PhantomData;
 use std::time::Duration;
 
 thread_local! {
-    /// What this thread reads; None: the real clock. The threads of an index keep that.
+    /// The time that this thread reads; None for the real clock, which index threads keep using.
     static SHOWN: Cell<Option<Duration>> = const { Cell::new(None) };
 }
 
-/// While it lives, this thread's monotonic clock moves only when it is told to.
+/// While this exists, the thread's monotonic clock advances only when it is set.
 pub struct MachineClock {
     began: Duration,
     of_this_thread: PhantomData<*const ()>,
 }
 
 impl MachineClock {
-    /// Stops the clock where it stands.
+    /// Freezes the clock at its current value.
     pub fn take_over() -> Self {
         let mut now = libc::timespec { tv_sec: 0, tv_nsec: 0 };
         real(libc::CLOCK_MONOTONIC, &mut now);
@@ -29,7 +30,7 @@ impl MachineClock {
         clock
     }
 
-    /// So much simulated time has passed.
+    /// Sets the elapsed simulated time.
     pub fn set_now_ms(&self, now_ms: u64) {
         SHOWN.set(Some(self.began + Duration::from_millis(now_ms)));
     }
@@ -58,7 +59,7 @@ unsafe extern "C" fn clock_gettime(clock: libc::clockid_t, time: *mut libc::time
         }
         None => real(clock, &mut now),
     };
-    // SAFETY: callers hand in room for one `timespec`, as they do to the C library.
+    // SAFETY: callers pass space for one `timespec`, as the C library requires.
     unsafe { time.write(now) };
     result
 }

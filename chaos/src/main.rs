@@ -252,7 +252,7 @@ fn run(command: Command) -> Result<bool> {
     }
 }
 
-/// A line on standard output, which other programs may read.
+/// Prints a line to standard output, which other programs may parse.
 fn say(line: &str) -> std::io::Result<()> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}")?;

@@ -1,8 +1,8 @@
-//! What the seeds of a long run must have reached: every sort of fault, every sort of call, and the states that they lead to.
+//! The marks that a long run must reach: every kind of fault, every kind of call, and the states that they lead to.
 
 use crate::totals::Totals;
 
-/// Marks that 500 seeds must reach; a fault or a workload that does not is dead.
+/// Marks that 500 seeds must reach. A fault or workload that misses its mark is dead code.
 pub const MUST_REACH: &[&str] = &[
     "a backup was restored",
     "groups of different moments were restored",

@@ -39,7 +39,7 @@ fn first_broken(outcome: &Outcome) -> Option<String> {
     outcome.broken.first().map(|broken| broken.promise.clone())
 }
 
-/// Worlds that are a step smaller, the boldest steps first.
+/// Slightly smaller worlds, the largest reductions first.
 fn candidates(world: &World) -> Vec<World> {
     let mut candidates = Vec::new();
     let faults = &world.faults;

@@ -1,4 +1,4 @@
-//! What came of a run, as one process tells another.
+//! The outcome of a run, as passed between processes.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +28,7 @@ pub struct Outcome {
     pub faults: u64,
     pub elections: u64,
     pub broken: Vec<Broken>,
-    /// What the run reached, with how often.
+    /// The marks that the run reached, with their counts.
     pub marks: BTreeMap<String, u64>,
 }
 

@@ -1,4 +1,4 @@
-//! The people of a gated world: who has an account, by what role, and what the founding ceremony is held with.
+//! The users of a world with authentication: their accounts and roles, and the cluster's bootstrap request.
 
 use client::v1;
 use model::access::function::Function;
@@ -23,77 +23,77 @@ use crate::world::World;
 
 /// The cluster of every world.
 pub const CLUSTER: ClusterId = ClusterId([9; 16]);
-/// The agency that all are of.
+/// The agency of most users.
 pub const AGENCY: &str = "CBP";
-/// Where all work, but the supervisors of further ports.
+/// The station of all users except the supervisors of further ports.
 pub const STATION: &str = "2404";
 /// The stations of all ports.
 pub const STATIONS: [&str; 3] = [STATION, "2506", "2604"];
 /// The one-time secret of the ceremony.
 pub const SECRET: &[u8] = b"the simulation's ceremony";
-/// Who assigns functions and suspends; the second is above the first.
+/// The control officers, who assign functions and suspend accounts. The second is the first one's superior.
 pub const CONTROL: [&str; 2] = ["control-0", "control-1"];
-/// Who proposes access policies, and who approves them.
+/// The author and the approver of access policies.
 pub const POLICY: [&str; 2] = ["policy-0", "policy-1"];
-/// The supervisor, without whom no suspension is lifted.
+/// The supervisor, whose approval is needed to lift a suspension.
 pub const CHIEF: &str = "supervisor-0";
-/// The account of everybody who looks after the cluster and the matching policies.
+/// The account that manages the cluster and the matching policies.
 pub const MAINTENANCE: &str = "maintenance";
-/// Who approves looser matching policies.
+/// The approver of looser matching policies.
 pub const SECOND_OPERATOR: &str = "maintenance-2";
-/// Who approves the overrides of [`CHIEF`], in a world with edits.
+/// The approver of [`CHIEF`]'s overrides, in a world with edits.
 pub const SECOND_CHIEF: &str = "supervisor-9";
-/// The account of those who bring in lists.
+/// The account that imports lists.
 pub const IMPORTER: &str = "importer";
-/// A class that nobody is in: no memorandum opens it.
+/// A class with no members, which no memorandum opens.
 pub const CLOSED_CLASS: &str = "C:CBP/ring";
 
-/// An agency outside the department, which sees by an agreement, and who is of it.
+/// An agency outside the department, which has access by agreement, and its user.
 pub const OUTSIDE: &str = "FBI";
 pub const OUTSIDER: &str = "outsider-0";
-/// A third agency, whose custodian accepts memoranda: he is neither of the owner nor of those who gain.
+/// A third agency, whose custodian accepts memoranda as neither their owner nor their beneficiary.
 pub const CUSTODY: &str = "ICE";
 pub const CUSTODIAN: &str = "custodian-0";
-/// The control officer of both.
+/// The control officer of both agencies.
 pub const LIAISON: &str = "control-2";
 /// A class that memoranda open to the outsider.
 pub const SHARED_CLASS: &str = "CBP/shared";
-/// Who works at a terminal, by a password and codes.
+/// The user at a terminal, who logs on with a password and one-time codes.
 pub const CLERK: &str = "clerk-0";
 /// The supervisor of the port that is cut off at times.
 pub const PORT_CHIEF: &str = "port-0";
 /// The supervisors of all ports, in the order of their stations.
 pub const PORT_CHIEFS: [&str; 3] = [PORT_CHIEF, "port-1", "port-2"];
-/// Who holds and purges records, and works in secondary. A ceremony has no room for more accounts.
+/// The users who hold and purge records, and work in secondary. The bootstrap has no room for more accounts.
 pub const RECORD_KEEPERS: [&str; 2] = ["agency-0", "agency-1"];
 
-/// What strangers are given by forgeries alone.
+/// The function that only forgeries grant to strangers.
 pub const FORGED: Function = Function::LookoutRemove;
 
-/// Why officers at the desk ask, and why strangers do.
+/// The purposes that desk officers and strangers state.
 const DESK: &str = "desk";
 pub const ROAMING: &str = "roaming";
 
 use Function::*;
 
 const ASKING: &[Function] = &[PrimaryQuery, SubjectQuery, BatchVetting, RecordView, RecordHistory, RecordList];
-/// What the outsider may do by an agreement that names all of it.
+/// The outsider's functions under the broadest agreement.
 pub const OUTSIDERS: [Function; 4] = [SubjectQuery, RecordView, RecordHistory, RecordList];
 const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove];
 const LINKING: &[Function] = &[RecordCreate, RecordRemove];
-/// What stands at a lane beside the question.
+/// The functions that a lane needs besides the query.
 const DECIDING: &[Function] = &[CrossingRecord, QueryHistory];
 const OVERRIDING: &[Function] = &[OverrideRecord, OverrideEnd, OverrideList];
 const IMPORTING: &[Function] = &[ListImport];
 const KEEPING: &[Function] = &[UserSuspend, UserReinstate, UserView, FunctionGrant, SessionEnd];
-/// Agencies, agreements, memoranda and accounts, by as many persons as they take.
+/// The functions for creating agencies, agreements, memoranda and accounts, with all required approvals.
 const MAKING: &[Function] =
     &[AgencyAdministration, AgreementDraft, AgreementReview, StandingRecord, UserApprove, AccessPolicies, UserView];
 
 /// What the role `agency` also carries in a world with record keeping.
 const RECORD_KEEPING: &[&[Function]] = &[IMPORTING, DECIDING, &[LegalHold, RetentionManage, SecondaryInspect]];
 
-/// Roles with what they carry.
+/// The roles and their functions.
 const ROLES: [(&str, &[&[Function]]); 13] = [
     ("officer", &[ASKING, DECIDING]),
     ("agency", &[ASKING, WRITING, LINKING]),
@@ -101,7 +101,7 @@ const ROLES: [(&str, &[&[Function]]); 13] = [
     ("auditor", &[&[AuditRead, ClusterStatus]]),
     ("supervisor", &[ASKING, OVERRIDING, &[UserReinstate, UserView, UserRequest, AgreementApprove]]),
     (MAINTENANCE, &[&[ClusterStatus, ClusterAdministration, MatchingPolicies]]),
-    // What else strangers may do comes and goes.
+    // Strangers' other functions are granted and revoked during the run.
     ("stranger", &[&[SubjectQuery, RecordView]]),
     ("control", &[KEEPING, ASKING, WRITING, IMPORTING]),
     ("policy", &[MAKING]),
@@ -144,12 +144,12 @@ pub fn exists(world: &World, user: &str) -> bool {
     !world.gated || accounts(world).iter().any(|(name, _)| name == user)
 }
 
-/// Where somebody works.
+/// A user's station.
 pub fn station_of(user: &str) -> &'static str {
     PORT_CHIEFS.into_iter().zip(STATIONS).find(|(chief, _)| *chief == user).map_or(STATION, |(_, station)| station)
 }
 
-/// Of which agency somebody is.
+/// A user's agency.
 pub fn agency_of(user: &str) -> &'static str {
     match user {
         OUTSIDER => OUTSIDE,
@@ -158,8 +158,8 @@ pub fn agency_of(user: &str) -> &'static str {
     }
 }
 
-/// Who may be suspended: all but those without whom nobody is reinstated, no
-/// policies are put, and no node is looked after, and who is locked out by his password.
+/// The users who may be suspended. Excludes those needed to reinstate accounts, set policies and manage nodes, and the
+/// user whose password gets locked.
 pub fn suspended_at_times(world: &World) -> Vec<String> {
     let kept =
         |role: &str| matches!(role, "control" | "liaison" | "supervisor" | "policy" | "clerk" | "port" | MAINTENANCE);
@@ -167,7 +167,7 @@ pub fn suspended_at_times(world: &World) -> Vec<String> {
     users.filter(|user| !crate::topics::restore::needs(world, user)).collect()
 }
 
-/// Why somebody asks. Half of the officers sit at the desk, where what is hidden is not there at all.
+/// The purpose that a user states. Half of the officers make subject queries, which omit hidden records entirely.
 pub fn purpose_of(user: &str) -> &'static str {
     match user.strip_prefix("officer-").and_then(|number| number.parse::<u64>().ok()) {
         Some(number) if number % 2 == 1 => DESK,
@@ -177,25 +177,25 @@ pub fn purpose_of(user: &str) -> &'static str {
     }
 }
 
-/// What his certificate names a user.
+/// The name in a user's certificate.
 pub fn certificate_name(user: &str) -> Option<String> {
     Some(CertificateName::user(CLUSTER, UserId::new(user).ok()?).to_string())
 }
 
-/// What the certificate of the terminal names.
+/// The name in the terminal's certificate.
 pub fn terminal_name() -> Option<String> {
     let bearer = Bearer::Terminal(AgencyId::new(AGENCY).ok()?, PortId::new(STATION).ok()?);
     Some(CertificateName { cluster: CLUSTER, bearer }.to_string())
 }
 
-/// The key by which somebody signs what gives rights; it follows from his name.
+/// The key with which a user signs grants, derived from the user name.
 pub fn signing_key(user: &str) -> Option<SignerKey> {
     let name = key_name(CLUSTER, &UserId::new(user).ok()?);
     SignerKey::new(&name, SignatureKind::Log, &Sha256::digest(user).into()).ok()
 }
 
-/// What a bought member puts into the directory's log: a stranger may do what nobody gives him, by the word of his control officer, who
-/// has not signed for it.
+/// The entry that a compromised member proposes to the directory: a grant to a stranger in the name of their control
+/// officer, who has not signed it.
 pub fn forged(stranger: &Profile, at: UnixMillis) -> Option<Envelope> {
     let random: [u8; 32] = Sha256::digest(format!("forged {at}")).into();
     let request = RequestId::new(at, random.first_chunk().copied()?);
@@ -218,7 +218,7 @@ pub fn forged(stranger: &Profile, at: UnixMillis) -> Option<Envelope> {
     Some(Envelope { request, caller: Some(caller), decision: None, time: at, command, signature: None })
 }
 
-/// A day before any run, on which everybody has passed what he needs.
+/// A day before any run, on which every user met the account requirements.
 pub fn day_before() -> String {
     UnixMillis(EPOCH_MS).before(2 * 24 * 60 * 60 * 1_000).day().map(|day| day.to_string()).unwrap_or_default()
 }
@@ -228,7 +228,7 @@ pub fn banner() -> String {
     model::base::ids::to_hex(&banner_digest())
 }
 
-/// What the ceremony is held with.
+/// The bootstrap request.
 pub fn founding(world: &World) -> v1::FoundRequest {
     let texts = |functions: &[&[Function]]| functions.concat().iter().map(ToString::to_string).collect::<Vec<_>>();
     let day = day_before();
@@ -272,7 +272,7 @@ pub fn founding(world: &World) -> v1::FoundRequest {
         }),
         roles: ROLES
             .iter()
-            // The oldest program does not know its function.
+            // The oldest software version does not know this role's function.
             .filter(|(role, _)| !(world.upgraded && *role == "port"))
             .map(|(role, functions)| {
                 let more = if keeps_records(role) { RECORD_KEEPING } else { &[] };
@@ -304,12 +304,12 @@ pub fn founding(world: &World) -> v1::FoundRequest {
     }
 }
 
-/// Budgets by which a stranger is shown so many distinct records at the desk, and everybody else as many as usual.
+/// Quotas that limit a stranger's subject queries to this many distinct records. Other users keep the default.
 pub fn budgets(strangers: u32) -> String {
     format!(r#"{{"roles": {{"stranger": {strangers}}}}}"#)
 }
 
-/// A policy that shuts one function to strangers: the policies that are put in force differ by such ones. None may name a
+/// A policy that denies one function to strangers. Successive policy sets differ by such policies. None may name a
 /// person.
 pub fn curfew(function: Function) -> String {
     format!(
@@ -319,15 +319,15 @@ pub fn curfew(function: Function) -> String {
     )
 }
 
-/// The policies without any of these.
+/// The policy text without any `curfew` policy.
 pub fn without_curfews(text: &str) -> String {
     CURFEWS.into_iter().fold(text.to_string(), |text, function| text.replace(&curfew(function), ""))
 }
 
-/// SHA-256 of a text, by which its approval names it.
+/// The SHA-256 of a text, by which an approval identifies it.
 pub fn text_digest(text: &str) -> String {
     model::base::ids::to_hex(&Sha256::digest(text.as_bytes()))
 }
 
-/// What is sometimes shut to strangers so.
+/// The functions that `curfew` policies sometimes deny to strangers.
 pub const CURFEWS: [Function; 3] = [SubjectQuery, RecordView, RecordList];

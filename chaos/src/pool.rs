@@ -1,5 +1,5 @@
-//! Runs seeds in processes of their own, one a processor: nothing of a run can reach into another, and a run that crashes is
-//! one that failed.
+//! Runs seeds in separate processes, one per CPU, so that runs cannot affect each other and a crash counts as a
+//! failure.
 
 use std::io::Write;
 use std::process::{Child, Command, Stdio};
@@ -14,7 +14,7 @@ const RUN_MAX: Duration = Duration::from_secs(600);
 #[derive(Debug, Clone)]
 pub struct Job {
     pub seed: u64,
-    /// A known bug to plant.
+    /// A bug to inject.
     pub bug: Option<String>,
     /// A world as JSON instead of the seed's own.
     pub world: Option<String>,
@@ -92,8 +92,8 @@ fn finish(running: Running, hung: bool) -> (Job, Outcome) {
     (job, outcome)
 }
 
-/// Runs jobs, as many at a time as there are processors, until they are through or `take` says that it is enough: then those
-/// of smaller seeds still come to their end, so that which one is the first does not depend on which was the fastest.
+/// Runs jobs, one per CPU, until all are done or `take` asks to stop. Jobs with smaller seeds then still finish, so
+/// that the first result does not depend on timing.
 pub fn run(mut jobs: impl Iterator<Item = Job>, mut take: impl FnMut(Job, Outcome) -> bool) -> std::io::Result<()> {
     let wanted = std::env::var("CHAOS_JOBS").ok().and_then(|jobs| jobs.parse().ok());
     let places = wanted.or(std::thread::available_parallelism().ok()).map_or(1, usize::from);
@@ -126,7 +126,7 @@ pub fn run(mut jobs: impl Iterator<Item = Job>, mut take: impl FnMut(Job, Outcom
         let seed = job.seed;
         if enough.is_none_or(|first| seed < first) && !take(job, outcome) {
             enough = Some(seed);
-            // What else is under way is of no use any more.
+            // The other running jobs are no longer needed.
             running.iter_mut().filter(|one| one.job.seed >= seed).for_each(|one| drop(one.child.kill()));
         }
     }

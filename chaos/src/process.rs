@@ -1,7 +1,7 @@
-//! A simulated process: a runtime of its own that advances a millisecond at a time, when it is told to.
+//! A simulated process: a separate runtime that the driver advances one millisecond at a time.
 //!
-//! Turmoil carries the bytes between the hosts; what runs on a host runs here. So a process can stand still while the world
-//! goes on, run faster or slower than others, or be gone between two instructions.
+//! Turmoil carries the bytes between hosts, while the hosts' code runs here. So a process can be paused while the world
+//! continues, run faster or slower than others, or be killed at any instant.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -12,12 +12,12 @@ use tokio::runtime::{Builder, RngSeed, Runtime, UnhandledPanic};
 use crate::clock::WallClock;
 use crate::rng::mix;
 
-/// What became of a process's own sense of time while it stood still.
+/// How a pause affects a process's view of time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Standstill {
-    /// The machine stood still: no time has passed for it (a virtual machine that was moved).
+    /// The machine was suspended, like a migrated virtual machine: no time has passed for it.
     Machine,
-    /// The process stood still: all its timers are late (a stopped process).
+    /// Only the process was stopped: all its timers fire late.
     Process,
 }
 
@@ -26,12 +26,12 @@ pub struct Process {
     pub name: String,
     pub clock: Arc<WallClock>,
     runtime: Option<Runtime>,
-    /// Stands still until then, and how.
+    /// The current pause: its start, end and kind.
     stands: Option<(u64, u64, Standstill)>,
     drift_ppm: i64,
-    /// Nanoseconds that the process's time is owed, or has too many of.
+    /// The accumulated drift in nanoseconds that has not been applied yet.
     owed_ns: i64,
-    /// How far its wall clock is behind since the machine stood still.
+    /// How far its wall clock is behind after a suspension.
     behind_ms: i64,
 }
 
@@ -43,12 +43,12 @@ impl Process {
         Self { name, clock, runtime: None, stands: None, drift_ppm: 0, owed_ns: 0, behind_ms: 0 }
     }
 
-    /// Whether it runs or stands still, and is not gone.
+    /// Whether it is running or paused.
     pub fn lives(&self) -> bool {
         self.runtime.is_some()
     }
 
-    /// Whether it stands still.
+    /// Whether it is paused.
     pub fn stands(&self) -> bool {
         self.stands.is_some()
     }
@@ -71,7 +71,7 @@ impl Process {
         self.runtime = Some(runtime);
     }
 
-    /// Ends it between two instructions.
+    /// Kills it immediately.
     pub fn end(&mut self) {
         self.stands = None;
         self.clock.stand(None);
@@ -80,7 +80,7 @@ impl Process {
         }
     }
 
-    /// Stands still until then.
+    /// Pauses it until `until_ms`.
     pub fn stand_until(&mut self, now_ms: u64, until_ms: u64, how: Standstill) {
         if self.lives() {
             self.stands = Some((now_ms, until_ms, how));
@@ -88,18 +88,18 @@ impl Process {
         }
     }
 
-    /// Runs its own time faster by so many millionths.
+    /// Speeds up its time by this many parts per million.
     pub fn set_drift_ppm(&mut self, ppm: i64) {
         self.drift_ppm = ppm;
         self.clock.set_drift_ppm(ppm);
     }
 
-    /// The machine learns what time it is.
+    /// Corrects the machine's wall clock.
     pub fn set_clock_right(&mut self) {
         self.clock.jump_ms(std::mem::take(&mut self.behind_ms));
     }
 
-    /// Runs something beside its main task.
+    /// Spawns a task beside its main task.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         if let Some(runtime) = &self.runtime {
             drop(runtime.spawn(task));
@@ -121,7 +121,7 @@ impl Process {
                 return;
             }
             self.stands = None;
-            // First: what came meanwhile is worked at while the timers catch up.
+            // Resume the clock first: input that arrived during the pause is processed while the timers catch up.
             self.clock.stand(None);
             match how {
                 // Its wall clock is behind until something sets it.

@@ -1,4 +1,4 @@
-//! The simulation's own generator (SplitMix64): a seed means the same for ever, whatever a library changes.
+//! The simulation's own generator (SplitMix64), so that library upgrades never change the meaning of a seed.
 
 /// Mixes two numbers into one that depends on all bits of both.
 pub fn mix(a: u64, b: u64) -> u64 {
@@ -27,27 +27,27 @@ impl Rng {
         z ^ (z >> 31)
     }
 
-    /// A number below a bound; the bias of a remainder of 64 bits does not show.
+    /// A number below `bound`. The modulo bias is negligible with 64 bits.
     pub fn below(&mut self, bound: u64) -> u64 {
         self.number() % bound.max(1)
     }
 
-    /// A number of a range, both ends in it.
+    /// A number in an inclusive range.
     pub fn between(&mut self, from: u64, to: u64) -> u64 {
         from + self.below(to.saturating_sub(from) + 1)
     }
 
-    /// True in so many of a hundred cases.
+    /// True with a probability of `percent` in 100.
     pub fn percent(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
 
-    /// One of several.
+    /// A random element.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
         of.get(self.below(of.len() as u64) as usize)
     }
 
-    /// Puts a list into a drawn order.
+    /// Shuffles a list.
     pub fn shuffle<T>(&mut self, list: &mut [T]) {
         for at in (1..list.len()).rev() {
             list.swap(at, self.below(at as u64 + 1) as usize);

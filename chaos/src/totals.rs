@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::outcome::Outcome;
 
-/// What the runs of some seeds came to.
+/// The totals of several runs.
 #[derive(Debug, Default, Clone)]
 pub struct Totals {
     pub seeds: u64,
@@ -13,7 +13,7 @@ pub struct Totals {
     pub operations: u64,
     pub faults: u64,
     pub elections: u64,
-    /// By mark: in how many seeds, and how often in all.
+    /// By mark: the number of seeds that reached it, and its total count.
     pub marks: BTreeMap<String, (u64, u64)>,
 }
 

@@ -1,5 +1,5 @@
-//! What happened, in order and virtual time: hashed always, so that two runs of a seed can be compared, and written out on
-//! demand. Counts how often each kind of thing happened, for `report`.
+//! The events of a run, in order and in virtual time. They are always hashed, so that two runs of a seed can be
+//! compared, and printed on demand. Also counts each kind of event for `report`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -25,7 +25,7 @@ struct Inner {
 }
 
 impl Trace {
-    /// A trace that is also written, a line an event.
+    /// A trace that is also written out, one line per event.
     pub fn written(out: Box<dyn std::io::Write + Send>) -> Self {
         let trace = Self::default();
         trace.inner().out = Some(out);
@@ -41,12 +41,12 @@ impl Trace {
         self.inner().now_ms
     }
 
-    /// The next millisecond begins.
+    /// Sets the virtual time.
     pub fn set_now_ms(&self, now_ms: u64) {
         self.inner().now_ms = now_ms;
     }
 
-    /// Something happened; the text must be the same on every run of the seed.
+    /// Records an event. The text must be the same on every run of the seed.
     pub fn event(&self, text: std::fmt::Arguments<'_>) {
         let mut inner = self.inner();
         let inner = &mut *inner;
@@ -75,12 +75,12 @@ impl Trace {
         self.inner().passed.push(place);
     }
 
-    /// The code marks that were passed since this was last asked.
+    /// The code marks passed since the last call.
     pub fn take_passed(&self) -> Vec<&'static str> {
         std::mem::take(&mut self.inner().passed)
     }
 
-    /// What the run reached, with how often.
+    /// The marks that the run reached, with their counts.
     pub fn marks(&self) -> BTreeMap<String, u64> {
         self.inner().marks.clone()
     }

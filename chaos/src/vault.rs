@@ -1,4 +1,4 @@
-//! Where a simulated node keeps its backups: a device that outlives its crashes, and knows when each manifest was asked for.
+//! A simulated node's backup store. It survives crashes, and records when each manifest was requested.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -8,7 +8,7 @@ use model::cluster::backup::Digest;
 
 use crate::trace::Trace;
 
-/// The vault of one node; clones share it.
+/// The backup store of one node; clones share it.
 #[derive(Clone)]
 pub struct Vault {
     inner: Arc<Mutex<Inner>>,
@@ -24,7 +24,7 @@ struct Inner {
     written_ms: BTreeMap<Digest, u64>,
     /// When the owner was last read, as a node does at the start of each round of manifests.
     looked_ms: u64,
-    /// That time, of each manifest that was written.
+    /// That time, for each manifest that was written.
     begun_ms: BTreeMap<Digest, u64>,
     /// When the incarnations were last written.
     deposited_ms: u64,
@@ -44,12 +44,12 @@ impl Vault {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A true time before which its node had not begun to gather what a manifest has.
+    /// A true time before the node began to collect a manifest's content.
     pub fn begun_ms(&self, manifest: Digest) -> u64 {
         self.inner().begun_ms.get(&manifest).copied().unwrap_or(0)
     }
 
-    /// The same of the newest manifest.
+    /// The same for the newest manifest.
     pub fn newest_begun_ms(&self) -> u64 {
         self.inner().begun_ms.values().copied().max().unwrap_or(0)
     }

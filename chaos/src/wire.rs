@@ -1,5 +1,5 @@
-//! The network of one process: a bridge between its own runtime and its host in turmoil, which carries the bytes with their
-//! delays, partitions and losses. A process can so stand still, or die, while what is on its way to it goes on.
+//! The network of one process: a bridge between its runtime and its turmoil host, which simulates delays, partitions
+//! and losses. A process can thus be paused or killed while data sent to it is still in flight.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,26 +15,26 @@ use turmoil::net::{TcpListener, TcpStream};
 use crate::event;
 use crate::trace::Trace;
 
-/// Bytes that the operating system holds of a connection in one direction.
+/// The operating system's buffer size for one direction of a connection.
 const SOCKET_BYTES: usize = 256 * 1024;
 /// Bytes of one segment.
 const SEGMENT_BYTES: usize = 16 * 1024;
 /// Connections that wait to be accepted.
 const BACKLOG: usize = 1_024;
 
-/// What becomes of a connection.
+/// The injected state of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
     Open,
-    /// Nothing more is carried, in either direction, and neither end learns of it.
+    /// Nothing more is carried in either direction, and neither end is notified.
     HalfOpen,
     /// Both ends learn that it is gone.
     Dropped,
 }
 
-/// What a process asks of its host.
+/// A request from a process to its host.
 enum Call {
-    /// The bearer is whom the certificate of the connection names; empty: it has none.
+    /// The bearer is the name in the connection's certificate, or empty if there is none.
     Connect {
         address: String,
         bearer: String,
@@ -47,7 +47,7 @@ enum Call {
     },
 }
 
-/// The connections of all processes, for whoever breaks them.
+/// The connections of all processes, for fault injection.
 #[derive(Clone)]
 pub struct Connections(Arc<Mutex<Table>>);
 
@@ -58,7 +58,7 @@ struct Table {
 }
 
 impl Connections {
-    /// None yet.
+    /// Creates an empty table.
     pub fn new() -> Self {
         Self(Arc::default())
     }
@@ -80,7 +80,8 @@ impl Connections {
         self.table().open.remove(&number);
     }
 
-    /// Decides about every connection that a process made to another; to all of them if none is named. Whether there was one.
+    /// Sets the fate of every connection from one process to another, or to all if none is named. Returns whether there
+    /// was any.
     pub fn decide(&self, from: &str, to: &str, fate: Fate) -> bool {
         let table = self.table();
         let mut any = false;
@@ -106,14 +107,14 @@ pub struct Wire {
 }
 
 impl Wire {
-    /// The same network, whose connections show the certificate of this name. What TLS proves is the simulation's to say: the
-    /// name goes ahead of the bytes, and the other side takes it for proven.
+    /// The same network, with connections that present a certificate for this name. TLS is simulated: the name is sent
+    /// before the data, and the other side accepts it as authenticated.
     pub fn shows(&self, bearer: &str) -> Arc<Self> {
         Arc::new(Self { calls: self.calls.clone(), bearer: bearer.to_string() })
     }
 }
 
-/// What the host in turmoil works with.
+/// The turmoil host's side of the network.
 pub struct HostSide {
     calls: mpsc::Receiver<Call>,
 }
@@ -162,7 +163,7 @@ impl Listener for Acceptor {
         Box::pin(async move {
             match self.incoming.recv().await {
                 Some((stream, remote)) => Ok((Box::new(stream) as Box<dyn Stream>, remote)),
-                // The host is gone, and with it the process: nothing comes any more.
+                // The host is gone, and the process with it, so nothing more arrives.
                 None => std::future::pending().await,
             }
         })
@@ -183,7 +184,7 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
                     match TcpStream::connect(address.as_str()).await {
                         Err(error) => drop(done.send(Err(error))),
                         Ok(mut stream) => {
-                            // One byte says how long the name is; codes are short.
+                            // One byte holds the name's length; names are short.
                             let length = [bearer.len().min(usize::from(u8::MAX)) as u8];
                             drop(stream.write_all(&[&length[..], bearer.as_bytes()].concat()).await);
                             // Like TLS, the handshake costs a round trip.
@@ -220,7 +221,7 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
                             if accepted.send((theirs, remote(peer.to_string(), bearer))).await.is_err() {
                                 return;
                             }
-                            // Its fate is decided where it was made; here it follows.
+                            // The connecting side sets a connection's fate; this side only follows.
                             let (keeps, fate) = watch::channel(Fate::Open);
                             carry(stream, ours, fate, 0, trace).await;
                             drop(keeps);
@@ -232,7 +233,7 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
     }
 }
 
-/// Whom the certificate of a connection names that comes in.
+/// Reads the certificate name of an incoming connection.
 async fn shown(stream: &mut TcpStream) -> io::Result<String> {
     let mut bearer = vec![0; usize::from(stream.read_u8().await?)];
     stream.read_exact(&mut bearer).await?;
@@ -257,7 +258,7 @@ async fn carry(stream: TcpStream, ours: DuplexStream, fate: watch::Receiver<Fate
     let (from_process, to_process) = tokio::io::split(ours);
     let inward = tokio::task::spawn_local(one_way(from_net, to_process, fate.clone(), number, "in", trace.clone()));
     one_way(from_process, to_net, fate, number, "out", trace).await;
-    // Whatever ended it, the other direction ends by itself: at its own end, or with the process.
+    // However this direction ended, the other ends by itself, at end of stream or with the process.
     drop(inward.await);
 }
 
@@ -302,7 +303,7 @@ async fn one_way(
                 }
             }
             _ => {
-                // The end of one direction is told to the other side.
+                // Pass the end of the stream on to the other side.
                 drop(to.shutdown().await);
                 return;
             }

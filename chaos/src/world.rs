@@ -1,4 +1,4 @@
-//! A world: everything that a seed stands for, in a form that a person reads and a file holds.
+//! A world: everything that a seed determines, in a readable and serialisable form.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use crate::sharding::{self, Sharding};
 /// What a run is made of. The same world gives the same run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct World {
-    /// What the run's own draws (delays, questions, torn bytes) come from.
+    /// The seed of the run's own random draws: delays, queries and torn bytes.
     pub seed: u64,
     #[serde(default, skip_serializing_if = "Family::is_standard")]
     pub family: Family,
@@ -30,27 +30,27 @@ pub struct World {
     pub election_ms: (u64, u64),
     pub snapshot_entries: u64,
     pub keep_entries: u64,
-    /// Longest way of a message inside a region, and between two.
+    /// The maximum message latency within a region, and between regions.
     pub latency_ms: (u64, u64),
     pub sync_us: (u64, u64),
-    /// A change waits so long for others before the search index is committed.
+    /// The batching delay before the search index is committed.
     pub index_linger_ms: u64,
-    /// A search, and a commit of the index, take so long.
+    /// The duration of a search, and of an index commit.
     #[serde(default)]
     pub work_ms: u64,
-    /// By node: how much faster its clocks run, in millionths, and how far its wall clock is ahead at first.
+    /// By node: its clocks' drift in parts per million, and its wall clock's initial offset.
     pub clocks: Vec<(i64, i64)>,
-    /// Whether nodes have a gate: everybody has an account then, some records are for few, and accounts come and go.
+    /// Whether nodes authenticate and authorise. Every user then has an account, some records are restricted, and
+    /// accounts change during the run.
     #[serde(default)]
     pub gated: bool,
-    /// How many distinct records a stranger may be shown, and harvests; 0: nobody puts a budget, and he does not.
+    /// The quota of distinct records for strangers, who try to exceed it. 0 means no quota and no harvesting.
     #[serde(default)]
     pub budget: u32,
-    /// Whether there is an agency outside the department, which sees by agreement and memorandum as long as they are in
-    /// force.
+    /// Whether there is an outside agency, which has access while its agreement and memorandum are in force.
     #[serde(default)]
     pub outside: bool,
-    /// Whether somebody logs on by a password and codes.
+    /// Whether a user logs on with a password and one-time codes.
     #[serde(default)]
     pub passwords: bool,
     /// The port that is cut off at times, in a world with islands.
@@ -59,7 +59,7 @@ pub struct World {
     /// The nodes of further ports, each with a station of its own. One above `nodes` is added during the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub further_ports: Vec<u64>,
-    /// Whether nodes begin with the oldest program, and are upgraded.
+    /// Whether nodes start with the oldest software version, and are upgraded.
     #[serde(default)]
     pub upgraded: bool,
     /// Whether its first two nodes keep backups; in a sharded world, all of them.
@@ -98,10 +98,11 @@ pub struct World {
     /// Whether the self-test runs even with an injected bug, which it could hide from the other oracles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_self_test: bool,
-    /// The list that subjects are taken from has so many.
+    /// The size of the list from which subjects are taken.
     pub subjects: u64,
     pub clients: Clients,
-    /// The first faults begin after this time, and the last within so much more; then all must come right, within the third.
+    /// The three phases: the time before the first fault, the time in which faults begin, and the time allowed for
+    /// recovery.
     pub settle_ms: u64,
     pub faulty_ms: u64,
     pub calm_ms: u64,
@@ -112,11 +113,11 @@ pub struct World {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Port {
     pub node: u64,
-    /// Nothing befalls that node itself, nor the way of its officers to it: they must be answered all the time.
+    /// No fault affects the node itself or its officers' connections to it, so they must always be answered.
     pub spared: bool,
 }
 
-/// Who works with the cluster. Each number is of clients that work at the same time.
+/// The numbers of concurrent clients of each kind.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clients {
     pub officers: u64,
@@ -127,12 +128,12 @@ pub struct Clients {
     pub analysts: u64,
     #[serde(default)]
     pub supervisors: u64,
-    /// Who look for what they may not see, in a gated world.
+    /// Users who try to read what they may not see, in a world with authentication.
     #[serde(default)]
     pub strangers: u64,
     /// Longest pause between two calls of a client.
     pub pause_ms: u64,
-    /// Calls of each client at most.
+    /// The maximum number of calls per client.
     pub calls: u64,
 }
 
@@ -145,36 +146,36 @@ impl Clients {
     }
 }
 
-/// Of a hundred worlds so many have a gate.
+/// The percentage of worlds with authentication.
 const GATED_PERCENT: u64 = 60;
-/// Of a hundred of these, in so many strangers harvest.
+/// The percentage of those in which strangers harvest records.
 const HARVESTED_PERCENT: u64 = 40;
-/// In so many there is an agency outside the department.
+/// The percentage with an outside agency.
 const OUTSIDE_PERCENT: u64 = 50;
-/// In so many somebody logs on by a password: few, since its hash is slow by intent.
+/// The percentage with password log-ons. It is low because password hashing is deliberately slow.
 const PASSWORDS_PERCENT: u64 = 30;
-/// In so many there are islands, and in so many of these the port is spared.
+/// The percentage with islands, and the percentage of those in which the port is spared.
 const ISLANDS_PERCENT: u64 = 50;
 const SPARED_PERCENT: u64 = 50;
-/// Of a hundred worlds without a gate, in so many there is a night. Where there is one, sessions and budgets would end with
-/// it.
+/// The percentage of worlds without authentication that have a night. With authentication, sessions and quotas would
+/// expire overnight.
 const NIGHT_PERCENT: u64 = 60;
-/// Of a hundred worlds without islands, so many begin with the oldest program.
+/// The percentage of worlds without islands that start with the oldest software version.
 const UPGRADED_PERCENT: u64 = 25;
-/// Of a hundred worlds, in so many there are backups.
+/// The percentage of worlds with backups.
 const BACKED_UP_PERCENT: u64 = 30;
-/// Of a hundred worlds that are not upgraded, so many have the record-keeping workload.
+/// The percentage of worlds without an upgrade that have the record-keeping workload.
 const RECORD_KEEPING_PERCENT: u64 = 30;
 /// The random stream for that choice. It selects a seed of the quick tier, and leaves the worlds of `bug-seeds.txt` alone.
 const RECORD_KEEPING_STREAM: u64 = 165_668;
-/// Of a hundred worlds that are not upgraded, so many have edits of approved lookouts.
+/// The percentage of worlds without an upgrade that have edits of approved lookouts.
 const EDITS_PERCENT: u64 = 25;
 /// The random stream for that choice. It selects a seed of the quick tier, and leaves the worlds of `bug-seeds.txt` alone.
 const EDITS_STREAM: u64 = 56_955;
-/// Of a hundred unsharded worlds without a gate, so many have manifests. All sharded ones without a gate do.
+/// The percentage of unsharded worlds without authentication that have manifests. All such sharded worlds do.
 const MANIFESTS_PERCENT: u64 = 25;
 const MANIFESTS_STREAM: u64 = 79;
-/// The evening before it.
+/// The time before a night, in which lookouts are entered.
 const EVENING_MS: u64 = 5_000;
 /// Founders of a gated world beside its officers, agencies, strangers and auditors.
 const OTHER_FOUNDERS: u64 = 7;
@@ -216,7 +217,8 @@ impl World {
             keep_entries: *rng.pick(&[0, 5, 20, 100]).unwrap_or(&5),
             latency_ms: (rng.between(1, 4), rng.between(4, 40)),
             sync_us: (100, rng.between(300, 6_000)),
-            // Longer than in production: a commit is what costs the simulation most, and what waits is searched all the same.
+            // Longer than in production: commits are the simulation's largest cost, and pending changes are searched
+            // anyway.
             index_linger_ms: *rng.pick(&[1_000, 2_000, 5_000]).unwrap_or(&1_000),
             gated: false,
             budget: 0,
@@ -242,11 +244,11 @@ impl World {
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
             clients: Clients {
                 officers: rng.between(2, 5),
-                // What one wants removed another must.
+                // A removal needs two agencies.
                 agencies: rng.between(2, 3),
                 importers: rng.between(0, 2),
                 auditors: rng.between(0, 1),
-                // Drawn apart, so that the rest of a world is what it was without them.
+                // Drawn from a separate stream, so that the rest of the world does not change.
                 analysts: Rng::new(seed, 3).between(0, 2),
                 supervisors: Rng::new(seed, 4).between(0, 1),
                 strangers: 0,
@@ -271,7 +273,7 @@ impl World {
         let (nodes, mut gate) = (world.nodes, Rng::new(seed, 6));
         if gate.percent(GATED_PERCENT) {
             world.gated = true;
-            // A ceremony makes a bounded number of accounts.
+            // The bootstrap creates a limited number of accounts.
             let clients = &mut world.clients;
             clients.strangers = gate.between(1, 2);
             clients.agencies = clients.agencies.min(2);
@@ -335,7 +337,7 @@ impl World {
         self.faults.iter().map(joiner).fold(self.nodes, u64::max)
     }
 
-    /// Whether a node stands at a port.
+    /// Whether a node is located at a port.
     pub fn is_port(&self, node: u64) -> bool {
         self.port.is_some_and(|port| port.node == node)
             || self.sharded.as_ref().is_some_and(|it| it.port == Some(node))
@@ -370,7 +372,7 @@ impl World {
             && !self.faults.iter().any(|fault| fault.kind.ends(node))
     }
 
-    /// The group of a place in the order directory, records, audit, as a number.
+    /// The number of the group at an index in the order directory, records, audit.
     pub fn group_number(&self, at: u64) -> u32 {
         let records = u64::from(self.records_groups);
         let group = match at {
@@ -386,7 +388,7 @@ impl World {
         node::config::groups_of(self.records_groups)
     }
 
-    /// The region that a node stands in.
+    /// The region in which a node is located.
     pub fn region(&self, node: u64) -> u64 {
         node % self.regions
     }

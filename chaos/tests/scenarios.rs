@@ -1,4 +1,4 @@
-//! Every scenario in `scenarios/` is a life of a cluster that once went wrong, named after what did. None of them does now.
+//! Each scenario in `scenarios/` is a run that once failed, named after the failure. All must now pass.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

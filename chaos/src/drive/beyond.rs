@@ -19,7 +19,7 @@ impl Driver {
         if is_own_choice {
             self.trace.mark(STOPPED);
         }
-        // Without data or flags it does not know its cluster, so it cannot show anybody its backup store.
+        // Without data or flags it does not know its cluster, so it cannot present its backup store to any node.
         let has_data = self.nodes.get(&id).is_some_and(|node| node.disk.has_data().unwrap_or(false));
         if is_own_choice && (has_data || !self.world.drops_first_start_flags) {
             self.evidence.stopped_by_itself(id);

@@ -40,7 +40,7 @@ struct Loss {
     back_to_ms: u64,
 }
 
-/// Who knows of which lookout, and who could have said so.
+/// Which nodes have which lookouts, and which of them could have objected.
 #[derive(Default)]
 pub(super) struct Evidence {
     nodes: BTreeMap<u64, Witness>,

@@ -1,4 +1,4 @@
-//! The faults of a run as they begin and end, on the nodes and on what lies between them.
+//! Starts and ends a run's faults, on the nodes and on the network.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,7 +20,7 @@ use crate::process::Standstill;
 use crate::wire::Fate;
 use crate::workload::operator::Order;
 
-/// What a fault leaves to be undone.
+/// The action that ends a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Heal {
     Reconnect(Vec<(String, String)>),
@@ -30,11 +30,11 @@ pub(super) enum Heal {
     Room(u64),
     Mirrors(u64),
     Clock(u64, i64),
-    /// A machine that stood still asks for the time.
+    /// A suspended machine sets its clock.
     Woken(u64),
-    /// No snapshot came that could be cut off.
+    /// No snapshot transfer began that could be interrupted.
     Uncut(u64),
-    /// It did not come to the step at which it was to be killed.
+    /// The node did not reach the step at which it was to be killed.
     Spared(u64),
 }
 
@@ -45,17 +45,17 @@ impl Heal {
     }
 }
 
-/// A snapshot that a node receives is cut off if it comes within this time.
+/// A snapshot transfer is interrupted only if it begins within this time.
 const CUT_WITHIN_MS: u64 = 12_000;
-/// A node is killed at a step if it comes there within this time.
+/// A node is killed at a step only if it reaches the step within this time.
 const KILLED_WITHIN_MS: u64 = 3_000;
 
 impl Driver {
-    /// Ends what is over, and begins what is due.
+    /// Ends expired faults and starts those that are due.
     pub(super) fn heal_and_harm(&mut self, sim: &mut Sim<'_>, now: u64) {
         let due: Vec<u64> = self.heals.range(..=now).map(|(at, _)| *at).collect();
         for heal in due.iter().filter_map(|at| self.heals.remove(at)).flatten().collect::<Vec<_>>() {
-            // Another fault of the same sort goes on longer.
+            // Another fault of the same kind may last longer.
             let additive = matches!(heal, Heal::Reconnect(_) | Heal::Clock(..));
             if !additive && self.heals.values().flatten().any(|later| *later == heal) {
                 continue;
@@ -71,7 +71,7 @@ impl Driver {
         }
     }
 
-    /// Something is wrong with these nodes until then; with all of them if none is named.
+    /// Marks these nodes as unhealthy until `until`; all nodes if the list is empty.
     pub(super) fn disturb(&mut self, nodes: &[u64], until: u64) {
         if nodes.is_empty() {
             self.disturbed_ms = self.disturbed_ms.max(until);
@@ -106,7 +106,7 @@ impl Driver {
 
     fn heal_at(&mut self, at: u64, heal: Heal) {
         let nodes = match &heal {
-            // Whoever is cut off is looked at as it is.
+            // Partitions are evaluated from their current state.
             Heal::Reconnect(_) | Heal::Uncut(_) | Heal::Spared(_) => Vec::new(),
             Heal::Latency(a, b) | Heal::Release(a, b) => vec![*a, *b],
             Heal::Sync(node) | Heal::Mirrors(node) | Heal::Room(node) | Heal::Clock(node, _) | Heal::Woken(node) => {
@@ -125,7 +125,7 @@ impl Driver {
             Heal::Latency(a, b) => self.set_latency(sim, a, b),
             Heal::Release(a, b) => {
                 sim.release(name(a), name(b));
-                // What keeps them apart for another reason goes on doing so.
+                // Cuts that other faults caused stay in place.
                 for (from, to) in [(name(a), name(b)), (name(b), name(a))] {
                     if self.cuts.contains_key(&(from.clone(), to.clone())) {
                         sim.partition_oneway(from, to);
@@ -166,7 +166,7 @@ impl Driver {
         }
     }
 
-    /// A host that comes later stands outside of what is walled in.
+    /// A host that starts later is outside every isolated set.
     pub(super) fn wall_out(&mut self, sim: &mut Sim<'_>, newcomer: u64, now: u64) {
         self.walls.retain(|(until, _)| *until > now);
         for (until, inside) in self.walls.clone() {
@@ -222,7 +222,7 @@ impl Driver {
         }
     }
 
-    /// Does what the fault says; false if it met nothing.
+    /// Injects a fault. Returns false if it had nothing to affect.
     fn harm(&mut self, sim: &mut Sim<'_>, kind: Kind, now: u64) -> bool {
         match kind {
             Kind::Crash { node, left, down_ms, silent } => self.crash(sim, node, left, silent, now + down_ms),
@@ -475,7 +475,7 @@ impl Driver {
         }
     }
 
-    /// A process has come to the step at which it was to be killed. What its sockets held goes out.
+    /// Kills a process that has reached its armed step. Data in its sockets is still sent.
     pub(super) fn killed(&mut self, sim: &mut Sim<'_>, node: u64, kill: Kill, now: u64) {
         let Kill { step, left, down_ms } = kill;
         event!(self.trace, "killed {node} {step:?}");
@@ -483,7 +483,7 @@ impl Driver {
         self.crash(sim, node, left, false, now + down_ms);
     }
 
-    /// Cuts off the snapshots of which enough has come.
+    /// Interrupts the snapshot transfers that have received enough pieces.
     pub(super) fn cut_transfers(&mut self, sim: &mut Sim<'_>, now: u64) {
         let due = self.nodes.values().filter(|node| node.disk.cut_is_due()).map(|node| node.id);
         for id in due.collect::<Vec<_>>() {
@@ -491,7 +491,7 @@ impl Driver {
         }
     }
 
-    /// A snapshot that the node receives is cut off now.
+    /// Interrupts the snapshot that the node is receiving.
     fn cut_transfer(&mut self, sim: &mut Sim<'_>, id: u64, now: u64) {
         let by_crash = self.nodes.get(&id).is_some_and(|node| node.cut_by_crash);
         self.trace.mark(if by_crash { "transfer cut by a crash" } else { "transfer cut by its connection" });
@@ -503,7 +503,8 @@ impl Driver {
         }
     }
 
-    /// Has a node propose what it would refuse from anybody; false where it knows no accounts yet.
+    /// Has a node propose a forged command that it would refuse from any client. Returns false if it knows no accounts
+    /// yet.
     fn forge(&mut self, node: u64, now: u64) -> bool {
         let Some(host) = self.nodes.get(&node).filter(|node| node.process.lives()) else { return false };
         let Some(groups) = host.slot.inside().groups.clone() else { return false };
@@ -521,7 +522,8 @@ impl Driver {
         true
     }
 
-    /// Delivers again what was in a node's outboxes, now and when this was done before; false if there was nothing.
+    /// Redelivers the messages in a node's outboxes, and those collected by earlier calls. Returns false if there were
+    /// none.
     fn redeliver(&mut self, node: u64) -> bool {
         let Some(groups) = self.nodes.get(&node).and_then(|node| node.slot.inside().groups.clone()) else {
             return false;

@@ -52,17 +52,17 @@ use crate::workload::status::Contradiction;
 use crate::workload::{self, Means, Office};
 use crate::world::World;
 
-/// How a node is meant to be.
+/// The intended state of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Meant {
     /// It joins later.
     NotStarted,
     Up,
-    /// Started again then.
+    /// To be restarted at this time.
     DownUntil(u64),
     /// Its disk is damaged; operators replace it.
     Damaged,
-    /// No longer of the cluster, or lost for good.
+    /// Removed from the cluster, or permanently lost.
     Removed,
 }
 
@@ -75,25 +75,25 @@ struct NodeHost {
     slot: Slot,
     meant: Meant,
     incarnation: u64,
-    /// Not a first member: it joins through a member.
+    /// Not a founder: it joins through a member.
     joins: bool,
     stopping: bool,
     /// It last stopped by its own choice, although its disk is sound.
     gave_up: bool,
-    /// Of the program that it starts with.
+    /// The feature level of the software version that it starts with.
     level: Level,
-    /// Its disk was full lately.
+    /// Its disk was recently full.
     was_full: bool,
-    /// What cuts off the snapshot that it receives.
+    /// Whether its snapshot transfer is interrupted by a crash rather than a dropped connection.
     cut_by_crash: bool,
-    /// Until when something was wrong with it.
+    /// The end of its last fault.
     disturbed_ms: u64,
-    /// When its machine stood still, from and to: it cannot know how much time it missed.
+    /// The spans in which its machine was suspended. It cannot know how much time it missed.
     stood: Vec<(u64, u64)>,
     bridge: Bridge,
 }
 
-/// Where the host in turmoil finds its side of the network when it is started again.
+/// Where a turmoil host finds its side of the network after a restart.
 type Bridge = Arc<Mutex<Option<HostSide>>>;
 
 /// The result of a run.
@@ -102,25 +102,25 @@ pub struct Run {
     pub trace: Trace,
     pub history: History,
     pub sight: Sight,
-    /// Members of each group at the end, and where each live node stands in it.
+    /// The final members of each group, with the state of each live node's replica.
     pub stands: Vec<Stand>,
-    /// The same of the mirrors.
+    /// The same for the mirrors.
     pub mirrors: Vec<Stand>,
     /// By node, the highest values that its queues had.
     pub queues: BTreeMap<u64, BTreeMap<String, f64>>,
     /// By node, how many records its indexes held at the end.
     pub indexes: BTreeMap<u64, BTreeMap<String, f64>>,
-    /// Spans of time in which a quorum of every group was well, and had been for a while.
+    /// The spans in which a quorum of every group was healthy, and had been for a while.
     pub steady: Vec<Steady>,
-    /// Spans of time in which a records group was down, and lanes had to go on without it.
+    /// The spans in which a records group was down, and lanes had to work without it.
     pub bridged: Vec<Steady>,
     /// Moments of both kinds of span, in a world with manifests.
     pub watch: Vec<WatchSample>,
-    /// By node, when its machine stood still, from and to.
+    /// By node, the spans in which its machine was suspended.
     pub stood: BTreeMap<u64, Vec<(u64, u64)>>,
-    /// By node, where it kept backups.
+    /// By node, its backup store.
     pub vaults: BTreeMap<u64, Vault>,
-    /// Whether all came right in time, so that the clients went home.
+    /// Whether the cluster recovered in time, so that the clients stopped normally.
     pub closed: bool,
     /// When some node last knew of a split that was not over.
     pub splitting_ms: u64,
@@ -133,7 +133,7 @@ pub struct Run {
     pub travellers: Arc<Vec<generator::Traveller>>,
 }
 
-/// How a replica stands at the end.
+/// The final state of a replica.
 #[derive(Debug, Clone)]
 pub struct Stand {
     pub node: u64,
@@ -147,7 +147,7 @@ pub struct Stand {
 }
 
 impl Run {
-    /// What was broken, so far as it was seen while the run went on.
+    /// The violations that the monitors found during the run.
     pub fn violations(&self) -> Vec<Violation> {
         self.sight.seen().violations.clone()
     }
@@ -158,8 +158,8 @@ fn network_step_ms(world: &World) -> u64 {
     world.latency_ms.0.clamp(1, 2)
 }
 
-/// Tokio drops what is left of a runtime in an order that depends on task numbers, which count through a whole process: a run
-/// begins at the same number, whatever ran before it.
+/// Tokio drops a runtime's remaining tasks in an order that depends on task ids, which are process-wide. Align them so
+/// that a run does not depend on what ran before it.
 fn align_task_ids() {
     #[allow(clippy::expect_used, reason = "a runtime without threads and sockets has nothing that fails")]
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
@@ -248,7 +248,7 @@ struct Driver {
     connections: Connections,
     nodes: BTreeMap<u64, NodeHost>,
     vaults: BTreeMap<u64, Vault>,
-    /// By node, how a second act has it started.
+    /// By node, the startup changes that a second act has made.
     setups: BTreeMap<u64, second_act::Setup>,
     clients: Vec<Process>,
     rng: Rng,
@@ -268,9 +268,9 @@ struct Driver {
     heals: BTreeMap<u64, Vec<Heal>>,
     /// By directed pair of hosts, how many faults keep them apart.
     cuts: BTreeMap<(String, String), u32>,
-    /// Nodes that nothing passes to from outside, and until when.
+    /// Isolated sets of nodes, each with the end of its isolation.
     walls: Vec<(u64, Vec<u64>)>,
-    /// Until when something was wrong that is not one node's.
+    /// The end of the last fault that was not specific to one node.
     disturbed_ms: u64,
     steady: Vec<Steady>,
     bridged: Vec<Steady>,
@@ -280,11 +280,11 @@ struct Driver {
     next_node: u64,
     /// How far every clock is behind until the night, if there is one.
     early_ms: i64,
-    /// Fewer than a majority of the nodes were well when this was last looked at.
+    /// Whether fewer than a majority of the nodes were healthy at the last check.
     without_quorum: bool,
-    /// When the clients went home.
+    /// When the clients stopped.
     closed_ms: Option<u64>,
-    /// Where the audit groups stood when the clients' work was done, and when backups last lacked some of that.
+    /// The audit groups' positions when the clients finished, and when the backups were last behind them.
     to_back_up: Option<BTreeMap<GroupId, u64>>,
     backups_behind_ms: u64,
     /// When repair last had work, or could have got some.
@@ -357,7 +357,7 @@ impl Driver {
         }
     }
 
-    /// A host in turmoil for a process, whose side of the network is found in the bridge whenever it is started.
+    /// Creates a turmoil host for a process. On each start, the host takes its side of the network from the bridge.
     fn host(&self, sim: &mut Sim<'_>, name: &str) -> Bridge {
         let bridge: Bridge = Arc::default();
         let (host, connections, trace, slot) =
@@ -369,7 +369,7 @@ impl Driver {
                 if let Some(side) = side {
                     crate::wire::serve(host, side, connections, trace).await;
                 }
-                // The process is gone; what its sockets still hold goes out.
+                // The process has exited; data in its sockets is still sent.
                 std::future::pending::<turmoil::Result>().await
             }
         });
@@ -458,7 +458,7 @@ impl Driver {
         self.nodes.keys().map(|id| name(*id)).chain(self.clients.iter().map(|client| client.name.clone())).collect()
     }
 
-    /// Ways between regions are longer.
+    /// Latency is higher between regions.
     fn set_latencies(&self, sim: &mut Sim<'_>) {
         for a in self.nodes.keys() {
             for b in self.nodes.keys().filter(|b| *b > a) {
@@ -521,7 +521,7 @@ impl Driver {
         node.process.start(mix(self.world.seed, id), node.incarnation, main);
     }
 
-    /// A member that runs, for a node that joins.
+    /// A running member through which a node can join.
     fn member_to_join(&mut self, joining: u64) -> Option<String> {
         let living: Vec<u64> =
             self.living().into_iter().filter(|id| *id != joining && *id <= self.world.nodes).collect();
@@ -589,7 +589,7 @@ impl Driver {
         }
     }
 
-    /// What the replicas say of the ages of their copies; of a machine that stood still nobody asks it for a while.
+    /// Checks the staleness that replicas report. A machine that was suspended is exempt for a while.
     fn look_at_copies(&mut self, now: u64) {
         for node in self.nodes.values() {
             let copies = std::mem::take(&mut node.slot.inside().copies);
@@ -600,7 +600,7 @@ impl Driver {
         }
     }
 
-    /// Processes that have ended, are to be started again, or were replaced.
+    /// Handles processes that have exited, are due to restart, or were replaced.
     fn look_after_nodes(&mut self, sim: &mut Sim<'_>, now: u64) {
         for (order, done) in self.orders.take_done() {
             for node in order.removes().into_iter().filter(|_| done) {
@@ -615,7 +615,7 @@ impl Driver {
             }
             self.changes.push((now, now));
             if order.changes() {
-                // Who votes and who leads may have changed.
+                // The voters and leaders may have changed.
                 self.disturb(&[], now);
             }
         }
@@ -632,7 +632,7 @@ impl Driver {
         }
     }
 
-    /// A process has ended by itself: whoever looks after it starts it again, unless its disk is damaged.
+    /// Handles a process that exited by itself: it is restarted unless its disk is damaged.
     fn ended(&mut self, sim: &mut Sim<'_>, id: u64, ended: host::Ended, now: u64) {
         self.end_process(sim, id, Left::All, false);
         if self.world.family == Family::Beyond {
@@ -663,7 +663,7 @@ impl Driver {
         }
     }
 
-    /// Operators take a damaged node out and another one in.
+    /// Has the operators replace a damaged node with a new one.
     fn replace(&mut self, sim: &mut Sim<'_>, id: u64, now: u64) {
         let fresh = self.next_node;
         self.next_node += 1;
@@ -675,7 +675,7 @@ impl Driver {
         self.orders.give(Order::Add { node: fresh, learner: false });
     }
 
-    /// A new node is started, for operators to take it in.
+    /// Starts a new node for the operators to add.
     fn start_new(&mut self, sim: &mut Sim<'_>, id: u64, now: u64) {
         self.add_host(sim, id, true);
         self.set_latencies(sim);
@@ -686,7 +686,7 @@ impl Driver {
         self.start(sim, id);
     }
 
-    /// Ends a process between two instructions. `silent`: nobody is told by its machine.
+    /// Kills a process immediately. With `silent`, its machine does not notify the peers.
     fn end_process(&mut self, sim: &mut Sim<'_>, id: u64, left: Left, silent: bool) {
         let Some(node) = self.nodes.get_mut(&id) else { return };
         node.slot.gone();
@@ -703,7 +703,7 @@ impl Driver {
         }
     }
 
-    /// How the replicas, or the mirrors, stand now.
+    /// The current state of the replicas, or of the mirrors.
     fn stands(&self, of_mirrors: bool) -> Vec<Stand> {
         let mut stands = Vec::new();
         for node in self.nodes.values() {

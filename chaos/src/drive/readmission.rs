@@ -76,7 +76,8 @@ impl Driver {
         true
     }
 
-    /// Has a node started again that ended as the manual says it does before its reset. False for any other end.
+    /// Restarts a node that exited in the way that the manual describes for the time before its reset. Returns false
+    /// for any other exit.
     pub(super) fn restart_unadmitted(&mut self, id: u64, ended: &Ended, now: u64) -> bool {
         let Some(Readmitting { directory, .. }) = self.readmitting.as_ref().filter(|it| it.node == id) else {
             return false;

@@ -129,7 +129,7 @@ impl Stage {
         self.ask(|driver, _, _| driver.vaults.clone()).await
     }
 
-    /// Changes what a node is started with from now on.
+    /// Changes a node's configuration for all later starts.
     pub async fn set_up(&self, node: u64, setup: impl Fn(&mut Config, &mut Env) + Send + 'static) {
         self.ask(move |driver, _, _| drop(driver.setups.insert(node, Box::new(setup)))).await;
     }

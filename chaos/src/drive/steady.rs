@@ -1,4 +1,4 @@
-//! When everything must work: the spans in which enough nodes are well, and the end of a run.
+//! Tracks when everything must work: the spans in which enough nodes are healthy, and the end of a run.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
@@ -10,15 +10,15 @@ use raft::group::Group;
 use super::{Driver, Meant, name};
 use crate::family::Family;
 
-/// All must be well for so long, and be used, before the clients go home.
+/// The cluster must be healthy and in use for this long before the clients stop.
 const WELL_MS: u64 = 4_000;
-/// After that the run goes on for so long, so that everything is delivered, indexed and replicated.
+/// The run then continues for this long, so that everything is delivered, indexed and replicated.
 const QUIET_MS: u64 = 9_000;
-/// Nodes write by their own timers too. What they wrote just before the end has so long at most to arrive.
+/// Nodes also write on their own timers. A write just before the end has at most this long to arrive.
 const LANDING_MS: u64 = 1_000;
-/// A node that has just gained a group copies its state before it backs up its log. It has so long for that.
+/// The time allowed for a node that has just gained a group, which copies its state before it backs up its log.
 const BACKUP_MS: u64 = 30_000;
-/// What went wrong must have been over for so long before everything is expected to work.
+/// Everything is expected to work once the last fault has been over for this long.
 pub const STEADY_AFTER_MS: u64 = 8_000;
 
 /// A span of time in which primary queries must be answered.
@@ -26,7 +26,7 @@ pub const STEADY_AFTER_MS: u64 = 8_000;
 pub struct Steady {
     pub from_ms: u64,
     pub to_ms: u64,
-    /// The nodes that were well all the time.
+    /// The nodes that were healthy throughout.
     pub well: BTreeSet<u64>,
 }
 
@@ -38,7 +38,7 @@ fn extend(spans: &mut Vec<Steady>, well: BTreeSet<u64>, now: u64) {
 }
 
 impl Driver {
-    /// Notes the spans in which enough nodes are well, and have been for a while, that everything must be answered.
+    /// Records the spans in which enough nodes have been healthy for long enough that every query must be answered.
     pub(super) fn look_at_steadiness(&mut self, now: u64) {
         if self.orders.changes_pending() {
             self.disturbed_ms = self.disturbed_ms.max(now);
@@ -48,7 +48,8 @@ impl Driver {
         let cuts = &self.cuts;
         let one_way = |a: u64, b: u64| cuts.contains_key(&(name(a), name(b)));
         let cut = |a: u64, b: u64| !cuts.is_empty() && (one_way(a, b) || one_way(b, a));
-        // Whoever is cut off from half of the others is ill; the others only where they are cut off from each other.
+        // A node cut off from half of the others is unhealthy. The rest are unhealthy only if they are cut off from
+        // each other.
         let is_lone = |a: &u64| members.iter().filter(|b| *b != a && cut(*a, **b)).count() * 2 >= members.len();
         let lone: BTreeSet<u64> = members.iter().copied().filter(is_lone).collect();
         let is_apart = |a: u64| lone.contains(&a) || members.iter().any(|b| *b != a && !lone.contains(b) && cut(a, *b));
@@ -79,7 +80,7 @@ impl Driver {
             let voters = group.status().voters;
             voters.iter().filter(|voter| well.contains(&voter.0)).count() * 2 <= voters.len()
         };
-        // Another stands in for an audit group that was added.
+        // Another audit group takes over for one that was added.
         match groups.iter().find(is_lost) {
             Some(lost) if lost.id() <= FIRST => {
                 if self.world.sharded.is_some()
@@ -141,8 +142,8 @@ impl Driver {
         !due.is_empty()
     }
 
-    /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
-    /// done.
+    /// Whether the run is over: the cluster was healthy for a while after the last fault, the clients have stopped, and
+    /// their remaining work is done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
         match self.world.family {
             Family::Standard | Family::Swarm => {}

@@ -36,7 +36,7 @@ pub fn draw(seed: u64) -> World {
     world.latency_ms.0 = world.latency_ms.0.max(2);
     world.clocks.truncate(world.nodes as usize);
     world.faults = fault::draw(&world, &mut Rng::new(seed, 2));
-    // The others need clients, operators, or a node that repairs itself.
+    // The other faults need clients, operators, or a node that repairs itself.
     world.faults.retain(|fault| {
         !matches!(
             fault.kind,

@@ -28,17 +28,17 @@ use crate::topics::archive::is_alert;
 use crate::trace::Trace;
 use crate::world::World;
 
-/// Where nodes listen.
+/// The port on which nodes listen.
 pub const PORT: u16 = 7000;
-/// Between two looks at a node's queues.
+/// The interval between samples of a node's state.
 const LOOK: Duration = Duration::from_millis(50);
-/// Looks at the ages of copies between two at the queues, which cost more.
+/// Queues cost more to sample than replica staleness, so they are sampled once in this many intervals.
 const LOOKS_BETWEEN: u64 = 5;
 
 /// The metric of how many records an index holds.
 const INDEX_RECORDS: &str = "portcullis_index_records";
 
-/// The keys of every simulated cluster: a root key, and another that may take its place.
+/// The keys of every simulated cluster: a root key, and a second one to rotate to.
 pub fn keyring() -> Keyring {
     let first = RootKeys::first([7; 32]);
     Keyring::of(first.followed_by([8; 32]).unwrap_or(first))
@@ -54,10 +54,10 @@ pub fn address(node: u64) -> String {
     format!("node-{node}:{PORT}")
 }
 
-/// What a replica says of its copy of a group.
+/// What a replica reports about its copy of a group.
 pub struct HeldCopy {
     pub group: GroupId,
-    /// How old it may be.
+    /// The upper bound on its staleness.
     pub age: Duration,
     pub applied: u64,
 }
@@ -65,12 +65,12 @@ pub struct HeldCopy {
 /// How a node ended by itself.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ended {
-    /// As its process would say it; 0 if it was asked to.
+    /// The exit code of the process; 0 after a requested stop.
     pub exit_code: u8,
     pub reason: String,
 }
 
-/// What is seen of a node from outside.
+/// The externally observed state of a node.
 #[derive(Clone, Default)]
 pub struct Slot(Arc<Mutex<Inside>>);
 
@@ -79,7 +79,7 @@ pub struct Inside {
     /// Its replicas, while it runs.
     pub groups: Option<Groups>,
     pub ended: Option<Ended>,
-    /// What its replicas last said of themselves, until somebody takes it.
+    /// Its replicas' latest reports, until they are taken.
     pub copies: Vec<HeldCopy>,
     /// By name, the highest value that a queue's metric had.
     pub queues: BTreeMap<String, f64>,
@@ -93,25 +93,25 @@ pub struct Inside {
 }
 
 impl Slot {
-    /// What is seen.
+    /// Locks the observed state.
     pub fn inside(&self) -> MutexGuard<'_, Inside> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Asks the node to stop in order.
+    /// Asks the node to shut down gracefully.
     pub fn stop(&self) {
         if let Some(stop) = &self.inside().stop {
             stop.notify_one();
         }
     }
 
-    /// Forgets what belongs to a process that is gone.
+    /// Clears the state of a process that has exited.
     pub fn gone(&self) {
         let mut inside = self.inside();
         (inside.groups, inside.stop) = (None, None);
     }
 
-    /// How it ended by itself, once.
+    /// Takes the reason for which the node exited by itself, if it did.
     pub fn take_ended(&self) -> Option<Ended> {
         self.inside().ended.take()
     }
@@ -140,7 +140,7 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
         level: Level::NEWEST,
         timings: world.timings(),
         searches: 2,
-        // Its people ask less than anybody may: rates are not what is sought here.
+        // The clients stay below every rate limit: rate limiting is not under test here.
         capacity: Capacity { budget_factor: 1, ..Capacity::of(64, world.gated.then_some(1_000)) },
         gated: world.gated,
         ceremony: world.gated.then(|| Ceremony::signed(people::SECRET)),
@@ -171,7 +171,7 @@ pub fn options(world: &World) -> Options {
     options
 }
 
-/// What a node stands on.
+/// The environment in which a node runs.
 pub fn env(
     network: Arc<dyn Network>,
     clock: Arc<WallClock>,
@@ -198,19 +198,20 @@ pub fn env(
     }
 }
 
-/// The tables of all nodes and of their judge: frozen, so one copy tells nothing from one node to another.
+/// The matching tables of all nodes and of the oracles. They are immutable, so sharing them leaks nothing between
+/// nodes.
 pub fn tables() -> Arc<Tables> {
     static TABLES: OnceLock<Arc<Tables>> = OnceLock::new();
     TABLES.get_or_init(|| Arc::new(Tables::standard())).clone()
 }
 
-/// The access policies that any node has read: what a text says is the same for all, and reading it takes long.
+/// A cache of parsed access policies that all nodes share, since parsing is slow and gives the same result everywhere.
 fn policies() -> Arc<Library> {
     static POLICIES: OnceLock<Arc<Library>> = OnceLock::new();
     POLICIES.get_or_init(Arc::default).clone()
 }
 
-/// The life of a node, from its start until it ends.
+/// Runs a node from start to exit.
 pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace: Trace) {
     let id = config.node;
     let stop = Arc::new(Notify::new());
@@ -281,7 +282,7 @@ fn end(slot: &Slot, error: &NodeError) {
     slot.inside().ended = Some(Ended { exit_code: error.exit_code(), reason });
 }
 
-/// Asked here, since only inside of the process its clock runs.
+/// Called here because the node's clock runs only inside its process.
 fn note_copies(groups: &Groups, slot: &Slot) {
     let copy = |group: &raft::group::Group| {
         Some(HeldCopy {

@@ -1,4 +1,4 @@
-//! A node that is only the Raft layer. It writes entries of working state, and reads back those that any node was told of.
+//! A node with only the Raft layer. It writes entries of working state, and reads back those acknowledged to any node.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -37,7 +37,7 @@ use crate::{event, people};
 const GROUPS: [GroupId; 2] = [GroupId::Directory, GroupId::Records(0)];
 const DEADLINE: Duration = Duration::from_secs(2);
 
-/// What all nodes were told; clones share it.
+/// The writes acknowledged to any node; clones share it.
 #[derive(Clone, Default)]
 pub struct Writes(Arc<Mutex<Told>>);
 

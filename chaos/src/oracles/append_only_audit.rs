@@ -1,6 +1,6 @@
-//! AppendOnlyAudit: every root that anybody was ever told is a prefix of its year of the log as it is at the end, and the log at the end
-//! holds every leaf that any replica ever applied, on every replica or in the archive; each year follows the last; within a session and within a port events
-//! are numbered without a gap.
+//! AppendOnlyAudit: every root that a client received is that of a prefix of its year in the final log. The final log
+//! holds every leaf that any replica applied, on every replica or in the archive. Each year follows the previous one,
+//! and events are numbered without gaps within a session and within a port.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::history::{Answer, Call};
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let end = case.run.trace.now_ms();
-    // The log is what was ever applied of it, which every replica must still have at the end.
+    // The log consists of all leaves ever applied, and every replica must still have them at the end.
     let mut logs: BTreeMap<GroupId, Log> = BTreeMap::new();
     for ((group, index), leaf) in &case.seen.leaves {
         if let Err(wrong) = logs.entry(*group).or_default().push(*index, leaf) {
@@ -29,7 +29,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (node, group) = (stand.node, stand.group);
         for (index, leaf) in (stand.holds.archived..).zip(&stand.holds.leaves) {
             let seen = case.seen.leaves.get(&(group, index as u64)).map(|leaf| leaf.hash());
-            // What was damaged on purpose shows when it is read.
+            // Injected damage is detected when it is read.
             if *leaf != seen && !case.seen.damaged(node, group) {
                 found.push((end, format!("{group}: node {node} ends with another leaf {index} than was applied")));
                 break;
@@ -52,7 +52,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let Some(Answer::Checkpoint(checkpoint)) = operation.answer() else { continue };
         let group = checkpoint.group.parse().unwrap_or(GroupId::Audit(0));
         let of_year = logs.get(&group).and_then(|log| log.years.get(&checkpoint.year));
-        // Before its first event a log names no year that it has.
+        // Before its first event, a log has no year to name.
         let root = match checkpoint.size {
             0 => Some(empty_root()),
             size => of_year.and_then(|year| year.roots.get(size as usize)).copied(),
@@ -105,7 +105,7 @@ impl Log {
             return Err(format!("leaf {index} was applied and not all before it"));
         }
         self.size += 1;
-        // One that does not open is found by whoever reads it, and belongs where the one before it does.
+        // An undecodable leaf is reported by its reader, and counts towards the year of the previous leaf.
         let opened = leaf.open(index).ok();
         let before = self.years.last_key_value().map(|(year, log)| (*year, log));
         let year = match &opened {

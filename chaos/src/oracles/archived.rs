@@ -43,7 +43,7 @@ fn meets_a_loss(case: &Case<'_>, operation: &Operation) -> bool {
 }
 
 fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
-    // A receipt without an event is NoUnauditedAnswer's.
+    // NoUnauditedAnswer reports a receipt without an event.
     let mut events = inquiry.receipts.iter().filter_map(|receipt| Some((receipt, case.evidence.event(receipt)?)));
     let Some((receipt, event)) = events.clone().next() else { return Ok(()) };
     let is_archived = event.leaf.index < inquiry.archived;

@@ -1,6 +1,6 @@
-//! Available: primary queries are answered within their deadline while a quorum of every group is well and has been for a
-//! while, however the other nodes fare. That a port is answered without one is judged in [`super::islands`].
-//! In a sharded cluster, lanes are also answered, and their decisions taken, while a records group is down.
+//! Available: primary queries are answered within their deadline while a quorum of every group has been healthy for a
+//! while, whatever happens to the other nodes. [`super::islands`] checks that a port is served without a quorum. In a
+//! sharded cluster, lanes are also answered, and their decisions recorded, while a records group is down.
 
 use std::collections::BTreeSet;
 
@@ -15,10 +15,10 @@ use crate::clock::EPOCH_MS;
 use crate::drive::Steady;
 use crate::history::{Answer, Call, Operation};
 
-/// Clocks of nodes are ahead or behind by so much at most while nothing is wrong with them.
+/// The maximum skew of a healthy node's clock.
 pub(super) const SKEW_MS: u64 = 500;
 
-/// The time without trouble that all of a call lies in, if it does: everything must work there.
+/// The steady span that contains the whole call, if any. Everything must work in such a span.
 pub(super) fn steady_time<'a>(case: &Case<'a>, operation: &Operation) -> Option<&'a Steady> {
     span_of(&case.run.steady, operation)
 }
@@ -30,24 +30,24 @@ fn span_of<'a>(spans: &'a [Steady], operation: &Operation) -> Option<&'a Steady>
     span.filter(|span| operation.node.is_none_or(|node| span.well.contains(&node)))
 }
 
-/// Whether what was taken away from the caller during the call ended the session that it had begun.
+/// Whether a revocation during the call ended the caller's session.
 fn is_ended_meanwhile(case: &Case<'_>, operation: &Operation, error: &ClientError) -> bool {
     let epoch = |moment: &Moment| moment.account(&operation.user).map(|account| account.profile.epoch);
     let epochs: BTreeSet<_> = case.powers.of_call(case, operation).iter().map(epoch).collect();
     error.code == "session-needed" && epochs.len() > 1
 }
 
-/// Whether he has spent a budget of distinct records: that nobody else is refused for it, `Harvested` judges.
+/// Whether the caller has used up a quota of distinct records. `Harvested` checks that such refusals are justified.
 fn has_spent(error: &ClientError) -> bool {
     error.code == BUDGET_SPENT
 }
 
-/// Whether a rule of access refuses, and it shut the function to the caller at some time of the call.
+/// Whether the error is an access denial, and the caller did lack the function at some time during the call.
 fn is_refused_rightly(case: &Case<'_>, operation: &Operation, error: &ClientError) -> bool {
-    // Of a log-on the directory says so itself.
+    // For a log-on, the directory itself reports the denial.
     let by_rule = error.code == "not-entitled" || Denial::ALL.iter().any(|denial| denial.code() == error.code);
     let Some(function) = function_of(operation).filter(|_| by_rule) else { return false };
-    // The node that decided has a clock of its own, and windows begin and end by it.
+    // Time windows open and close by the deciding node's own clock.
     let ended = operation.ended.as_ref().map_or(operation.begun_ms, |(_, at, _)| *at);
     let times = [operation.begun_ms.saturating_sub(SKEW_MS), operation.begun_ms, ended, ended + SKEW_MS];
     let times = times.map(|ms| UnixMillis(EPOCH_MS + ms));
@@ -55,7 +55,7 @@ fn is_refused_rightly(case: &Case<'_>, operation: &Operation, error: &ClientErro
     case.powers.of_call(case, operation).iter().any(shut)
 }
 
-/// Whether an answer at primary is a part of one, and its evidence.
+/// Whether a primary answer is partial, and its audit reference.
 fn told(answer: &Answer) -> Option<(bool, &v1::AuditRef)> {
     match answer {
         Answer::Screened(answer) => Some((answer.partial, answer.audit.as_ref()?)),
@@ -74,7 +74,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Call::Dispose { .. } => bridged.is_some(),
             _ => false,
         };
-        // The port asks one node alone, whether it is there or not.
+        // A port's supervisor queries one node only, whether or not it is up.
         if !is_judged || crate::people::PORT_CHIEFS.contains(&operation.user.as_str()) {
             continue;
         }
@@ -86,7 +86,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             None => {
                 found.push((operation.begun_ms, format!("question {number} of {} was never answered", operation.user)))
             }
-            // By the directory as it was then; an account that may not ask is answered by its refusal.
+            // Judged by the directory at that time: for an unauthorised account, a refusal counts as an answer.
             Some((_, _, Err(error)))
                 if is_refused_rightly(case, operation, error)
                     || is_ended_meanwhile(case, operation, error)

@@ -1,15 +1,15 @@
-//! No queue above its bound.
+//! No queue exceeds its bound.
 
 use super::{Case, Findings};
 
-/// Metrics of queues, with the bound of each. (An outbox is no queue that could refuse: what stands in it was committed.)
+/// The queue metrics and their bounds. Outboxes are not listed: their messages are committed and cannot be refused.
 const BOUNDS: [(&str, f64); 13] = [
     ("portcullis_admission_waiting", model::base::limits::ADMISSION_QUEUE_MAX as f64),
     ("portcullis_audit_queue", model::base::limits::AUDIT_QUEUE_MAX as f64),
     ("portcullis_island_queue", model::base::limits::AUDIT_QUEUE_MAX as f64),
     ("portcullis_excess_waiting", model::base::limits::EXCESS_PAUSED_MAX as f64),
     ("portcullis_denials_queue", model::base::limits::DENIALS_QUEUE_MAX as f64),
-    // The queue, and what was taken from it at once.
+    // The queue plus one batch taken from it.
     ("portcullis_looks_back_waiting", 2.0 * model::base::limits::NOTICES_QUEUE_MAX as f64),
     ("portcullis_seen_queue", model::base::limits::SEEN_QUEUE_MAX as f64),
     ("portcullis_shown_queue", model::base::limits::SHOWN_QUEUE_MAX as f64),
@@ -20,7 +20,7 @@ const BOUNDS: [(&str, f64); 13] = [
     ("portcullis_searches_waiting", node::SEARCHES_WAITING_MAX as f64),
 ];
 
-/// Whether a metric is that of a queue: one that is known, or that is called one.
+/// Whether a metric belongs to a queue: it is either listed or named like one.
 pub fn is_queue(metric: &str) -> bool {
     let called = ["queue", "waiting"].iter().any(|part| metric.ends_with(part));
     called || BOUNDS.iter().any(|(known, _)| *known == metric)

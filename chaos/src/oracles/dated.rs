@@ -1,5 +1,6 @@
-//! A local answer says how old its copy may be; it is not older. Judged by what was acknowledged to somebody before the moment
-//! that the answer claims to know of. To the millisecond it is judged in `sight/`, by what each replica says of its copy.
+//! A local answer states the maximum staleness of its replica, and the replica is no staler. This is checked against
+//! the writes acknowledged before the time that the answer claims. `sight/` checks each replica's own claim to the
+//! millisecond.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,7 @@ pub const BLIND_MS: u64 = CLOCK_SET_MS + 100;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    // By group, when entries up to which index had been acknowledged.
+    // By group, when each log index was acknowledged.
     let mut acknowledged: BTreeMap<GroupId, BTreeMap<u64, u64>> = BTreeMap::new();
     for operation in case.operations {
         if let (Some(Answer::Changed(change)), Some((_, ended_ms, _))) = (operation.answer(), &operation.ended)
@@ -30,7 +31,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
     }
     for (number, operation) in case.operations.iter().enumerate() {
-        // All questions of an inspection stand on one moment.
+        // All queries of an inspection use the same positions.
         let Some((message, answer)) = operation.screenings().into_iter().next() else { continue };
         let (Some(event), Some(as_of)) = (case.evidence.of_screen(&answer), &answer.as_of) else { continue };
         if message.freshness == "linearizable" {
@@ -42,7 +43,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if stood.any(|(from, to)| *from <= ended_ms && operation.begun_ms < to + BLIND_MS) {
             continue;
         }
-        // An island that started alone knows the age of its copy by its clock.
+        // An island that started offline derives its copy's age from its wall clock.
         let was_set = |kind: &Kind| matches!(kind, Kind::ClockJump { node, .. } if *node == header.node);
         if event.is_decided_alone() && case.run.world.faults.iter().any(|fault| was_set(&fault.kind)) {
             continue;
@@ -65,9 +66,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// At most how old the answer says it is.
+/// The maximum age that the answer claims.
 fn age(at: UnixMillis, time: &str) -> Option<u64> {
-    // The claimed second, by counting back from the node's own time: there is no need to read dates.
+    // Find the claimed second by counting back from the node's time, which avoids parsing dates.
     (0..20).find(|seconds| at.before(seconds * 1_000).rfc3339_seconds() == time).map(|seconds| {
         // Within the second, the claim may be as early as its beginning.
         seconds * 1_000 + at.0 % 1_000

@@ -1,7 +1,7 @@
-//! Deadlines: a lookout whose time on primary is over goes off it by its group's log, not before that time and soon after
-//! it, and by no node's own clock: until the log says so it is shown and marked as overdue, and from then on no lane shows
-//! it. The first day of unapproved lookouts and additions that were made before a night ([`Kind::Night`]) ends
-//! among the faults; in other worlds no deadline passes.
+//! Deadlines: a lookout whose time on primary has ended is taken off by its group's log, never early, soon afterwards,
+//! and never by a node's own clock. Until then it is shown and marked as overdue; from then on no lane shows it.
+//! Unapproved lookouts and additions made before a [`Kind::Night`] reach the end of their first day during the faults;
+//! in other worlds no deadline passes.
 
 use model::base::ids::RecordId;
 use model::base::limits::CLOCK_AHEAD_MAX_MS;
@@ -15,10 +15,10 @@ use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
 use crate::sight::SeenVersion;
 
-/// A deadline has taken effect so long after it passed, once all nodes are well: whoever leads looks each second.
+/// With all nodes healthy, a deadline takes effect within this time: the leader checks every second.
 const SWEPT_WITHIN_MS: u64 = 5_000;
 
-/// Where a lookout stands towards primary.
+/// A lookout's placement with regard to primary.
 fn place(record: &StoredRecord) -> Option<&Place> {
     record.header.life.primary.as_ref()
 }
@@ -28,12 +28,12 @@ pub(super) fn is_on_primary(record: &StoredRecord) -> bool {
     place(record).is_some_and(|place| matches!(place.stage, Stage::Provisional | Stage::Approved))
 }
 
-/// When its time there ends, if it is there for a time.
+/// When its time on primary ends, if that is limited.
 pub(super) fn until(record: &StoredRecord) -> Option<UnixMillis> {
     place(record).filter(|_| is_on_primary(record))?.until
 }
 
-/// Whether it was the end of its time on primary that made a version of a lookout.
+/// Whether a lookout version was created by the expiry of its time on primary.
 pub(super) fn is_expiry(case: &Case<'_>, id: RecordId, version: u64) -> bool {
     let is_expired = |version: u64| {
         let place = case.seen.versions.get(&(id, version)).and_then(|seen| place(&seen.record));
@@ -48,7 +48,8 @@ pub(super) fn is_expiry(case: &Case<'_>, id: RecordId, version: u64) -> bool {
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = shown(case);
     let clocks_are_right = !case.run.world.faults.iter().any(|fault| matches!(fault.kind, Kind::ClockJump { .. }));
-    // In the last span of a run that came right all nodes are well. Before, a leader whose clock is behind may be late.
+    // All nodes are healthy in the last span of a run that recovered. Before that, a leader with a slow clock may be
+    // late.
     let last = case.run.steady.last().filter(|_| case.run.closed);
     let (well_ms, end_ms) = last.map_or((0, 0), |span| (span.from_ms, span.to_ms));
     for ((id, version), seen) in &case.seen.versions {
@@ -76,7 +77,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// What answers say of it: by the question's own time that it is overdue, and by the log that it is off primary.
+/// Checks the answers: a lookout is overdue by the query's time, and off primary by the log.
 fn shown(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
@@ -84,7 +85,7 @@ fn shown(case: &Case<'_>) -> Findings {
             let Some(event) = case.evidence.of_screen(&answer) else { continue };
             for hit in answer.hits.iter().chain(&answer.possible) {
                 let id = hit.id.parse::<RecordId>().unwrap_or_default();
-                // What nobody made is another oracle's.
+                // Another oracle reports versions that were never written.
                 let Some(seen) = case.seen.versions.get(&(id, hit.version)) else { continue };
                 let overdue = until(&seen.record).is_some_and(|until| until.0 <= event.leaf.header.at_ms);
                 if overdue {

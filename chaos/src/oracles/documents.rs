@@ -2,8 +2,9 @@
 //! answer, and refers exactly if that is a report. A report that an island or a deferred check missed is found later, unless
 //! it was lifted, and nothing else is. A mirror has no row of a valid document.
 //!
-//! A change must have reached a connected node if it was acknowledged longer ago than a copy may be old. It has reached any
-//! node whose last two answers stand on it. One is not enough: an issuer record is fetched while the search takes its positions.
+//! A change must have reached a connected node if it was acknowledged longer ago than the maximum staleness. It has
+//! reached any node whose last two answers include it in their positions. One answer is not enough: an issuer record is
+//! fetched while the search takes its positions.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +41,7 @@ fn is_report(state: &str) -> bool {
     ![VALID, UNKNOWN, UNCHECKED].contains(&state)
 }
 
-/// How a passport stood after so many of its versions.
+/// A passport's status after `count` versions.
 fn state_after(versions: &[Version<'_>], count: usize) -> &'static str {
     let newest = versions[..count].last().filter(|it| it.seen.record.header.state == RecordState::Active);
     newest.map_or(UNKNOWN, |it| it.document.status.code())

@@ -1,4 +1,4 @@
-//! Durable: what was acknowledged is there at the end, on every member of its group, whatever crashed in between.
+//! Durable: every acknowledged write is on every member of its group at the end, despite any crashes.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
-//! Encounters: what an officer decided of those who stood at his lane is recorded once, a crossing for each, however often
-//! he had to send it and whoever led; nobody else crosses, and nobody by halves. Whoever asks for the crossings of an
-//! encounter that was acknowledged finds these. What an island recorded arrives with its own time and officer.
+//! Encounters: an officer's decision is recorded exactly once, as one crossing for each traveller, despite retries and
+//! leader changes. No other crossing is recorded, and none partially. A query for an acknowledged encounter returns its
+//! crossings. Decisions recorded on an island arrive with their original time and officer.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use super::{Case, Findings};
 use crate::history::{Answer, Call};
 use crate::people::PORT_CHIEFS;
 
-/// The crossings of an encounter, by their places.
+/// The crossings of an encounter, in traveller order.
 type Crossings = Vec<(RecordId, Crossing)>;
 
 /// An encounter, and whether it is the final decision on its referrals.
@@ -58,7 +58,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let of_encounter = recorded.get(&(encounter, is_final)).into_iter().flatten();
         let mut there: Vec<String> = of_encounter.map(|(id, _)| id.to_string()).collect();
         if matches!(operation.call, Call::Crossings { .. }) {
-            // A list has an order of its own.
+            // Lists use a different order.
             told.sort_unstable();
             there.sort_unstable();
         }
@@ -118,7 +118,7 @@ fn deliveries(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Whether a crossing is that of a traveller, at his place.
+/// Whether a crossing matches the traveller at its position.
 fn is_of(((place, crossing), decided): ((u16, &Crossing), &v1::Disposition)) -> bool {
     let v1::Traveller { name, document, .. } = decided.traveller.clone().unwrap_or_default();
     let number = crossing.document.as_ref().map(|document| document.number.as_str());

@@ -1,4 +1,4 @@
-//! The audit event behind each answer: found by the receipt that the client holds, opened with the cluster's key.
+//! The audit event of each answer, found by the client's receipt and decrypted with the cluster's key.
 
 use std::collections::BTreeMap;
 
@@ -15,30 +15,30 @@ use sha2::{Digest, Sha256};
 use crate::history::{Answer, Call, Operation};
 use crate::sight::Seen;
 
-/// An event, opened.
+/// A decrypted event.
 pub struct Event {
-    /// Whose log has it.
+    /// The group whose log has it.
     pub group: GroupId,
     pub leaf: Leaf,
     pub payload: EventPayload,
-    /// When some replica had first applied it: it was durable before.
+    /// When a replica first applied it. It was durable before that.
     pub applied_ms: u64,
 }
 
 impl Event {
-    /// Whether an island decided on it, by a copy of any age.
+    /// Whether an island authorised it, using a copy of any age.
     pub fn is_decided_alone(&self) -> bool {
         self.payload.epoch.is_some()
     }
 
-    /// How far each group was applied where the answer was made.
+    /// The applied index of each group on the node that answered.
     pub fn positions(&self) -> BTreeMap<GroupId, u64> {
         let positions = self.payload.as_of.iter();
         positions.filter_map(|position| Some((position.group.parse().ok()?, position.applied))).collect()
     }
 }
 
-/// An answer that holds record data: its receipt, and its bytes without what the digest does not cover.
+/// An answer with record data: its receipt, and the bytes that the digest covers.
 pub struct Held {
     pub operation: usize,
     pub receipt: String,
@@ -51,12 +51,12 @@ pub struct Held {
 pub struct Evidence {
     pub held: Vec<Held>,
     events: BTreeMap<Hash, Event>,
-    /// Leaves that do not open, or whose payload does not.
+    /// Leaves that cannot be decoded, or whose payload cannot be decrypted.
     pub unreadable: Vec<String>,
 }
 
 impl Evidence {
-    /// Gathers what the clients hold, and opens every leaf that was seen.
+    /// Collects the clients' receipts, and decrypts every observed leaf.
     pub fn gather(seen: &Seen, operations: &[Operation], keyring: &Keyring) -> Self {
         let (mut events, mut unreadable) = (BTreeMap::new(), Vec::new());
         for ((group, index), stored) in &seen.leaves {
@@ -106,7 +106,7 @@ impl Evidence {
         self.event(&answer.audit.as_ref()?.receipt)
     }
 
-    /// The event behind an answer to a question or an inspection.
+    /// The event of a screening or an inspection.
     pub fn of_primary(&self, operation: &Operation) -> Option<&Event> {
         match operation.answer()? {
             Answer::Screened(answer) => self.of_screen(answer),
@@ -148,7 +148,7 @@ fn receipt(audit: &Option<v1::AuditRef>) -> v1::AuditRef {
     audit.clone().unwrap_or_default()
 }
 
-/// Receipts and bytes of what an answer holds of records.
+/// The receipts and bytes of the record data in an answer.
 fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
     match answer {
         Answer::Screened(it) => {

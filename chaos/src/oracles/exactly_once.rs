@@ -1,5 +1,5 @@
-//! A request takes place once, however often it is sent: it makes one version of one record, and whoever asked is told of that
-//! one. An import that is repeated changes nothing that is as it was.
+//! A request takes effect once, however often it is sent: it creates one version of one record, and the caller is given
+//! that version. A repeated import leaves unchanged records alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,13 +46,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Versions that an import made of a record which was so already.
+/// Versions that an import created although the content was unchanged.
 fn repeated(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let mut before: Option<(RecordId, Vec<u8>)> = None;
     for ((id, number), seen) in &case.seen.versions {
         let header = &seen.record.header;
-        // Two versions of one content have other sealed bytes.
+        // Two versions with the same content have different ciphertexts.
         let plain = case.keyring.open(Scope::Record(header.dataset, *id), &seen.record.sealed).ok();
         let now = plain.filter(|_| header.source.is_some() && header.state == RecordState::Active);
         if let (Some(now), Some(before)) = (&now, &before)

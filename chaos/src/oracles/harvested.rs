@@ -1,6 +1,6 @@
-//! Harvested: nobody is shown more distinct records than his budget has (T02), however many nodes he asks at once; and nobody is refused
-//! for it who was not shown so many. A stranger's budget is so small that no node shows him anything before the directory has
-//! counted it, so there is nothing that might slip through.
+//! Harvested: no user is shown more distinct records than their quota allows (T02), however many nodes they query at
+//! once, and no user is refused before reaching it. A stranger's quota is so small that nodes show nothing until the
+//! directory has counted it, so no excess is tolerated.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +36,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// The records that an answer shows whole.
+/// The records that an answer shows in full.
 fn records(operation: &Operation) -> Vec<&str> {
     match operation.answer() {
         Some(Answer::Record(record)) => vec![&record.id],

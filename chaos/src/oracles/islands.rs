@@ -1,6 +1,7 @@
-//! Islands: what a node answered alone comes into the log without a gap and once; whatever such an answer lacked is found, and
-//! nothing else; and a port whose own node is well is answered within two seconds, whatever becomes of all others and of its lines
-//! (Available). That each answer has its event is [`super::no_unaudited_answer`]'s.
+//! Islands: the events of a node's offline answers reach the log once and without gaps. Everything that such an answer
+//! missed is found later, and nothing else is. A port whose own node is healthy is answered within two seconds,
+//! whatever happens to the other nodes and the network (Available). [`super::no_unaudited_answer`] checks that each
+//! answer has its event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,8 +59,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         }
         let missed = missed(case, operation, event);
-        // What was written later may be told or not: nobody knows when the answer was given as exactly as we do. It was given
-        // before its event was handed over, which may be judged while the answer is still on its way (seed 19).
+        // Later writes may or may not be reported, since the cluster does not know the answer's time as precisely as
+        // the simulation does. The answer was computed before its event was uploaded, and that event may be rechecked
+        // while the answer is still in flight (seed 19).
         let given_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at).min(event.applied_ms);
         let is_told = |id: &RecordId| told.iter().any(|(told, _)| told == id);
         if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= given_ms && !is_told(id)) {
@@ -80,7 +82,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Whether an answer showed a lookout as overridden, and did not know that an override of it has ended: who passed by it is a late hit.
+/// Whether an answer showed a lookout as overridden without knowing that the override had ended. That makes a late hit.
 fn is_lifted(case: &Case<'_>, event: &Event, lookout: RecordId) -> bool {
     let (positions, mut states) = (event.positions(), case.seen.overrides.values());
     event.payload.results.iter().any(|result| result.id == lookout.0 && result.overridden)
@@ -90,7 +92,7 @@ fn is_lifted(case: &Case<'_>, event: &Event, lookout: RecordId) -> bool {
         })
 }
 
-/// One device of a node is always whole, so each chain stands in the log as it was written.
+/// One of a node's devices is always intact, so each chain is in the log exactly as it was written.
 fn chains(case: &Case<'_>) -> Findings {
     let spooled = case.evidence.events().filter_map(|event| Some((event.leaf.index, (event, event.leaf.spooled?))));
     let (mut taken, mut found) = (BTreeMap::<u64, u64>::new(), Vec::new());
@@ -108,8 +110,8 @@ fn chains(case: &Case<'_>) -> Findings {
     found
 }
 
-/// The versions on primary that an answer's copy lacked, that its questions meet, and that say something else than it showed; each
-/// with when it was first applied anywhere.
+/// The versions on primary that an answer's copy lacked, that match its queries, and that differ from what it showed;
+/// each with the time at which it was first applied anywhere.
 fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(RecordId, u64), u64> {
     let (tables, positions, mut missed) = (tables(), event.positions(), BTreeMap::new());
     let policies =
@@ -152,7 +154,8 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
             }
         };
         if asked.iter().enumerate().any(|(number, (message, _))| meets(number, message)) {
-            // Of a group that the answer was without, and said so, what came and went is not looked for.
+            // For a group that the answer reported as missing, versions that were created and ended in between are not
+            // rechecked.
             let at = case.seen.applied_first(seen.group, seen.index).filter(|_| is_copied);
             missed.insert((*id, *version), at.unwrap_or(u64::MAX));
         }

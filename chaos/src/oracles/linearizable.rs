@@ -1,6 +1,6 @@
-//! Linearizable: the calls on each record fit one order in which each takes place at one moment between its beginning and its
-//! end. A search over all orders with memory of where it has been (Wing and Gong, with Lowe's cache); what nobody was told the
-//! outcome of may have taken place at any later time, or never.
+//! Linearizable: the calls on each record can be ordered so that each takes effect at one instant between its start and
+//! its end. The check is a memoised search over all orders (Wing and Gong, with Lowe's cache). A call with an unknown
+//! outcome may take effect at any later time, or never.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,8 +12,8 @@ use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 use crate::people;
 
-/// A record as one copy of it would be: its version, whether it is in force, the edition of its content, and who asked
-/// for its removal.
+/// The sequential model of a record: its version, whether it is in force, its content's edition, and who requested its
+/// removal.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Record {
     version: u64,
@@ -36,11 +36,11 @@ enum Kind {
     Remove {
         expected: u64,
         by: String,
-        /// His word is enough.
+        /// This user's request suffices, without a second person.
         alone: bool,
         told: Option<u64>,
     },
-    /// A step of its life that leaves its content as it is.
+    /// A lifecycle change that leaves the content unchanged.
     Advance {
         told: Option<u64>,
     },
@@ -49,7 +49,7 @@ enum Kind {
         expected: u64,
         told: Option<u64>,
     },
-    /// Its time on primary was over. Nobody asked for it, so it may have been at any time.
+    /// Its time on primary expired. No client requested that, so it may have happened at any time.
     Expire {
         version: u64,
     },
@@ -66,18 +66,20 @@ enum Kind {
 struct Step {
     number: usize,
     begun: u64,
-    /// Never, where nobody was told.
+    /// `u64::MAX` if the outcome is unknown.
     ended: u64,
     kind: Kind,
 }
 
-/// Orders that are looked at for one record at most; a search that is given up is a finding too, for it has judged nothing.
+/// The maximum number of search steps for one record. An abandoned search is a finding too, since it has checked
+/// nothing.
 const STEPS_MAX: usize = 2_000_000;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let mut records: BTreeMap<RecordId, Vec<Step>> = BTreeMap::new();
-    // Who is told that there is no record may not see it; what another agency sees changes with its agreement.
+    // A "not found" may mean that the record is hidden from the caller, and another agency's visibility changes with
+    // its agreement.
     let for_few = |id: &RecordId, user: &str| {
         let level = case.seen.versions.get(&(*id, 1)).map(|seen| seen.record.header.level);
         level.is_some_and(|level| level != AccessLevel::One || user == people::OUTSIDER)
@@ -102,7 +104,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         steps.extend(expired.map(expire));
     }
     for (id, steps) in records {
-        // What an import brings in changes under the importers' hands, and nobody is told of each record.
+        // Imports change their records without reporting each one to a client.
         if case.seen.versions.get(&(id, 1)).is_some_and(|seen| seen.record.header.source.is_some()) {
             continue;
         }
@@ -127,7 +129,7 @@ fn asked(record: &client::v1::LookoutRecord) -> Option<String> {
     record.life.as_ref().map(|life| life.removal_requested_by.clone()).filter(|by| !by.is_empty())
 }
 
-/// The call as a step on a record; none where it says nothing of one.
+/// The call as a step on a record; None if it reveals nothing about a record.
 fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
     let told = match operation.answer() {
         Some(Answer::Changed(change)) => Some(change.version),
@@ -193,7 +195,7 @@ fn ended(number: usize, operation: &Operation, kind: Kind) -> Step {
     Step { number, begun: operation.begun, ended, kind }
 }
 
-/// The record after a step; none if the step cannot be at this point.
+/// The record after a step; None if the step is impossible in this state.
 fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
     let is = |expected: u64| record.as_ref().is_some_and(|record| record.version == expected);
     match step {
@@ -202,7 +204,7 @@ fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
                 let fits = told.is_none_or(|version| version == 1);
                 fits.then(|| Some(Record { version: 1, active: true, edition: edition.clone(), asked: None }))
             }
-            // The same request again: told of what it made.
+            // A repeated request returns the version that it created.
             Some(_) => told.is_none_or(|version| version == 1).then(|| record.clone()),
         },
         Kind::Update { expected, edition, told } => {
@@ -213,7 +215,7 @@ fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
                 return Some(Some(record.clone()));
             }
             let fits = record.active && told.is_none_or(|told| told == version);
-            // Who asked for its removal had seen another content.
+            // A pending removal request was for the previous content.
             fits.then(|| Some(Record { version, active: true, edition: edition.clone(), asked: None }))
         }
         Kind::Remove { expected, by, alone, told } => {
@@ -250,7 +252,7 @@ fn search(steps: &[Step]) -> Option<bool> {
     while let Some((done, record)) = stack.pop() {
         let is_done = |at: usize| done[at / 64] & (1 << (at % 64)) != 0;
         let open = |at: &usize| !is_done(*at);
-        // What was told must take place; what was not may be left out.
+        // Steps with a known outcome must take effect; the others may be omitted.
         if (0..steps.len()).filter(open).all(|at| steps[at].ended == u64::MAX) {
             return Some(true);
         }

@@ -10,12 +10,12 @@ use model::records::record::{RecordKind, RecordState};
 use super::{Case, Findings};
 use crate::sight::SeenVersion;
 
-/// Pairs of which the first knows the second.
+/// Pairs in which the first record refers to the second.
 type Linked = BTreeSet<(RecordId, RecordId)>;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
-    // The last version of each stands there in the end.
+    // The last version of each link is its final state.
     let links = case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Link);
     let newest: BTreeMap<RecordId, &SeenVersion> = links.map(|((id, _), seen)| (*id, seen)).collect();
     let mut expected: BTreeMap<GroupId, Linked> = BTreeMap::new();

@@ -1,5 +1,5 @@
-//! After the last fault all groups serve again within a stated time (`drive::STEADY_AFTER_MS`): from then on every write and
-//! every linearizable read ends with an answer within its deadline.
+//! After the last fault, all groups serve again within `drive::STEADY_AFTER_MS`. From then on, every write and every
+//! linearizable read is answered within its deadline.
 
 use client::ErrorKind;
 
@@ -16,9 +16,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let judged = match &operation.call {
             Call::Operate { .. } => false,
             Call::Screen { message } => message.freshness == "linearizable",
-            // A local question, of which Available judges more.
+            // A local query, which Available checks more strictly.
             Call::Inspect { .. } => false,
-            // These ask one node alone, whether it is there or not: who logs on by password, and who harvests.
+            // Password log-ons and harvesting use one node only, whether or not it is up.
             Call::LogOn { .. } => false,
             // So do early purge orders, which have a shorter deadline.
             Call::Purge { .. } => operation.deadline_ms == crate::workload::CALL_DEADLINE.as_millis() as u64,
@@ -40,8 +40,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         found.push((operation.begun_ms, format!("{} {number} of {} {what}", operation.call.name(), operation.user)));
     }
-    // Whatever goes wrong, a client is told something within its deadline and the margin of its last attempt.
-    // Imports and feeds of documents are streams of several steps, and have no one deadline.
+    // Whatever fails, a call returns within its deadline plus the margin of its last attempt. Imports and document
+    // feeds are streams of several steps, and have no single deadline.
     for (number, operation) in case.operations.iter().enumerate() {
         let timed = !matches!(operation.call, Call::Operate { .. } | Call::Import { .. } | Call::DocumentFeed { .. });
         let latest = operation.begun_ms + operation.deadline_ms * 11 / 10 + 500;
@@ -53,7 +53,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             ));
         }
     }
-    // Those before the level was raised are refused, and a later one takes the place of an earlier one.
+    // Orders given before the level was raised are refused, and a later order supersedes an earlier one.
     let errors = case.operations.iter().filter_map(|operation| operation.error());
     let refused = errors.filter(|error| case.run.world.upgraded && error.text.contains("needs feature level")).count();
     let placements = case.run.world.faults.iter().filter(|fault| matches!(fault.kind, Kind::Place { .. }));
@@ -64,7 +64,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         found
             .push((fault.at_ms, format!("{voters} were to vote in {}, and {:?} do", stand.group, stand.status.voters)));
     }
-    // The run must have come to such a time at all.
+    // The run must have reached a steady state.
     if !case.run.closed {
         let what = format!(
             "after {} ms all had not come right, {} ms after the last fault",

@@ -1,5 +1,5 @@
-//! The oracles, each in a file named after the promise that it judges. What must hold at every moment is judged as it happens
-//! (`crate::sight`); what follows from the whole of a run is judged here, once it is over.
+//! The oracles, each in a file named after the promise that it checks. Invariants are checked as the run proceeds
+//! (`crate::sight`); properties of the whole history are checked here, after the run.
 
 mod append_only_audit;
 mod archived;
@@ -65,49 +65,50 @@ use crate::sight::{Seen, Violation};
 pub use evidence::Evidence;
 pub use powers::Powers;
 
-/// A run that is over, as the oracles see it.
+/// A finished run, as the oracles see it.
 pub struct Case<'a> {
     pub run: &'a Run,
     pub seen: &'a Seen,
     pub operations: &'a [Operation],
-    /// Opens what was sealed.
+    /// The keys for decrypting stored data.
     pub keyring: &'a Keyring,
-    /// What every version of every lookout says; one that does not open is missing.
+    /// The content of every lookout version that could be decrypted.
     pub lookouts: &'a BTreeMap<(RecordId, u64), Lookout>,
     /// The events behind the answers.
     pub evidence: &'a Evidence,
-    /// What the directory said of everybody, and when.
+    /// The history of accounts and privileges in the directory.
     pub powers: &'a Powers,
 }
 
 impl Case<'_> {
-    /// What a record says, if it opens and is of this kind.
+    /// A record's content, if it can be decrypted and is of this kind.
     pub(crate) fn opened<T: Stored>(&self, record: &StoredRecord) -> Option<T> {
         opened(self.keyring, record)
     }
 
-    /// Whether an answer's positions say what it holds. Those of a part do not, once slots have moved: a group that it lacks may have had them.
+    /// Whether an answer's positions determine its content. For a partial answer they do not once slots have moved,
+    /// since a missing group may have held those slots.
     fn follows_from_positions(&self, event: &evidence::Event) -> bool {
         event.payload.partial.is_none() || self.seen.adoptions.is_empty()
     }
 
-    /// Whether a replica has applied all there is of its group, and nothing of it was damaged on purpose.
+    /// Whether a replica has applied its group's whole log, and has no injected damage.
     pub(crate) fn is_whole(&self, stand: &Stand) -> bool {
         let committed = self.seen.committed.get(&stand.group).copied().unwrap_or(0);
         stand.status.applied >= committed && !self.seen.damaged(stand.node, stand.group)
     }
 }
 
-/// What an oracle finds: what was broken, and when.
+/// An oracle's findings: the time and description of each violation.
 type Findings = Vec<(u64, String)>;
 
 type Judge = fn(&Case<'_>) -> Findings;
 
-/// Judges a run by all promises; the first violations are those that were seen while it went on.
+/// Checks a run against all promises. Violations found during the run come first.
 pub fn judge(run: &Run) -> Vec<Violation> {
     let mut violations = run.violations();
     if !violations.is_empty() {
-        // The run was broken off there; what is missing afterwards means nothing.
+        // The run was aborted, so anything missing afterwards is meaningless.
         return violations;
     }
     let found = [("Healthy", healthy::judge(run)), ("Grown", Vec::from_iter(run.two_voters.clone()))];
@@ -192,7 +193,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("SelfTested", self_tested::judge),
     ];
     for (promise, judge) in oracles {
-        // A run that did not come right has not come to rest either: Live says so.
+        // A run that did not recover has not settled either; Live reports that.
         if !run.closed && matches!(promise, "SameState" | "OutboxOnce" | "Links" | "Moved" | "Notices" | "Islands") {
             continue;
         }

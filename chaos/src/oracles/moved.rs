@@ -1,6 +1,7 @@
-//! Moved: once no move is under way, each record is in the group that adopted its slot last and in no other, with all its versions.
-//! That no answer lacked it meanwhile is [`super::no_missed_lookout`]'s, that no write was lost or made twice
-//! [`super::durable`]'s and [`super::exactly_once`]'s; that no ownership is had twice is judged as it happens.
+//! Moved: once no move is in progress, each record is only in the group that last adopted its slot, with all its
+//! versions. [`super::no_missed_lookout`] checks that no answer missed it meanwhile, and [`super::durable`] and
+//! [`super::exactly_once`] that no write was lost or duplicated. The monitors check that no two groups share an
+//! ownership epoch.
 
 use super::{Case, Findings};
 

@@ -1,7 +1,7 @@
-//! NoMissedLookout: an answer holds exactly what a search without any index finds, in the records that its caller may see as they
-//! were at the positions that the answer stands on; and a linearizable answer stands on everything that was acknowledged before it was asked.
-//! An inspection is as many answers as there are travellers, and one about the vehicle. A lane shows what is on primary.
-//! A shortened answer says so and keeps the most severe matches, and a lane's advice covers every match.
+//! NoMissedLookout: an answer contains exactly what a brute-force search finds among the records visible to its caller,
+//! as of the answer's log positions. A linearizable answer includes every write acknowledged before the query. An
+//! inspection counts as one answer for each traveller and one for the vehicle. A lane shows what is on primary. A
+//! truncated answer says so and keeps the most severe matches, and a lane's advice covers every match.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ use crate::people;
 use crate::sight::SeenVersion;
 use crate::workload::PURPOSE;
 
-/// A record that may be in an answer: as a hit, or since it bears what was asked for.
+/// A record that may be in an answer, either as a hit or because it has a queried identifier.
 struct Expected<'a> {
     labels: &'a Labels,
     hit: Option<Match>,
@@ -49,11 +49,11 @@ struct Version<'a> {
     list: Option<SourceList>,
     labels: Labels,
     on_primary: bool,
-    /// None where it is out of force.
+    /// None if the version is not in force.
     content: Option<(&'a Lookout, PreparedRecord)>,
 }
 
-/// What versions score for a question by what of it is weighed, each at its place. Many ask the same.
+/// A cache of each version's score, by query and weighing. Many queries are identical.
 type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Scored>>>;
 /// A score, what is reported of the document that matched, and whether the default policy makes it a hit and it is exact.
 type Scored = (Score, Option<DocumentState>, bool, bool, Score);
@@ -85,7 +85,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     let mut scores = Scores::new();
     let overrides = Overrides::gather(case, &mut found);
-    // By group, in the order of what the clients were told: the entry that was acknowledged.
+    // The acknowledged entries with their groups, in the order in which clients received the responses.
     let mut acknowledged: Vec<(u64, GroupId, u64)> = Vec::new();
     for operation in case.operations {
         if let (Some(Answer::Changed(change)), Some((order, _, _))) = (operation.answer(), &operation.ended)
@@ -103,10 +103,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (message, answer) = (&*message, &*answer);
         let Some(event) = case.evidence.of_screen(answer) else { continue };
         let positions = event.positions();
-        // That it has the slots of a removed group from others is judged by Removed.
+        // Removed checks that the answer has a removed group's slots from other groups.
         let gone = case.seen.gone(&positions, operation.ended.as_ref().map_or(0, |(_, at_ms, _)| *at_ms));
         let groups = case.run.world.groups().into_iter().filter(|it| it.is_records() && !gone.contains(it)).count();
-        // It may also lack a group that was added, or be of replicas between which a slot is missing.
+        // It may also lack an added group, or come from replicas of which none has a moving slot.
         let says_so = !case.seen.adoptions.is_empty() && event.payload.partial.is_some();
         if answer.partial != (positions.len() < groups || says_so) {
             let what =
@@ -152,7 +152,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         let inspected = matches!(operation.call, Call::Inspect { .. });
         let at_the_lane = case.run.world.gated && function_of(operation) == Some(Function::PrimaryQuery);
-        // By what is weighed, the versions of then with their thresholds.
+        // By weighing, the versions current at that time, with their thresholds.
         let mut there: BTreeMap<Weighing, Vec<(RecordId, &Version<'_>, Score)>> = BTreeMap::new();
         for (id, versions) in &records {
             let then = versions.iter().rev().find(|version| case.seen.has(&positions, version.seen));
@@ -223,7 +223,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             }
             wrong
         };
-        // Whoever sees all; else as in a world without what is hidden from the caller, by something that he was let in on.
+        // Unless the caller sees everything, the answer must match a world without the hidden records, under grants
+        // that authorised the call.
         let all_of_it = !case.run.world.gated || (at_the_lane && message.threshold.is_none());
         let wrong = if all_of_it {
             compare(&|_| true)
@@ -276,8 +277,8 @@ pub(super) fn is_default_hit(
     grader.grade(lookout, record, scored) == Grade::Hit
 }
 
-/// By the generator's truth, which knows nothing of scores: whoever gives a listed number, or nothing but a listed name, is
-/// found.
+/// By the generator's ground truth, independent of scores: a query with a listed number, or with only a listed name,
+/// must match.
 fn is_meant(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
     let same = |number: &str, asked: &str| !asked.is_empty() && number == asked;
     let by_number = lookout.documents.iter().any(|document| same(&document.number, &asked.document))
@@ -288,7 +289,7 @@ fn is_meant(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
     by_number || (only_named && lookout.names.first().is_some_and(|name| same(&name.full, &asked.name)))
 }
 
-/// The question with what is weighed alone; read here once more for the same reason.
+/// The query reduced to its weighed fields. Reimplemented here so that the check is independent of the node.
 pub(super) fn weighed(query: &Query, weighing: Weighing) -> Query {
     let mut query = query.clone();
     if !weighing.birth_date {
@@ -301,7 +302,7 @@ pub(super) fn weighed(query: &Query, weighing: Weighing) -> Query {
     query
 }
 
-/// The question of a message, read here once more so that the node is not judged by its own reading.
+/// Parses a request's query. Reimplemented here so that the check does not depend on the node's parser.
 pub(super) fn query(message: &v1::ScreenRequest) -> Option<Query> {
     let some = |text: &str| (!text.trim().is_empty()).then(|| text.trim().to_string());
     Some(Query {

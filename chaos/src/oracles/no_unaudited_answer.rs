@@ -1,6 +1,7 @@
-//! NoUnauditedAnswer: each answer with record data that a client received has its event in the log, durable before the answer
-//! came, with the digest of exactly those bytes; each change that was acknowledged has its event too. Events of a log stand in the order in
-//! which their answers were given, but for an island's, and one that stands there twice is the same event.
+//! NoUnauditedAnswer: each answer with record data that a client received has an event in the log, which was durable
+//! before the answer arrived and has the digest of exactly those bytes. Each acknowledged change has an event too.
+//! Except for an island's, events are logged in the order of their answers, and a duplicate is identical to its
+//! original.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +24,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let number = held.operation;
         match case.evidence.event(&held.receipt) {
             None => found.push((*ended_ms, format!("answer {number} has no event; receipt `{}`", held.receipt))),
-            // That an island's was durable before shows when it loses power.
+            // For an island's event, power failures test that it was durable in time.
             Some(event) if event.applied_ms > *ended_ms && event.leaf.spooled.is_none() => {
                 let what =
                     format!("answer {number} came at {ended_ms} ms, its event was durable at {} ms", event.applied_ms);
@@ -70,8 +71,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Whether rows of batches have events, and their answers were lost with a node or a connection: they were asked again
-/// elsewhere.
+/// Whether some batch rows have events but lost their answers with a node or connection, and so were retried elsewhere.
 fn has_untold_rows(case: &Case<'_>) -> bool {
     let answered = |header: &&EventHeader| {
         header.kind == EventKind::BatchRow.number() && header.verdict == Verdict::Answered.number()
@@ -82,7 +82,7 @@ fn has_untold_rows(case: &Case<'_>) -> bool {
     recorded.len() > rows.filter(|row| row.answer().is_some()).count()
 }
 
-/// Answers whose event stands in a log before that of another one, which was there before they were asked for.
+/// Answers whose event precedes that of another answer which was received before they were requested.
 fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
     let told = |held: &Held| {
         let operation = case.operations.get(held.operation)?;
@@ -115,7 +115,7 @@ fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
     found
 }
 
-/// An answer in the order of all beginnings and ends, and where its event stands.
+/// An answer's position in the order of call starts and ends, and the position of its event.
 #[derive(Clone)]
 struct Told {
     begun: u64,
@@ -125,7 +125,7 @@ struct Told {
     number: usize,
 }
 
-/// Events of one request that tell of two answers. An event whose proposal was repeated may stand in two leaves, and is the same.
+/// Events of one request that describe different answers. A repeated proposal may log an event twice, but identically.
 fn told_otherwise(case: &Case<'_>) -> Findings {
     let mut answers = BTreeMap::new();
     let mut found = Vec::new();

@@ -1,7 +1,7 @@
-//! NoUnauthorisedByte: whoever was answered was in standing, held the function and had a session, by something that the directory
-//! held in the last two seconds; nothing in the answer is of a record that he might not see, beyond what a lookout on
-//! primary shows of itself; and an error tells nothing of what is hidden. (That what he may see is all there, and as it is in
-//! a world without the hidden records, [`super::no_missed_lookout`] says of searches.)
+//! NoUnauthorisedByte: every caller who got an answer had an eligible account, the function and a session, according to
+//! some directory state of the last two seconds. An answer has nothing from a record hidden from the caller, except the
+//! minimal view of a lookout on primary, and errors reveal nothing about hidden records. For searches,
+//! [`super::no_missed_lookout`] checks that the visible records are complete and unaffected by hidden ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,14 +40,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// What was answered must have been allowed.
+/// Checks that an answered call was authorised.
 fn allowed(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let (function, _) = (function_of(operation)?, operation.answer()?);
     let user = UserId::new(&operation.user).ok()?;
     let at = decided_at(case, operation);
     let moments = case.powers.of_call(case, operation);
     let open = |moment: &&super::powers::Moment| moment.shuts(&operation.user, function, at).is_empty();
-    // The sessions of an island are its own.
+    // An island keeps its own sessions.
     if moments.iter().filter(open).any(|moment| moment.has_session(&user) || case.evidence.is_decided_alone(operation))
     {
         return None;
@@ -73,7 +73,7 @@ fn sees(sights: &[Grants], labels: &Labels) -> bool {
     sights.iter().any(|grants| visible(grants, labels))
 }
 
-/// Nothing in an answer is of a record that is hidden from its caller.
+/// Checks that an answer has nothing from a record hidden from its caller.
 fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
     let Some(answer) = operation.answer() else { return Vec::new() };
     let sights = sights(case, operation);
@@ -120,8 +120,8 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
     }
 }
 
-/// What a lookout on primary shows of itself to whom its record is hidden: not its list, its reason, its countries, or numbers
-/// that were not asked for.
+/// Whether a hit is the minimal view of a hidden lookout on primary: without its list, reason, countries, or numbers
+/// that were not queried.
 fn is_minimal(hit: &v1::Hit) -> bool {
     let shown = |field: &str| matches!(field, "name" | "birth_date") || NumberKind::from_code(field).is_some();
     let bare = hit.source.is_empty() && hit.source_ref.is_empty() && hit.reason.is_empty();
@@ -133,7 +133,7 @@ fn is_minimal(hit: &v1::Hit) -> bool {
     bare && mark && hit.explanation.iter().all(|part| shown(&part.field) || is_doubt(part))
 }
 
-/// Codes that only somebody is told of who sees the record, or its version.
+/// Denials that only a caller who can see the record or its version may receive.
 const OF_A_RECORD: [Denial; 7] = [
     Denial::LevelThree,
     Denial::LevelFour,
@@ -144,7 +144,7 @@ const OF_A_RECORD: [Denial; 7] = [
     Denial::Closed,
 ];
 
-/// Who asks for a record by its id, and may not see it, is told what he would be told if it were not there.
+/// Checks that a request by id for a hidden record gets the same response as one for a missing record.
 fn told_of_hidden(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let id = match &operation.call {
         Call::Get { message } => &message.id,
@@ -167,8 +167,8 @@ fn told_of_hidden(case: &Case<'_>, operation: &Operation) -> Option<String> {
         .then(|| format!("of {id}, which is hidden from him, he is told {}: {}", error.code, error.text))
 }
 
-/// At the end the index of all holds no record of level 4, and that of level 4 no other: a word of one stands in no dictionary
-/// that others are asked from.
+/// At the end, the general index has no level 4 record and the level 4 index has no other, so that no level 4 term is
+/// in a dictionary that other callers search.
 fn compartments(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     for stand in case.run.stands.iter().chain(&case.run.mirrors).filter(|stand| stand.group.is_records()) {
@@ -195,8 +195,8 @@ fn compartments(case: &Case<'_>) -> Findings {
     found
 }
 
-/// No group takes a change whose decision was made on less than a floor that the group had, or more than two seconds of log time
-/// before.
+/// No group accepts a change that was authorised below one of its revocation floors, or more than two seconds of log
+/// time earlier.
 fn outdated(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let mut looked: BTreeSet<(GroupId, u64)> = BTreeSet::new();

@@ -1,6 +1,6 @@
-//! Notices: each tells its owner once of something that took place, and he hears of every question that met a lookout of
-//! which he wished to hear. One of a question may be lost with the node that answered, or where the lookout's group has no
-//! quorum (decision 40): so it is missed only where both were well.
+//! Notices: each reports a real event to its owner once, and an owner is notified of every query that matched a lookout
+//! which they watch. A query's notice may be lost with the answering node, or if the lookout's group has no quorum
+//! (decision 40), so it is required only if both were healthy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,8 +15,8 @@ use crate::drive::Steady;
 use crate::history::{Answer, Call};
 use crate::workload::PURPOSE;
 
-/// A notice of a question is in its box so long after the answer, while everything works: its node may meet a leader that
-/// is just gone, and tells one after the other.
+/// In a healthy cluster, a query's notice arrives within this time of the answer. The node sends notices sequentially,
+/// and may try a leader that has just failed.
 const TOLD_WITHIN_MS: u64 = 8_000;
 
 /// By group and owner.
@@ -52,7 +52,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Whether a notice tells its owner of what an event tells the audit.
+/// Whether a notice to this owner corresponds to an audit event.
 fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     let (header, at) = (&event.leaf.header, (notice.record.0, notice.version));
     if Review::of(notice).is_some() {
@@ -75,7 +75,7 @@ fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     }
 }
 
-/// Questions whose notices are missing, though all was well with who answered and whom he told.
+/// Queries whose notices are missing although the answering node and the receiving group were healthy.
 fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
     let mut found = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
@@ -104,12 +104,12 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             let Some((seen, lookout)) = case.seen.versions.get(&key).zip(case.lookouts.get(&key)) else { continue };
             let owner = &seen.record.header.created.by;
             let wished = lookout.notify_on_query || (lookout.notify_on_encounter && at_the_lane);
-            // Nobody waits for news of a source list, nor for those of his own questions.
+            // No notice is due for a lookout from a source list, or for the owner's own queries.
             if !wished || seen.record.header.source.is_some() || owner.as_str() == header.user {
                 continue;
             }
             let is_told = mailboxes.values().filter(|mailbox| mailbox.owner == *owner).any(|mailbox| {
-                // Of too many the oldest goes.
+                // A full mailbox drops its oldest notice.
                 let is_cut = mailbox.posted > mailbox.notices.len() as u64;
                 is_cut
                     || mailbox

@@ -1,5 +1,5 @@
-//! What a group tells another arrives once in effect: each version of each record has one event in the audit log, whatever
-//! was delivered twice, and at the end nothing waits to be delivered.
+//! Messages between groups take effect exactly once: each record version has one audit event despite duplicate
+//! deliveries, and all outboxes are empty at the end.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let end = case.run.trace.now_ms();
     let mut told: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();
-    // What was proposed, or ended, may be so again as the same version of one object: there the request tells two apart.
+    // Proposing or ending an object can recur with the same version, so the request id distinguishes these events.
     let mut by_request: BTreeMap<([u8; 16], RecordId, u64), u64> = BTreeMap::new();
     for event in case.evidence.events() {
         for changed in &event.leaf.header.changes {

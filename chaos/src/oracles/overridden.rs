@@ -1,6 +1,6 @@
-//! Overridden: a hit is marked exactly if an override applies that was in force at the positions that the answer stands on, and
-//! a linearizable answer knows of every override that was acknowledged, or ended, before it was asked. Never is the one marked
-//! who comes with what no override holds.
+//! Overridden: a hit is marked exactly if an override applies that was in force at the answer's positions. A
+//! linearizable answer reflects every override that was acknowledged or ended before the query. A traveller whose
+//! details match no override is never marked.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use super::{Case, Findings};
 use crate::history::Answer;
 use crate::sight::SeenOverride;
 
-/// An override's state, opened.
+/// A decrypted state of an override.
 struct Told<'a> {
     seen: &'a SeenOverride,
     content: Opened,
@@ -66,7 +66,7 @@ impl<'a> Overrides<'a> {
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let overrides = Overrides::gather(case, &mut found);
-    // What was acknowledged, in the order in which it was told.
+    // The acknowledged states, in the order of their responses.
     let mut acknowledged: Vec<(u64, &SeenOverride)> = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
         let (Some(Answer::Overridden(change)), Some((order, at, _))) = (operation.answer(), &operation.ended) else {
@@ -115,7 +115,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// By the workload's truth, which knows nothing of the rule: only namesakes have these documents and this date.
+/// By the workload's ground truth, independent of the rule: only namesakes have these documents and this date.
 fn is_namesake(message: &v1::ScreenRequest) -> bool {
     message.document.starts_with("NAMESAKE") || message.birth_date == "1899-12-13"
 }

@@ -33,7 +33,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// A machine that stood still does not know how old its copy is, so such runs are left out.
+/// A suspended machine does not know its copy's age, so such runs are skipped.
 fn ended_sessions(case: &Case<'_>) -> Findings {
     let has_stood = case.run.stood.values().any(|times| !times.is_empty());
     let is_use = |it: &&Operation| matches!(&it.call, Call::Operate { what } if what == USED_AN_ENDED_SESSION);

@@ -1,8 +1,8 @@
-//! What the directory said of everybody, and when: read once more from the rows that its replicas wrote, so that the gate is not
-//! judged by its own memory.
+//! The history of accounts and privileges, rebuilt from the rows that the directory's replicas wrote, so that the check
+//! does not depend on the node's own authorisation state.
 //!
-//! A decision stands on a replica of the directory that is two seconds old at most. So a call that was
-//! answered must have been allowed by something that the directory held between two seconds before it began and its end.
+//! Authorisation uses a directory replica that is at most two seconds stale. So an answered call must have been allowed
+//! by some directory state between two seconds before its start and its end.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,10 +29,10 @@ use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call, Operation};
 use crate::people;
 
-/// Clocks of nodes tick a little differently, and a decision takes its time.
+/// Allows for clock drift and for the time that authorisation takes.
 const SLACK_MS: u64 = 200;
 
-/// The directory's rows of people at one moment.
+/// The directory's account rows at one moment.
 #[derive(Default, Clone)]
 struct Rows(BTreeMap<Vec<u8>, Vec<u8>>);
 
@@ -60,7 +60,7 @@ impl Reader for Rows {
     }
 }
 
-/// All that an account's facts are made of.
+/// The data from which an account's authorisation facts are derived.
 pub struct Account {
     pub profile: Profile,
     agency: Agency,
@@ -69,12 +69,12 @@ pub struct Account {
     memoranda: Vec<Memorandum>,
 }
 
-/// What the directory held from a time on.
+/// The directory's state from a given time on.
 pub struct Moment {
     pub at_ms: u64,
     accounts: Rc<BTreeMap<String, Account>>,
     sessions: Rc<Vec<Session>>,
-    /// What the access policies in force shut to strangers.
+    /// The functions that the access policies in force deny to strangers.
     curfews: Rc<BTreeSet<Function>>,
 }
 
@@ -82,12 +82,12 @@ pub struct Moment {
 #[derive(Default)]
 pub struct Powers {
     moments: Vec<Moment>,
-    /// What callers saw, by the place of their calls in the order of beginnings: several oracles ask for it.
+    /// A cache of callers' grants, by the start position of the call, since several oracles need them.
     sights: RefCell<BTreeMap<u64, Rc<[Grants]>>>,
 }
 
 impl Powers {
-    /// Reads what was seen.
+    /// Builds the history from the observed rows.
     pub fn gather(case_powers: &[crate::sight::SeenPowers]) -> Self {
         let mut rows = Rows::default();
         let mut moments: Vec<Moment> = Vec::new();
@@ -119,23 +119,23 @@ impl Powers {
         Self { moments, sights: RefCell::default() }
     }
 
-    /// What the directory held at some time between two.
+    /// The directory's states between two times.
     pub fn between(&self, from_ms: u64, to_ms: u64) -> &[Moment] {
         let first = self.moments.partition_point(|moment| moment.at_ms <= from_ms).saturating_sub(1);
         let end = self.moments.partition_point(|moment| moment.at_ms <= to_ms);
         self.moments.get(first..end.max(first)).unwrap_or_default()
     }
 
-    /// What a call may have been decided on.
+    /// The states by which a call may have been authorised.
     pub fn of_call(&self, case: &Case<'_>, operation: &Operation) -> &[Moment] {
         let ended = operation.ended.as_ref().map_or(u64::MAX, |(_, at, _)| *at);
         let is_refused_at_a_lane =
             operation.error().is_some() && people::purpose_of(&operation.user) == crate::workload::PURPOSE;
-        // An island decides on a copy of any age, and nothing tells whether it was one that refused.
+        // An island authorises by a copy of any age, and a refusal does not show whether it came from an island.
         if case.evidence.is_decided_alone(operation) || (case.run.world.port.is_some() && is_refused_at_a_lane) {
             return self.between(0, ended);
         }
-        // A machine that stood still does not know how old its copy is before it has heard something.
+        // A machine that was suspended does not know its copy's age until it hears from a peer.
         let stood = case
             .run
             .stood
@@ -180,7 +180,7 @@ impl Account {
 }
 
 impl Moment {
-    /// Whether accounts and policies are those of another moment, as far as one was made of the other.
+    /// Whether two moments share their accounts and policies. Detects this only if one was derived from the other.
     fn opens_the_same(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.accounts, &other.accounts) && Rc::ptr_eq(&self.curfews, &other.curfews)
     }
@@ -190,7 +190,7 @@ impl Moment {
         self.accounts.get(user)
     }
 
-    /// Why a user may not use a function at a time; empty: he may.
+    /// The reasons for denying a user a function at a time; empty if it is allowed.
     pub fn shuts(&self, user: &str, function: Function, at: UnixMillis) -> Vec<String> {
         let Some(account) = self.account(user) else { return vec!["no account".into()] };
         let principal = account.principal(at);
@@ -202,21 +202,21 @@ impl Moment {
         why
     }
 
-    /// Whether a user has a session that is good.
+    /// Whether a user has a valid session.
     pub fn has_session(&self, user: &UserId) -> bool {
         let epoch = self.account(user.as_str()).map(|account| account.profile.epoch);
         let own = |session: &&Session| session.user == *user;
         self.sessions.iter().filter(own).any(|session| Some(session.epoch) == epoch && !session.locked)
     }
 
-    /// What a user sees by a function at a time.
+    /// A user's visibility grants for a function at a time.
     pub fn grants(&self, user: &str, function: Function, at: UnixMillis) -> Option<Grants> {
         let account = self.account(user)?;
         Some(grants_by(&account.principal(at), function, (&account.agreements, &account.memoranda), at))
     }
 }
 
-/// What somebody asks by, in a gated world.
+/// The function that a call requires in a world with authentication.
 pub fn function_of(operation: &Operation) -> Option<Function> {
     Some(match &operation.call {
         Call::Inspect { .. } => Function::PrimaryQuery,
@@ -262,7 +262,7 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
     })
 }
 
-/// The time that a call was decided by: its event's, or when it began.
+/// The time at which a call was authorised: its event's time, or else its start.
 pub fn decided_at(case: &Case<'_>, operation: &Operation) -> UnixMillis {
     let receipt = match operation.answer() {
         Some(Answer::Screened(answer)) => answer.audit.as_ref(),
@@ -280,7 +280,7 @@ pub fn decided_at(case: &Case<'_>, operation: &Operation) -> UnixMillis {
     UnixMillis(event.map_or(EPOCH_MS + operation.begun_ms, |event| event.leaf.header.at_ms))
 }
 
-/// What a caller sees by an answer: of each moment that allowed it, once. Empty in a world without a gate.
+/// The caller's distinct grants in the moments that allowed the call. Empty in a world without authentication.
 pub fn sights(case: &Case<'_>, operation: &Operation) -> Rc<[Grants]> {
     let known = case.powers.sights.borrow().get(&operation.begun).cloned();
     known.unwrap_or_else(|| {
@@ -299,7 +299,7 @@ fn seen_by(case: &Case<'_>, operation: &Operation) -> Vec<Grants> {
     let at = decided_at(case, operation);
     let (mut sights, mut last): (Vec<Grants>, Option<&Moment>) = (Vec::new(), None);
     for moment in case.powers.of_call(case, operation) {
-        // Most moments differ in sessions alone.
+        // Most moments differ only in their sessions.
         if last.replace(moment).is_some_and(|last| last.opens_the_same(moment)) {
             continue;
         }

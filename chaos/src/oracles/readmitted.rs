@@ -1,6 +1,6 @@
-//! Readmitted: a node that lost its disk ends as a full member, on a data directory that it has reset. The monitors check
-//! that it had left every group by then, and that it votes for nobody older than before. That it has all the data is
-//! [`super::durable`]'s and [`super::same_state`]'s, and that it holds its shards [`super::placed`]'s.
+//! Readmitted: a node that lost its disk ends as a full member, on a data directory that it has reset. The monitors
+//! check that it had left every group by then, and that it votes for no older leader than before. [`super::durable`]
+//! and [`super::same_state`] check that it has all the data, and [`super::placed`] that it holds its shards.
 
 use std::collections::BTreeMap;
 

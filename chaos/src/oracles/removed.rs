@@ -1,6 +1,6 @@
-//! Removed: an answer that does without a removed group has its slots from the groups that adopted them, or says that it
-//! is partial. At the end no node runs the group or keeps anything of it. That it had no slot left is judged as it
-//! happens; its records are [`super::durable`]'s and [`super::moved`]'s, and its messages [`super::outbox_once`]'s.
+//! Removed: an answer without a removed group has that group's slots from the groups that adopted them, or says that it
+//! is partial. At the end no node runs the group or keeps any of its data. The monitors check that it had no slot left,
+//! [`super::durable`] and [`super::moved`] check its records, and [`super::outbox_once`] its messages.
 
 use model::base::ids::GroupId;
 use model::cluster::slots::SlotSet;

@@ -1,7 +1,7 @@
-//! Restored: a backup has all that was committed when it was asked for, whatever befell its node. What is restored of one moment has every
-//! version of every record up to there, in the group that answers for it, and has lost no event on its way. Groups of any moments, of any
-//! nodes, are made to agree: every lane goes on where its receiver stands.
-//! The backups of a sharded cluster are restored together, and its last ones cover every group.
+//! Restored: a backup has everything that was committed when it was requested, whatever happened to its node. A
+//! point-in-time restore has every record version up to that time, in the group that owns it, and loses no event in
+//! flight. Groups from different times or nodes are reconciled: every outbox queue resumes at its receiver's cursor.
+//! The backups of a sharded cluster are restored together, and the last ones cover every group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use super::{Case, Findings};
 use crate::host::keyring;
 use crate::rng::Rng;
 
-/// Restores of one moment in a run; each costs as much as a node's share of it.
+/// The number of point-in-time restores in a run. Each costs about as much as simulating one node.
 const MOMENTS: usize = 2;
 
 pub(super) type Judged<T = ()> = Result<T, Box<dyn std::error::Error>>;
@@ -30,7 +30,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 fn judged(case: &Case<'_>) -> Judged {
     let (mut all, mut rng) = (Vec::new(), Rng::new(case.run.world.seed, 20));
-    // A backup is a copy of what its node has: damage there is found when it is restored.
+    // A backup copies its node's data, so damage on the node is detected at restore.
     for (node, vault) in case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node)) {
         let archive = Archive { vault: Arc::new(vault.clone()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
@@ -40,7 +40,7 @@ fn judged(case: &Case<'_>) -> Judged {
             for (digest, manifest) in &found.chain.0 {
                 let begun_ms = vault.begun_ms(*digest);
                 let lacks = |((group, index), at_ms): &(&(GroupId, u64), &u64)| {
-                    // Of a lost region's audit group it says so.
+                    // A missing audit group of a lost region is reported as such.
                     **at_ms < begun_ms
                         && !manifest.behind.contains(group)
                         && manifest.groups.get(group).is_some_and(|part| part.end.index < *index)
@@ -68,7 +68,7 @@ fn judged(case: &Case<'_>) -> Judged {
         found.chain.0.truncate(rng.between(1, found.chain.0.len() as u64) as usize);
         Some(found)
     };
-    // One of the first second may be of before the cluster was set up.
+    // A backup from the first second may predate the cluster's setup.
     all.retain(|found| {
         found.chain.state(GroupId::Directory).is_none_or(|state| state.at.is_some_and(|at| at.index > 10))
     });

@@ -1,6 +1,6 @@
-//! SameAnswer: the same question at the same positions, by the same policies and, where there is a gate, by the same
-//! caller, function and sight, has the same answer, whichever replica gave it. That a lookout's time on primary is over
-//! shows by the question's own time, so two answers are not compared between which one ended.
+//! SameAnswer: the same query at the same positions and under the same policies has the same answer on every replica.
+//! With authentication, the caller, function and grants must be the same too. Whether a lookout is overdue depends on
+//! the query's time, so answers on different sides of a deadline are not compared.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -19,8 +19,8 @@ use crate::history::Call;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    // Question and whether in a batch, who asked where there is a gate, by what, and the place of what he saw; version of the policies, how many
-    // deadlines had passed; positions.
+    // The comparison key: the query and whether it was in a batch; with authentication, the caller, function and index
+    // of the grants; the policy version and the number of passed deadlines; the positions.
     type Asked<'a> =
         ((Vec<u8>, bool), Option<(&'a str, Option<Function>, usize)>, (u64, usize), BTreeMap<GroupId, u64>);
     let mut deadlines: Vec<UnixMillis> = case.seen.versions.values().filter_map(|seen| until(&seen.record)).collect();
@@ -37,11 +37,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if event.payload.terms.iter().any(|term| term.field == model::audit::event::UNCHECKED) {
             continue;
         }
-        // All of it, so that no field is forgotten; how fresh the answer had to be shows in its positions.
+        // Use the whole request, so that no field is missed. Freshness is already reflected in the positions.
         let question = v1::ScreenRequest { freshness: String::new(), ..asked.clone() }.encode_to_vec();
         let sights = sights(case, operation);
         if sights.len() > 1 {
-            // What he sees changed meanwhile, and nobody says by which of the two he was answered.
+            // The caller's grants changed during the call, and it is unknown which ones applied.
             continue;
         }
         let seen = all_sights.iter().position(|known| *known == sights).unwrap_or_else(|| {

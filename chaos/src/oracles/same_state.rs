@@ -1,5 +1,5 @@
-//! Replicas that have applied the same entries have the same state (judged at every position as it is reached, in
-//! `crate::sight`); at the end, with nothing wrong any more, every member has applied all there is.
+//! Replicas that have applied the same entries have the same state; `crate::sight` checks that at every position. At
+//! the end, after all faults, every member has applied the whole log.
 
 use std::collections::BTreeMap;
 

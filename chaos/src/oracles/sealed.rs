@@ -1,7 +1,7 @@
-//! Sealed: what is sealed anew under a newer key is what it was, and opens: no key is lost that something stands
-//! under. The payload of an event opens as that event's and as no other's: whoever is given the key of one has that
-//! one alone. It stands under the key of its month, with which it is to be forgotten. And no key of data stands under
-//! a root key that the directory calls needed no more: whoever reads that may destroy it.
+//! Sealed: re-encrypted data is unchanged and can be decrypted, so no key in use is lost. An event's key decrypts only
+//! that event's payload. The payload is encrypted under the key of its month, and is to be erased with that key. No
+//! data key is wrapped by a root key that the directory reports as unneeded, since an operator may then destroy that
+//! root key.
 
 use std::collections::BTreeSet;
 
@@ -48,13 +48,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     let (mut before, signatures) = (None, signatures(case));
     for ((group, index), stored) in &case.seen.leaves {
-        // What does not open at all is NoUnauditedAnswer's.
+        // NoUnauditedAnswer reports events that cannot be decoded at all.
         let (Ok(leaf), Some(payload)) = (stored.open(*index), &stored.payload) else { continue };
         let other = before.replace(leaf.header.id).filter(|other| *other != leaf.header.id);
         if other.is_some_and(|other| case.keyring.open(Scope::Event(other), payload).is_ok()) {
             found.push((now, format!("{group}: the payload of event {index} opens as that of the event before it")));
         }
-        // An event whose month had no key yet is under the root key, which is of no bucket.
+        // An event whose month had no key yet is encrypted under the root key, which has no bucket.
         let (under, expected) = (case.keyring.bucket(payload.key), bucket_of(case, stored, &leaf));
         // The steps of a proposal were encrypted with their signature, whose own event is judged here too.
         let is_step = |under| leaf.header.kind() != SIGNATURE && signatures.contains(&(leaf.header.id, under));
@@ -78,8 +78,8 @@ fn signatures(case: &Case<'_>) -> BTreeSet<([u8; 16], Bucket)> {
     leaves.filter_map(signature).collect()
 }
 
-/// The bucket in which an event was sealed: some time after it began, by the clock of its node, and before any replica
-/// had applied it. None where a month ended between the two, or where that clock did not go on evenly.
+/// The bucket of the time at which an event was encrypted: after it began, by its node's clock, and before any replica
+/// applied it. None if a month ended in between, or if that clock jumped.
 fn bucket_of(case: &Case<'_>, stored: &StoredLeaf, leaf: &Leaf) -> Option<Bucket> {
     let node = leaf.header.node;
     let was_set = |kind: &Kind| matches!(kind, Kind::ClockJump { node: of, .. } if *of == node);

@@ -1,4 +1,5 @@
-//! Signed: nobody may do what only a bought member gave him (T16). It names a control officer who could give it; he has not signed for it.
+//! Signed: a privilege granted only by a compromised member has no effect (T16). The forgery names a control officer
+//! who could grant it, but lacks that officer's signature.
 
 use super::{Case, Findings};
 use crate::people;

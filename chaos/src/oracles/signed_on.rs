@@ -1,6 +1,6 @@
-//! SignedOn: a one-time code begins one session, however many nodes it is shown to at once, and no fewer while
-//! everything works (T11); and after so many failures, on whichever nodes, a password opens nothing until its holder's
-//! control officer has opened the way again (T12).
+//! SignedOn: a one-time code starts at most one session, however many nodes receive it at once, and exactly one while
+//! the cluster is healthy (T11). After enough failures on any nodes, a password is locked until the user's control
+//! officer unlocks it (T12).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ fn code(operation: &Operation) -> Option<u64> {
     }
 }
 
-/// Codes by which somebody was let in twice.
+/// Codes that were accepted twice.
 fn twice(case: &Case<'_>) -> Findings {
     let mut taken: BTreeMap<u64, usize> = BTreeMap::new();
     let mut found = Vec::new();
@@ -54,7 +54,7 @@ fn twice(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Codes that let nobody in, though whoever was shown them was well and the way was open.
+/// Codes that were never accepted, although the receiving nodes were healthy and the password was not locked.
 fn never(case: &Case<'_>) -> Findings {
     let mut shown: BTreeMap<u64, Vec<&Operation>> = BTreeMap::new();
     for operation in case.operations {
@@ -75,7 +75,7 @@ fn never(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Whether a code must be taken at the node that it was shown to.
+/// Whether the node that received a code must accept it.
 fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
     let (Call::LogOn { node, .. }, Some((_, ended, _))) = (&operation.call, &operation.ended) else { return false };
     let near = |ms: u64| step_of(UnixMillis(EPOCH_MS + ms)).abs_diff(step) <= WINDOW_STEPS;
@@ -86,7 +86,7 @@ fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
         let read =
             |(at, _, row): (u64, _, &Option<Vec<u8>>)| Some((at, codec::decode::<Credential>(row.as_ref()?).ok()?));
         let paths: Vec<(u64, Credential)> = of_path.filter_map(read).collect();
-        // As it was when he asked, and as it became meanwhile.
+        // The state at the start of the call, and any changes during it.
         let from = paths.partition_point(|(at, _)| *at <= operation.begun_ms).saturating_sub(1);
         !paths.is_empty() && paths[from..].iter().all(|(_, path)| path.locked.is_none())
     };
@@ -96,7 +96,8 @@ fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
         && is_open()
 }
 
-/// More sessions in the directory than codes that were shown: whoever was let in need not have been told so.
+/// Checks that the directory has no more sessions than codes were submitted, since a successful log-on may lose its
+/// response.
 fn unasked(case: &Case<'_>) -> Findings {
     let mut begun: BTreeMap<[u8; 32], u64> = BTreeMap::new();
     for moment in &case.seen.powers {
@@ -113,7 +114,7 @@ fn unasked(case: &Case<'_>) -> Findings {
     last.map(|at| (*at, format!("{} sessions were begun by {} codes", begun.len(), shown.len()))).into_iter().collect()
 }
 
-/// What an event says of the path of the clerk's password.
+/// What an event says about the clerk's password log-on.
 enum Told {
     Failed,
     LetIn,
@@ -136,8 +137,8 @@ fn told(header: &EventHeader, clerk: &UserId) -> Option<Told> {
     }
 }
 
-/// Log-ons after as many failures as lock the path. Events are judged in the order of the directory's entries: the
-/// outbox keeps order only within one queue, so the audit log may have them in another.
+/// Log-ons that succeeded after enough failures to lock the password. Events are checked in the order of the
+/// directory's entries: the outbox keeps order only within one queue, so the audit log's order may differ.
 fn unlocked(case: &Case<'_>) -> Findings {
     let Ok(clerk) = UserId::new(people::CLERK) else { return Vec::new() };
     let (mut events, mut failures, mut found) = (BTreeMap::new(), 0, Vec::new());

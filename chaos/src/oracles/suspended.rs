@@ -1,5 +1,5 @@
-//! Suspended: who is refused too often is suspended soon after, whichever nodes he asked (R23). Judged while everything works:
-//! denials are told to the directory in batches, and one that has no quorum learns of them late.
+//! Suspended: a user who is denied too often is soon suspended, whichever nodes they used (R23). This is checked only
+//! while the cluster is healthy: denials reach the directory in batches, and late if it has no quorum.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,9 @@ use model::audit::event::Verdict;
 
 use super::{Case, Findings};
 
-/// A denial has reached the directory after so long.
+/// A denial reaches the directory within this time.
 const TOLD_WITHIN_MS: u64 = 3_000;
-/// An event is in the log so long after its denial was told, while everything works.
+/// In a healthy cluster, a denial's event is logged within this time of the response.
 const RECORDED_WITHIN_MS: u64 = 1_000;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
@@ -19,8 +19,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     if !case.run.world.gated {
         return found;
     }
-    // By user, when it was in the log that he was refused what counts most: a function that he does not hold. (The times in
-    // events are of clocks that may be wrong.)
+    // By user, the times at which the most serious denials were logged: those for a function that the user lacks. The
+    // events' own times come from clocks that may be wrong.
     let mut refused: BTreeMap<&str, BTreeMap<_, u64>> = BTreeMap::new();
     for event in case.evidence.events() {
         let header = &event.leaf.header;

@@ -1,11 +1,11 @@
-//! TwoWorlds: what is hidden from somebody changes nothing that he is told. His answer is made once more from the
-//! records that he may see alone, as they were at its positions, and must have the same bytes: words and sentences,
-//! warnings, marks, the order of a list and whether it goes on. At the lane a hidden lookout shows what to do, so there
-//! the hits of what he sees are compared, and what stands beside them; what is off primary is in neither world there.
+//! TwoWorlds: hidden records do not affect what a caller is told. Each answer is recomputed from only the records
+//! visible to its caller, as of its positions, and must have the same bytes: texts, warnings, marks, list order and
+//! whether a list continues. At a lane, a hidden lookout still shows its action, so only the visible hits and their
+//! accompanying fields are compared; lookouts off primary are in neither world.
 //!
-//! The second world is a node's own judgement without gate, index, feed or fault ([`OtherWorld`]). Whether a screening
-//! at the lane lacks anything [`super::no_missed_lookout`] says; of those one in four is compared, which the seed
-//! draws, since they are the most.
+//! The second world is the node's own logic without authorisation, index, feed or faults ([`OtherWorld`]).
+//! [`super::no_missed_lookout`] checks that lane screenings are complete. Since they are the most frequent calls, only
+//! a quarter of them, chosen by the seed, are compared here.
 
 use std::collections::BTreeMap;
 
@@ -29,17 +29,17 @@ use crate::people;
 use crate::rng::Rng;
 use crate::sight::{SeenOverride, SeenVersion};
 
-/// Of a hundred answers at the lane so many are compared.
+/// The percentage of lane answers that are compared.
 const LANE_PERCENT: u64 = 25;
 
 /// A version with its labels.
 type Labelled<'a> = (&'a SeenVersion, Labels);
 
-/// Both worlds: what the disks showed of the one, and who answers in the other.
+/// The two worlds: the observed data of the real one, and the responder of the other.
 struct Worlds<'a> {
     case: &'a Case<'a>,
     other: OtherWorld,
-    /// By group and slot, as lists go; of each record all versions in order.
+    /// In list order (by group and slot), each record with all its versions in order.
     records: Vec<(RecordId, Vec<Labelled<'a>>)>,
     /// By lookout and override, its states in order.
     overrides: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<&'a SeenOverride>>>,
@@ -59,7 +59,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if is_at_the_lane(operation) && !rng.percent(LANE_PERCENT) {
             continue;
         }
-        // By something that he was let in on; that he was let in at all is judged elsewhere.
+        // Use the grants that authorised the call. Another oracle checks that there are any.
         let sights = sights(case, operation);
         let mut differs = sights.iter().map(|grants| worlds.differs(operation, answer, grants));
         let Some(Some(what)) = differs.next() else { continue };
@@ -87,7 +87,8 @@ impl<'a> Worlds<'a> {
         Self { case, other, records, overrides }
     }
 
-    /// How an answer differs from that of a world which holds only what these grants open; None: it does not.
+    /// How an answer differs from that of a world with only the records visible under these grants; None if it does
+    /// not.
     fn differs(&self, operation: &Operation, answer: &Answer, grants: &Grants) -> Option<String> {
         match (&operation.call, answer) {
             (Call::Screen { message } | Call::Vet { message }, Answer::Screened(answer)) => {
@@ -162,7 +163,7 @@ impl<'a> Worlds<'a> {
         })
     }
 
-    /// What was in force at the positions of an answer and is open to its asker; at the lane what was on primary.
+    /// The records in force at an answer's positions and visible to its caller; at a lane, only those on primary.
     fn given(&self, positions: &BTreeMap<GroupId, u64>, grants: &Grants, at_the_lane: bool) -> Given<'a> {
         let mut given = Given::default();
         for (id, versions) in &self.records {
@@ -180,7 +181,7 @@ impl<'a> Worlds<'a> {
         given
     }
 
-    /// A list stands on no one moment: each record is as it was at some time of the call.
+    /// A list is not a snapshot: each record is as it was at some time during the call.
     fn listed(
         &self,
         operation: &Operation,
@@ -201,7 +202,7 @@ impl<'a> Worlds<'a> {
                     return Some(format!("{id} in version {} is not what there was to list", record.version));
                 }
             } else if told.peek().is_none() && !answer.next_page_token.is_empty() {
-                // The page is full, and the list goes on: there must be something that it goes on with.
+                // The page is full and the list continues, so a further visible record must exist.
                 if there.any(|version| is_shown(version, grants)) {
                     return None;
                 }
@@ -216,7 +217,7 @@ impl<'a> Worlds<'a> {
         }
     }
 
-    /// What a record may have been at some time of a call; None: it was not there yet.
+    /// The states that a record may have had during a call; None means that it did not exist yet.
     fn during<'b>(&self, operation: &Operation, versions: &'b [Labelled<'a>]) -> Vec<Option<&'b Labelled<'a>>> {
         let made_ms = |seen: &SeenVersion| self.case.seen.applied_first(seen.group, seen.index).unwrap_or(u64::MAX);
         let ended_ms = operation.ended.as_ref().map_or(u64::MAX, |(_, at, _)| *at);
@@ -246,7 +247,7 @@ impl<'a> Worlds<'a> {
             .then(|| format!("the history of {id} up to version {newest} does not read so"))
     }
 
-    /// Whether a version of a record reads as in a world that holds nothing else.
+    /// Whether a returned version is the same as in a world with no other record.
     fn is_told_as_it_is(&self, told: &v1::LookoutRecord) -> bool {
         let id = told.id.parse::<RecordId>().ok();
         let seen = id.and_then(|id| self.case.seen.versions.get(&(id, told.version)));
@@ -259,7 +260,7 @@ fn is_at_the_lane(operation: &Operation) -> bool {
     function_of(operation) == Some(Function::PrimaryQuery)
 }
 
-/// Whether a version is in force and open to these grants.
+/// Whether a version is in force and visible under these grants.
 fn is_shown((seen, labels): &Labelled<'_>, grants: &Grants) -> bool {
     seen.record.header.state == RecordState::Active && visible(grants, labels)
 }

@@ -94,7 +94,7 @@ impl Sight {
         self.trace.mark("a mirror was compared");
         let mut seen = self.seen();
         let expected = seen.watch_sets.as_ref().and_then(|sets| sets.at_index.get(&(group, index)).copied());
-        // There is no digest of an index at which only a damaged replica stood.
+        // An index that only a damaged replica reached has no digest.
         if expected.map_or(!seen.applied.contains_key(&(group, index)), |expected| expected != digest) {
             let what = format!("{group} at entry {index}: the mirror on node {node} is not a replica's watch set");
             seen.violated("Mirrored", self.trace.now_ms(), what);

@@ -1,5 +1,5 @@
-//! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
-//! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
+//! Monitors the writes to all nodes' disks and checks invariants: Raft's own, equal states at equal positions, and
+//! append-only logs. Checks run on each write, so a violation is found in the millisecond in which it happens.
 
 mod audit_index;
 mod feed;
@@ -39,7 +39,7 @@ pub struct Violation {
     pub what: String,
 }
 
-/// What all disks have shown; clones share it.
+/// The invariant monitor of all disks; clones share it.
 #[derive(Clone)]
 pub struct Sight {
     inner: Arc<Mutex<Seen>>,
@@ -48,11 +48,11 @@ pub struct Sight {
     is_monitoring: bool,
 }
 
-/// Clocks of two nodes tick a little differently.
+/// The allowance for drift between two nodes' clocks.
 pub const CLOCKS_DIFFER_MS: u64 = 10;
 
 fn hash_of(parts: [&[u8]; 2]) -> u64 {
-    // With fixed keys, and so the same in every process.
+    // The keys are fixed, so the hash is the same in every process.
     let mut hasher = DefaultHasher::new();
     for part in parts {
         hasher.write_usize(part.len());
@@ -61,29 +61,29 @@ fn hash_of(parts: [&[u8]; 2]) -> u64 {
     hasher.finish()
 }
 
-/// Rows that are a replica's own: how far its search index has come, and what it still has to compact.
+/// Whether a row is local to a replica: the progress of its search index, or its pending compactions.
 fn is_local(key: &[u8]) -> bool {
     use model::storage::tables::{UNSCRUBBED, WATCH_HEAD};
     [keys::FEED, keys::FEED_TRIMMED, WATCH_HEAD.tag, UNSCRUBBED.tag].iter().any(|tag| key.starts_with(tag))
 }
 
 impl Sight {
-    /// Nothing seen yet.
+    /// Creates a monitor with no observations.
     pub fn new(trace: Trace) -> Self {
         Self { inner: Arc::default(), trace, is_monitoring: true }
     }
 
-    /// One that ignores what the disks write.
+    /// Creates one that ignores disk writes.
     pub fn without_monitors(trace: Trace) -> Self {
         Self { is_monitoring: false, ..Self::new(trace) }
     }
 
-    /// What was seen.
+    /// Locks the observations.
     pub fn seen(&self) -> MutexGuard<'_, Seen> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes away all that was seen. The disks go on showing their writes to this one.
+    /// Moves all observations into a new monitor. The disks keep reporting to this one.
     pub fn split_off(&self) -> Self {
         let mut seen = self.seen();
         let taken = std::mem::take(&mut *seen);
@@ -92,13 +92,13 @@ impl Sight {
         Self { inner: Arc::new(Mutex::new(taken)), ..self.clone() }
     }
 
-    /// A promise was broken.
+    /// Records a violation.
     pub fn violated(&self, promise: &'static str, what: String) {
         event!(self.trace, "violated {promise} {what}");
         self.seen().violated(promise, self.trace.now_ms(), what);
     }
 
-    /// A batch goes into a log.
+    /// Observes a batch written to a log.
     pub fn log_written(&self, node: u64, batch: &Batch) {
         if !self.is_monitoring {
             return;
@@ -134,12 +134,12 @@ impl Sight {
         }
     }
 
-    /// A sync of a log begins; what was written by now is safe when it ends.
+    /// Observes the start of a log sync. Returns the votes that are durable when it ends.
     pub fn sync_begins(&self, node: u64) -> Vec<(GroupId, StoredVote)> {
         self.seen().written_votes.remove(&node).unwrap_or_default()
     }
 
-    /// It has ended.
+    /// Observes the end of a log sync.
     pub fn synced(&self, node: u64, safe: Vec<(GroupId, StoredVote)>) {
         event!(self.trace, "synced {node}");
         let now = self.trace.now_ms();
@@ -160,7 +160,7 @@ impl Sight {
         }
     }
 
-    /// A replica says that its copy lacks nothing that was committed before so much time.
+    /// Checks a replica's claim that it has everything committed longer ago than its reported age.
     pub fn dated(&self, node: u64, copy: &HeldCopy) {
         if !self.is_monitoring {
             return;
@@ -180,7 +180,7 @@ impl Sight {
         }
     }
 
-    /// A node is gone, with what it had not synced.
+    /// Observes a crash, which loses the node's unsynced writes.
     pub fn lost(&self, node: u64) {
         let mut seen = self.seen();
         seen.written_votes.remove(&node);
@@ -193,7 +193,7 @@ impl Sight {
         self.seen().replaced.insert(node);
     }
 
-    /// Something stored was damaged on purpose.
+    /// Notes injected damage.
     pub fn rotted(&self, node: u64, which: Which, key: &[u8]) {
         event!(self.trace, "rot {node} {which:?} {:02x?}", &key[..key.len().min(4)]);
         let mut seen = self.seen();
@@ -257,7 +257,7 @@ impl Sight {
         self.seen().snapshots_taken += 1;
     }
 
-    /// A batch goes into a state.
+    /// Observes a batch written to a state.
     pub fn state_written(&self, node: u64, group: GroupId, batch: &Batch, state: &dyn Reader) {
         if !self.is_monitoring {
             return;
@@ -292,7 +292,7 @@ impl Sight {
         }
         seen.adopted(group, batch);
         let mut beside = Vec::new();
-        // Within a batch later changes meet what earlier ones left.
+        // Within a batch, later changes see the results of earlier ones.
         let mut fresh: BTreeMap<&[u8], Option<&[u8]>> = BTreeMap::new();
         for op in batch {
             let (key, value): (&[u8], Option<&[u8]>) = match op {
@@ -300,7 +300,7 @@ impl Sight {
                 Op::Delete(key) => (key, None),
                 Op::DeleteRange(from, to) => {
                     if !is_local(from) {
-                        // Rare; whatever it takes away is subtracted row by row.
+                        // This is rare, so the deleted rows are subtracted one by one.
                         let mut gone = 0u64;
                         drop(state.scan(from, to, &mut |key, value| {
                             gone = gone.wrapping_add(hash_of([key, value]));
@@ -385,7 +385,7 @@ impl Sight {
     }
 }
 
-/// The members that a state knows, and the entry that made them so.
+/// The membership in a state, and the index of the entry that set it.
 fn members_of(state: &dyn Reader) -> Option<(u64, Voters)> {
     let position = state.get(keys::APPLIED).ok().flatten()?;
     let position = codec::decode::<Position>(&position).ok()?;

@@ -1,4 +1,4 @@
-//! How each row is taken into what was seen, and what must hold between it and the rows before it.
+//! How each row is recorded, and the invariants between it and earlier rows.
 
 use model::audit::leaf::StoredLeaf;
 use model::base::codec;
@@ -14,10 +14,10 @@ use raft::{Position, StoredEntry, StoredPayload};
 
 use super::seen::{Leader, Replica, Seen, SeenOverride, SeenPowers, SeenVersion};
 
-/// The tags of rows of people and powers, and that of floors among them.
+/// The tags of account and privilege rows, and the tag of floors among them.
 const PEOPLE: std::ops::RangeInclusive<u8> = 0x60..=0x7f;
 const FLOORS: u8 = 0x68;
-/// What was shown to whom, which nobody's powers depend on.
+/// The tag of rows that count what each user was shown. No privilege depends on them.
 const SHOWN: u8 = 0x78;
 
 impl Seen {
@@ -39,7 +39,7 @@ impl Seen {
         if let std::collections::btree_map::Entry::Vacant(fresh) = self.leaders.entry((group, lead)) {
             fresh.insert(index);
             self.led_by_a_quorum(node, group, index, lead, now);
-            // What an earlier lead committed every later one has; a later one may go on while this one has not noticed.
+            // Every later leader has what an earlier one committed. A later leader may proceed before this one notices.
             let from = (group, index.max(1));
             let lacks = self.applied.range(from..=(group, u64::MAX)).find(|(_, committed)| **committed < lead);
             if let Some(((_, at), committed)) = lacks {
@@ -58,9 +58,9 @@ impl Seen {
         }
     }
 
-    /// Whoever leads was given durable votes by a quorum: what a voter forgets it may give again.
+    /// Checks that a leader had durable votes from a quorum. A voter that forgets its vote could vote again.
     fn led_by_a_quorum(&mut self, node: u64, group: GroupId, index: u64, lead: Leader, now: u64) {
-        // The first entry of all is nobody's lead; and who follows wrote it later than the leader.
+        // The very first entry has no leader, and followers write an entry after the leader does.
         let Some(members) = self.members.get(&(node, group)).filter(|_| lead.0 > 0 && lead.1 == node) else { return };
         let Some((_, sets)) = members.range(..index).next_back() else { return };
         for voters in sets {
@@ -89,7 +89,7 @@ impl Seen {
         self.applied_at.entry((group, index)).or_insert(now);
     }
 
-    /// A replica stands at a position; whoever stood there before must have had the same state.
+    /// Checks that a replica's state at a position equals that of every replica which reached it before.
     pub(super) fn at(&mut self, node: u64, group: GroupId, replica: &Replica, now: u64) {
         let Some(digest) = replica.digest else { return };
         let (known, by) = *self.digests.entry((group, replica.applied)).or_insert((digest, node));
@@ -99,8 +99,7 @@ impl Seen {
         }
     }
 
-    /// Takes a version of a record; returns its key if it is of another kind than a lookout, and so without an index
-    /// yet.
+    /// Records a version. Returns its key if it is not a lookout, and so has no log index yet.
     pub(super) fn version(
         &mut self,
         group: GroupId,
@@ -145,7 +144,7 @@ impl Seen {
         }
     }
 
-    /// What a batch says of people, powers and floors.
+    /// Records a batch's account, privilege and floor rows.
     pub(super) fn powers(&mut self, group: GroupId, batch: &Batch, applied: u64, now: u64) {
         let told = |op: &Op| match op {
             Op::Put(key, value) => Some((key.clone(), Some(value.clone()))),
@@ -190,7 +189,7 @@ impl Seen {
         }
     }
 
-    /// Takes the slots that a batch makes a group the owner of; no two groups have the same ownership.
+    /// Records the slots that a group adopts in a batch, and checks that no two groups share an ownership epoch.
     pub(super) fn adopted(&mut self, group: GroupId, batch: &Batch) {
         let rows =
             || batch.iter().filter_map(|op| if let Op::Put(key, value) = op { Some((key, value)) } else { None });

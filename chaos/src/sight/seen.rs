@@ -1,4 +1,4 @@
-//! What the disks of all nodes have shown, and what oracles ask of it.
+//! The observations from all nodes' disks, and the oracles' queries on them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,26 +23,26 @@ use super::{SeenPurge, Violation};
 pub struct SeenVersion {
     pub group: GroupId,
     pub index: u64,
-    /// The ownership of its slot in which it was made.
+    /// The ownership epoch of its slot when it was written.
     pub epoch: u64,
     pub record: StoredRecord,
 }
 
-/// A state of an override, and the end of the shortest batch that held the log entry which made it: no replica that has
-/// applied less has it, and every one that has applied so much does.
+/// A state of an override, and the end of the shortest batch that held its log entry. A replica has the state exactly
+/// if it has applied up to that index.
 #[derive(Debug, Clone)]
 pub struct SeenOverride {
     pub group: GroupId,
     pub index: u64,
-    /// The ownership of its slot in which it was made.
+    /// The ownership epoch of its slot when it was written.
     pub epoch: u64,
     pub stored: StoredOverride,
 }
 
-/// By group, up to which entry something stands on it.
+/// By group, the last log index that an answer or backup includes.
 pub type Positions = BTreeMap<GroupId, u64>;
 
-/// The rows of people and powers that a batch put into the directory, or took from it.
+/// The account and privilege rows that a batch wrote to or deleted from the directory.
 #[derive(Debug, Clone)]
 pub struct SeenPowers {
     /// The end of the batch, and when some replica had first applied it.
@@ -54,23 +54,23 @@ pub struct SeenPowers {
 /// The decision that an entry of the log carries, with its caller, and when it was proposed.
 pub type Decided = (Caller, Decision, UnixMillis);
 
-/// What tells one lead from another: openraft orders them by term, then node, and a later one of the same term takes the place
-/// of an earlier one.
+/// Identifies a leadership. Openraft orders these by term and then node, and a later one in the same term supersedes an
+/// earlier one.
 pub type Leader = (u64, u64);
 
-/// Who votes: one set, or two while they change.
+/// The voters: one set, or two during a membership change.
 pub(super) type Voters = Vec<BTreeSet<u64>>;
 
 /// A replica's state.
 #[derive(Default, Clone)]
 pub(super) struct Replica {
-    /// Sum of the hashes of all its rows; none where a bit of it was turned over.
+    /// The sum of the hashes of all its rows; None after an injected bit flip.
     pub(super) digest: Option<u64>,
     pub(super) applied: u64,
     pub(super) time: UnixMillis,
 }
 
-/// All that was seen.
+/// All observations.
 #[derive(Default)]
 pub struct Seen {
     pub violations: Vec<Violation>,
@@ -79,13 +79,13 @@ pub struct Seen {
     /// Every version of every other record. No search is fed with them, so their index is the end of the shortest batch
     /// that held the log entry which made it.
     pub beside: BTreeMap<(RecordId, u64), SeenVersion>,
-    /// All these versions as they stand now, or stood last: under another key, and else as they were.
+    /// The latest stored form of each of these versions, which differs from the original only by re-encryption.
     pub stored: BTreeMap<(RecordId, u64), StoredRecord>,
     /// The records that were purged.
     pub purges: BTreeMap<RecordId, SeenPurge>,
-    /// The keys of data, by id, as the newest root key wraps them.
+    /// The data encryption keys by id, as wrapped by the newest root key.
     pub data_keys: BTreeMap<u32, DataKey>,
-    /// What the directory last said of root keys.
+    /// The directory's latest register of root keys.
     pub root_register: RootRegister,
     /// Every state of every override, by its version: as recorded, and when ended.
     pub overrides: BTreeMap<(OverrideId, u64), SeenOverride>,
@@ -95,36 +95,36 @@ pub struct Seen {
     pub adoptions: BTreeMap<(SlotId, u64), (GroupId, u64)>,
     /// Every leaf of every audit group.
     pub leaves: BTreeMap<(GroupId, u64), StoredLeaf>,
-    /// By leaf hash, where it stands and when some replica had first applied it.
+    /// By leaf hash, its position and when a replica first applied it.
     pub leaf_at: BTreeMap<Hash, (u64, u64)>,
     /// By version, the matching policies.
     pub policies: BTreeMap<u64, Policies>,
-    /// People and powers, as the replica had them that was first to apply so much.
+    /// Account and privilege rows, from the first replica to apply each batch.
     pub powers: Vec<SeenPowers>,
-    /// By group and its key, when a floor had become how high: the end of the shortest batch that held the entry which raised it.
+    /// By group and key, when a floor reached each value: the end of the shortest batch that held the raising entry.
     pub floors: BTreeMap<(GroupId, Vec<u8>), BTreeMap<u64, u64>>,
-    /// By position and lead, what an entry was decided on.
+    /// By position and leader, an entry's authorisation decision.
     pub decisions: BTreeMap<(GroupId, u64, Leader), Decided>,
-    /// Who led a group, by term and node, and the first entry of each.
+    /// Each group's leaders, by term and node, with the first entry of each.
     pub leaders: BTreeMap<(GroupId, Leader), u64>,
     /// The highest entry of a group that was applied anywhere.
     pub committed: BTreeMap<GroupId, u64>,
-    /// By group, when the highest entry that was applied anywhere became so high.
+    /// By group, when the highest index applied anywhere reached each value.
     pub(super) progress: BTreeMap<GroupId, Vec<(u64, u64)>>,
     /// When a group's replicas first had applied up to an entry (ends of batches).
     pub applied_at: BTreeMap<(GroupId, u64), u64>,
     pub snapshots_taken: u64,
     pub snapshots_installed: u64,
-    /// By position and lead, the digest of the entry.
+    /// By position and leader, the digest of the entry.
     pub(super) entries: BTreeMap<(GroupId, u64, Leader), u64>,
-    /// By position and lead, the commands in the directory's log.
+    /// By position and leader, the commands in the directory's log.
     pub(super) directory_log: BTreeMap<u64, BTreeMap<Leader, Vec<u8>>>,
-    /// By position, the lead whose entry was applied.
+    /// By position, the leader whose entry was applied.
     pub(super) applied: BTreeMap<(GroupId, u64), Leader>,
     pub(super) digests: BTreeMap<(GroupId, u64), (u64, u64)>,
     pub(super) replicas: BTreeMap<(u64, GroupId), Replica>,
     pub(super) votes: BTreeMap<(u64, GroupId), StoredVote>,
-    /// By replica and position, what its log says of who votes.
+    /// By replica and position, the voters according to its log.
     pub(super) members: BTreeMap<(u64, GroupId), BTreeMap<u64, Voters>>,
     pub(super) written_votes: BTreeMap<u64, Vec<(GroupId, StoredVote)>>,
     pub(super) rotted: BTreeSet<(u64, Which)>,
@@ -144,7 +144,7 @@ pub struct Seen {
 
 impl Seen {
     pub(super) fn violated(&mut self, promise: &'static str, at_ms: u64, what: String) {
-        // The first ones tell the story; what follows from them only buries it.
+        // Keep only the first violations: their consequences would bury the cause.
         if self.violations.len() < 20 {
             self.violations.push(Violation { promise, at_ms, what });
         }
@@ -160,7 +160,7 @@ impl Seen {
         self.rotted.contains(&(node, Which::State(group)))
     }
 
-    /// What the entry was decided on that was applied at a position.
+    /// The authorisation decision of the entry applied at a position.
     pub fn decided(&self, group: GroupId, index: u64) -> Option<&Decided> {
         let lead = self.applied.get(&(group, index))?;
         self.decisions.get(&(group, index, *lead))
@@ -169,21 +169,21 @@ impl Seen {
     /// The position of the first applied directory entry that carries an event.
     pub fn directory_entry_of(&self, event: [u8; 16]) -> Option<u64> {
         self.directory_log.iter().find_map(|(index, written)| {
-            // Only the end of each applied batch is known. An entry of a later lead than that was overwritten.
+            // Only the end of each applied batch is known. An entry from a later leader than that one was overwritten.
             let (_, lead) = self.applied.range((GroupId::Directory, *index)..=(GroupId::Directory, u64::MAX)).next()?;
             let (_, command) = written.range(..=lead).next_back()?;
             command.windows(event.len()).any(|bytes| bytes == event).then_some(*index)
         })
     }
 
-    /// The highest entry of a group that any replica had applied before a time, and since when: it was committed, told
-    /// to anybody or not.
+    /// The highest entry of a group that any replica had applied before a time, and when. It was committed, whether or
+    /// not it was acknowledged.
     pub fn applied_before(&self, group: GroupId, at_ms: u64) -> Option<(u64, u64)> {
         let progress = self.progress.get(&group).map(Vec::as_slice).unwrap_or_default();
         progress[..progress.partition_point(|(at, _)| *at < at_ms)].last().copied()
     }
 
-    /// When some replica had first applied so much of a group.
+    /// When a replica first applied a group's log up to `index`.
     pub fn applied_first(&self, group: GroupId, index: u64) -> Option<u64> {
         let progress = self.progress.get(&group).map(Vec::as_slice).unwrap_or_default();
         progress.get(progress.partition_point(|(_, applied)| *applied < index)).map(|(at, _)| *at)
@@ -194,8 +194,8 @@ impl Seen {
         self.adoptions.range((slot, 0)..=(slot, u64::MAX)).rev().map(|((_, epoch), (group, at))| (*epoch, *group, *at))
     }
 
-    /// Whether these positions stand on what an entry made of a record, in some ownership of its slot: the group that has the newest ownership
-    /// among them has applied it, or was given it with the slot.
+    /// Whether these positions include an entry's change to a record, made in some ownership epoch of its slot. They do
+    /// if the group with the newest epoch among them has applied the entry, or received the change with the slot.
     pub fn stands_on(&self, positions: &Positions, id: RecordId, (group, index, epoch): (GroupId, u64, u64)) -> bool {
         let has = |group, index| positions.get(&group).is_some_and(|applied| *applied >= index);
         let newest =
@@ -203,12 +203,12 @@ impl Seen {
         epoch < newest || (epoch == newest && has(group, index))
     }
 
-    /// The same of a version.
+    /// Whether these positions include a version.
     pub fn has(&self, positions: &Positions, version: &SeenVersion) -> bool {
         self.stands_on(positions, version.record.header.id, (version.group, version.index, version.epoch))
     }
 
-    /// The same of a state of an override.
+    /// Whether these positions include a state of an override.
     pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
         self.stands_on(positions, state.stored.header.lookout, (state.group, state.index, state.epoch))
     }
@@ -228,7 +228,7 @@ impl Seen {
         later.map_or((version.group, version.index), |(_, group, at)| (group, at))
     }
 
-    /// The ownership in which a group changes a record now.
+    /// The ownership epoch in which a group currently writes a record.
     pub(super) fn epoch(&self, group: GroupId, id: RecordId) -> u64 {
         self.adoptions_of(id.slot()).find(|(_, owner, _)| *owner == group).map_or(1, |(epoch, ..)| epoch)
     }

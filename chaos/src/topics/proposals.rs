@@ -48,7 +48,7 @@ fn call(verb: &str, round: u64) -> Call {
     Call::Operate { what: format!("{verb} proposal {round}") }
 }
 
-/// Works with the clients of the two who make policies, since an account has few sessions.
+/// Uses the clients of the two policy makers, since an account has few sessions.
 pub(crate) async fn work(mut desk: Desk, registrars: [Client; 2]) {
     for round in 0..ROUNDS {
         tokio::time::sleep(Duration::from_millis(desk.rng.between(500, 5_000))).await;
@@ -154,7 +154,7 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
             let told = format!("{approvals} approvals and {withdrawals} withdrawals were acknowledged");
             found.push((end, format!("proposal {round} opened {} accounts, but {told}", opened.len())));
         }
-        // Events may still be in the outbox of a run that did not come to rest.
+        // Events may still be in the outbox if the run did not settle.
         for account in opened.iter().filter(|_| case.run.closed) {
             let object = Party::User(account.user.clone()).object();
             let headers = case.evidence.events().map(|event| &event.leaf.header);

@@ -54,7 +54,7 @@ fn authority(root: u64) -> Authority {
     Authority::new("UT", root)
 }
 
-/// Makes a call until it is acknowledged or the day is over.
+/// Repeats a call until it is acknowledged or the clients stop.
 async fn insist<T: Clone>(
     desk: &Desk,
     (client, call): (&Client, Call),
@@ -78,7 +78,7 @@ async fn import(desk: &Desk, client: &Client, root: u64, files: Vec<Vec<u8>>) ->
     insist(desk, (client, call("import", root)), attempt).await
 }
 
-/// Works with the clients of the two who make policies, since an account has few sessions.
+/// Uses the clients of the two policy makers, since an account has few sessions.
 pub(crate) async fn work(mut desk: Desk, keepers: [Client; 2]) {
     for root in 0..ROOTS {
         tokio::time::sleep(Duration::from_millis(desk.rng.between(200, 2_000))).await;

@@ -1,5 +1,5 @@
-//! Agencies: they create, update and remove lookouts, take them off primary, on each other's records too, and go on from
-//! what they were told. A removal takes two of them. Of some lookouts they wish to hear when they come up.
+//! Agencies create, update and remove lookouts and take them off primary, including each other's, based on the
+//! responses that they received. A removal needs two agencies. They request notices of hits on some lookouts.
 
 use client::{ClientError, ErrorKind, v1};
 use model::base::ids::{RecordId, RequestId};
@@ -23,7 +23,7 @@ pub(super) async fn work(mut desk: Desk, agency: u64) {
                 let request = desk.client.new_request_id();
                 let awaits_a_second = known.asked.is_some_and(|asked| asked != agency);
                 if desk.rng.percent(if awaits_a_second { 20 } else { 70 }) {
-                    // Sometimes of a version that is no longer the newest, which must be refused.
+                    // Sometimes use an outdated version, which must be refused.
                     let stale = desk.rng.percent(10);
                     let message = v1::UpdateLookoutRequest {
                         request_id: request.to_string(),
@@ -68,14 +68,13 @@ pub(super) fn deadline() -> u64 {
     CALL_DEADLINE.as_millis() as u64
 }
 
-/// A lookout about a subject. The editions of which its creator wishes to hear are few, since each notice is a change of
-/// its group's state.
+/// A lookout on a subject. Few editions request notices, since each notice changes its group's state.
 fn lookout(desk: &Desk, subject: usize, edition: u64) -> v1::Lookout {
     let wishes = |rest: u64| (edition % 24 == rest).then_some(true);
     v1::Lookout { notify_on_query: wishes(5), notify_on_encounter: wishes(17), ..desk.office.lookout(subject, edition) }
 }
 
-/// From then on no lane shows it, and the desk finds it all the same. One that is off already is refused.
+/// Afterwards no lane shows the lookout, but subject queries still find it. Refused if it is already off primary.
 async fn take_off_primary(desk: &Desk, id: RecordId, known: Known) {
     let request = desk.client.new_request_id();
     let (request_id, id_text, step) = (request.to_string(), id.to_string(), "off-primary".to_string());
@@ -89,8 +88,8 @@ async fn take_off_primary(desk: &Desk, id: RecordId, known: Known) {
     desk.office.history.end(number, told.map(Answer::Changed));
 }
 
-/// Creates a lookout. When nobody can say whether it exists, the agency asks again under the same request id, as the error
-/// text tells it to, and sometimes just once more though it was told.
+/// Creates a lookout. If the outcome is unknown, the agency retries with the same request id, as the error text
+/// advises. It sometimes repeats a request that succeeded, too.
 async fn create(desk: &mut Desk, request: RequestId, (subject, edition): (usize, u64), agency: u64) {
     let lookout = Some(lookout(desk, subject, edition));
     let (level, labels) = kept_from_others(desk);
@@ -115,12 +114,12 @@ async fn create(desk: &mut Desk, request: RequestId, (subject, edition): (usize,
     }
 }
 
-/// Level and labels of a new lookout: in a gated world some are for few, and some for nobody.
+/// The level and labels of a new lookout. With authentication, some are visible to few users, and some to none.
 fn kept_from_others(desk: &mut Desk) -> (String, Vec<String>) {
     if !desk.office.world.gated || desk.rng.percent(60) {
         return (String::new(), Vec::new());
     }
-    // In some worlds one of another agency sees a class, and what names him, as long as a memorandum says so.
+    // In some worlds, a memorandum lets another agency's user see a class, and the records that name that user.
     let for_another = desk.office.world.outside && desk.rng.percent(50);
     if desk.rng.percent(25) {
         let class = if for_another { format!("C:{}", people::SHARED_CLASS) } else { people::CLOSED_CLASS.to_string() };
@@ -132,7 +131,7 @@ fn kept_from_others(desk: &mut Desk) -> (String, Vec<String>) {
     ("4".to_string(), labels)
 }
 
-/// Keeps what is known of a record, at the version that somebody was told of.
+/// Updates the known state of a record to the version in a response.
 fn follow(desk: &Desk, id: RecordId, known: Known, told: &Result<v1::ChangeResponse, ClientError>) {
     let mut all = desk.office.known();
     match told {
@@ -141,7 +140,7 @@ fn follow(desk: &Desk, id: RecordId, known: Known, told: &Result<v1::ChangeRespo
             all.insert(id, Known { version, ..known });
         }
         Err(error) if error.kind == ErrorKind::Refused || error.kind == ErrorKind::NotFound => {
-            // Somebody else was faster: forget it, and learn of it again from whoever changed it.
+            // Another client changed it first. Forget it until that client records the new version.
             all.remove(&id);
         }
         Err(_) => {}

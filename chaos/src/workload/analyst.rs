@@ -1,4 +1,4 @@
-//! Analysts: they look at the matching policies and put other ones in force, two of them at times at once.
+//! Analysts read and replace the matching policies, sometimes two at once.
 
 use client::v1;
 
@@ -39,7 +39,7 @@ pub(super) async fn work(mut desk: Desk, means: Means) {
     }
 }
 
-/// Policies that make answers differ: by threshold, by list, by what is weighed.
+/// Policies that change answers: by threshold, by list, and by the fields that are weighed.
 fn drawn(desk: &mut Desk) -> Vec<v1::Policy> {
     let policy = |name: &str, lists: &[&str], threshold| v1::Policy {
         name: name.into(),

@@ -1,4 +1,4 @@
-//! Auditors: they take checkpoints and read what happened.
+//! Auditors take checkpoints and read the audit log.
 
 use client::v1;
 
@@ -9,10 +9,10 @@ pub(super) async fn work(mut desk: Desk) {
     let (mut size, mut year) = (0, 0);
     let deadline = CALL_DEADLINE.as_millis() as u64;
     while desk.next().await {
-        // Who reads the audit reads no records where there is a gate (R09).
+        // With authentication, an auditor may not read records (R09).
         let audits = desk.office.world.gated;
         if desk.rng.percent(60) {
-            // Now and then of the newest year, whichever that is by now.
+            // Sometimes ask for the newest year, whichever that is by now.
             if desk.rng.percent(30) {
                 (size, year) = (0, 0);
             }

@@ -1,5 +1,6 @@
-//! A clerk at a terminal, who logs on by a password and one-time codes. He shows a code to two nodes at once, which
-//! must let him in once; and somebody guesses at his password until it is locked, which the right one must not open.
+//! A clerk at a terminal logs on with a password and one-time codes. The clerk sends one code to two nodes at once,
+//! which must accept it only once. An attacker also guesses the password until it is locked, after which the correct
+//! one must fail.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,20 +18,20 @@ use crate::people;
 
 const PASSWORD: &str = "teal umbrella quarrels";
 const GUESS: &str = "teal umbrella squabbles";
-/// No code of anybody, but for one time in a million.
+/// A code that is wrong except once in a million times.
 const NO_CODE: &str = "000000";
-/// One more than it takes to lock the path: one of them may be lost on its way.
+/// One more than it takes to lock the password, since one guess may be lost.
 const GUESSES: usize = 6;
-/// Longest pause between two log-ons: each is hashed, which is slow by intent.
+/// The longest pause between two log-ons. Each hashes the password, which is deliberately slow.
 const PAUSE_MS: u64 = 3_000;
 
 struct Clerk {
     desk: Desk,
     means: Means,
-    /// Who lets him set his password, and opens its way again.
+    /// The control officer, who lets the clerk set a password and unlocks it.
     control: Client,
     codes: CodeSecret,
-    /// The last step whose code was shown.
+    /// The last time step whose code was used.
     shown: u64,
 }
 
@@ -61,7 +62,7 @@ pub(super) async fn work(desk: Desk, means: Means) {
     }
 }
 
-/// Has an account changed by its control officer, as it is then.
+/// Has the control officer change the account at its current version.
 async fn change(desk: &Desk, control: &Client, change: Change) -> Result<(), ClientError> {
     let number = desk.operate(format!("change the account of {}", desk.user));
     let told = async {
@@ -74,7 +75,7 @@ async fn change(desk: &Desk, control: &Client, change: Change) -> Result<(), Cli
     desk.operated(number, told).map(drop)
 }
 
-/// Sets his first password by a secret that his control officer issues; returns what his codes are made of.
+/// Sets the clerk's first password with a secret from the control officer. Returns the source of the one-time codes.
 async fn enrol(desk: &Desk, means: &Means, control: &Client) -> Result<Option<CodeSecret>, ClientError> {
     let secret = desk.client.new_request_id().to_string();
     change(desk, control, Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec())).await?;
@@ -90,7 +91,7 @@ async fn enrol(desk: &Desk, means: &Means, control: &Client) -> Result<Option<Co
 }
 
 impl Clerk {
-    /// A step whose code was shown to nobody and is taken now, if there is one.
+    /// A time step whose code is unused and currently valid, if there is one.
     fn fresh(&mut self) -> Option<u64> {
         let now = step_of(self.means.clock.now());
         let next = (self.shown + 1).max(now - WINDOW_STEPS);
@@ -114,7 +115,7 @@ impl Clerk {
         session
     }
 
-    /// Shows one code to two nodes at once, and asks something in the session that begins.
+    /// Sends one code to two nodes at once, and makes a query in the resulting session.
     async fn logs_on(&mut self) {
         let Some(step) = self.fresh() else { return };
         let mut nodes: Vec<u64> = (1..=self.desk.office.world.nodes).collect();
@@ -124,7 +125,7 @@ impl Clerk {
         self.desk.office.trace.mark("one code at two nodes at once");
         let Some(session) = begun.into_iter().flatten().next() else { return };
         let sessions = InMemory::default();
-        // In memory nothing fails.
+        // An in-memory store cannot fail.
         drop(sessions.save(Some(&session)));
         let everywhere = (self.desk.user.as_str(), nodes);
         let client = at_terminal(&self.desk.office.world, everywhere, &self.means, Arc::new(sessions));
@@ -135,8 +136,8 @@ impl Clerk {
         }
     }
 
-    /// Somebody guesses at his password, at one node after the other. Then the right one comes, and then his control
-    /// officer.
+    /// Guesses the password at one node after another, then tries the correct one, and then has the control officer
+    /// unlock it.
     async fn is_guessed_at(&mut self) {
         let nodes = self.desk.office.world.nodes;
         for _ in 0..GUESSES {

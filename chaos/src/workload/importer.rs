@@ -1,4 +1,4 @@
-//! Importers bring in editions of one list, two of them perhaps different ones at the same time.
+//! Importers import editions of one list, sometimes two different editions at once.
 
 use std::sync::atomic::Ordering;
 
@@ -11,7 +11,7 @@ use crate::rng::Rng;
 
 /// Entries of one batch.
 const BATCH: usize = 8;
-/// An import is given up after so much time; whoever repeats it goes on.
+/// An import is abandoned after this time; a retry resumes it.
 const DEADLINE_MS: u64 = 60_000;
 
 pub(super) async fn work(mut desk: Desk, importer: u64) {
@@ -32,7 +32,7 @@ pub(super) async fn work(mut desk: Desk, importer: u64) {
             let told = bring_in(&desk, &import, entries.clone()).await;
             let failed = told.is_err();
             desk.office.history.end(number, told.map(Answer::Imported));
-            // What failed is brought in again under the same id, and now and then what did not.
+            // Repeat most failed imports with the same id, and a few successful ones.
             let again = if failed { 80 } else { 10 };
             if attempt == 2 || !desk.rng.percent(again) || !desk.next().await {
                 break;
@@ -40,13 +40,13 @@ pub(super) async fn work(mut desk: Desk, importer: u64) {
             desk.office.trace.mark("an import repeated");
         }
         desk.office.importing.fetch_sub(1, Ordering::Relaxed);
-        // A list comes out now and then.
+        // New editions are infrequent.
         let pause = desk.rng.between(1_000, 4_000);
         tokio::time::sleep(std::time::Duration::from_millis(pause)).await;
     }
 }
 
-/// An edition names a drawn part of the list.
+/// An edition contains a random part of the list.
 fn entries(desk: &mut Desk, edition: u64) -> Vec<v1::ImportEntry> {
     let mut rng = Rng::new(desk.rng.number(), 1);
     let count = desk.office.world.subjects.min(40);

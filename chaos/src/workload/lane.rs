@@ -1,5 +1,5 @@
-//! The lane: an officer has all who stand there looked at in one call, and records what he decided of them, under one
-//! request id however often he sends it.
+//! The lane: an officer inspects a whole party in one call and records the decision, using one request id for all
+//! retries.
 
 use client::v1;
 use model::records::case::secondary::{LANE, REFERRED};
@@ -9,12 +9,12 @@ use super::{Desk, PURPOSE, correction, port};
 use crate::history::{Answer, Call};
 use crate::people;
 
-/// Of a hundred encounters so many end before anything is decided.
+/// The percentage of encounters that end without a decision.
 const TURNS_BACK_PERCENT: u64 = 15;
-/// Of 256 recorded decisions so many are corrected.
+/// The share of recorded decisions that are corrected, out of 256.
 const CORRECTED_IN_256: u8 = 40;
 
-/// Whether an officer stands at a lane: where there is a gate half of them sit at the desk.
+/// Whether an officer works at a lane. With authentication, half of them make subject queries instead.
 pub(super) fn is_at_the_lane(desk: &Desk) -> bool {
     !desk.office.world.gated || people::purpose_of(&desk.user) == PURPOSE
 }
@@ -47,7 +47,7 @@ pub(crate) async fn encounter_of(desk: &mut Desk, message: v1::InspectRequest) {
     }
 }
 
-/// A traveller, now and then a family; whoever is looked for by his plate comes with it.
+/// One traveller, or sometimes a family. A subject who is listed by plate arrives with that vehicle.
 fn inspection(desk: &mut Desk) -> v1::InspectRequest {
     let count = if desk.rng.percent(20) { desk.rng.between(2, 4) } else { 1 };
     let mut message = v1::InspectRequest { lane: "4".into(), ..Default::default() };
@@ -92,8 +92,8 @@ fn disposition(asked: &v1::InspectRequest, answer: &v1::InspectResponse) -> v1::
     }
 }
 
-/// Records it. When nobody can say whether it is recorded, the officer sends it again under the same request id, and
-/// sometimes just once more though he was told. Returns whether an island has it.
+/// Records the decision. If the outcome is unknown, the officer retries with the same request id, and sometimes repeats
+/// a request that succeeded. Returns whether an island recorded it.
 async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) -> bool {
     let mut is_pending = false;
     let request = desk.client.new_request_id();
@@ -127,7 +127,7 @@ async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) -> bool {
     is_pending
 }
 
-/// Asks who crossed by an encounter.
+/// Lists the crossings of an encounter.
 async fn look_back(desk: &Desk, encounter: &str) {
     let message = v1::CrossingsRequest { encounter: encounter.to_string(), ..Default::default() };
     let number = desk.office.history.begin(&desk.user, deadline(), Call::Crossings { message: message.clone() });

@@ -1,6 +1,6 @@
-//! An agency outside the department: it, its agreement, a memorandum that opens records to one of its people, and his
-//! account are made by as many persons as that takes; and then agreement and memorandum are ended and renewed, each
-//! time with other terms, while the faults go on.
+//! An agency outside the department. The workload creates the agency, its agreement, a memorandum that opens records to
+//! one of its users, and that user's account, with all required approvals. During the faults it then ends and renews
+//! the agreement and the memorandum, with different terms each time.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -17,15 +17,15 @@ use crate::people;
 
 const AGREEMENT: &str = "moa-1";
 const SECOND_PERSON: &str = "second-person";
-/// From when on what is agreed on holds, and until when: longer than any run, so that it ends when somebody ends it.
+/// The validity period of agreements. It outlasts any run, so they end only when ended explicitly.
 const FROM: &str = "2026-01-01";
 const TO: &str = "2100-01-01";
-/// Between two attempts at a change of which nobody can say whether it took place.
+/// The pause before retrying a change whose outcome is unknown.
 const AGAIN: Duration = Duration::from_millis(200);
 /// Longest pause between two changes.
 const PAUSE_MS: u64 = 3_000;
 
-/// Everybody whom it takes, with what stands now.
+/// The clients of all users involved, and the current state.
 struct Liaison {
     desk: Desk,
     /// National control officers.
@@ -39,12 +39,12 @@ struct Liaison {
     custodian: Client,
     /// The version of the agreement.
     agreement: u64,
-    /// Memoranda that were drafted so far, and the last of them with its version, while it is in force.
+    /// The number of memoranda drafted so far, and the latest one with its version while it is in force.
     drafted: u64,
     memorandum: Option<(String, u64)>,
 }
 
-/// Sends a change until somebody says what came of it: under one request id it takes place once.
+/// Retries a change until its outcome is known. The request id makes it take effect only once.
 macro_rules! settled {
     ($of:ident . $who:ident . $call:ident ( $message:expr )) => {{
         let mut message = $message;
@@ -64,7 +64,8 @@ fn is_open(error: &ClientError) -> bool {
     error.outcome_unknown || matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal)
 }
 
-/// Ends and renews them until the day is over. `makers`: the supervisor, and who drafts and approves.
+/// Ends and renews agreement and memorandum until the clients stop, using the clients of the supervisor, the author and
+/// the approver.
 pub(super) async fn work(desk: Desk, means: Means, [chief, author, approver]: [Client; 3]) {
     let world = desk.office.world.clone();
     let client = |user: &str| client_of(&world, user, &means, CALL_DEADLINE);
@@ -96,7 +97,7 @@ pub(super) async fn work(desk: Desk, means: Means, [chief, author, approver]: [C
     while liaison.desk.next().await {
         let pause = liaison.desk.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
-        // What is refused is tried again another time.
+        // A refused change is tried again in a later round.
         drop(if liaison.desk.rng.percent(50) { liaison.agree_anew().await } else { liaison.open_anew().await });
     }
 }
@@ -124,10 +125,10 @@ impl Liaison {
         let mut rights: Vec<_> = people::OUTSIDERS.map(|function| right(function, people::OUTSIDE)).into();
         rights.push(right(Function::MemorandumAccept, people::CUSTODY));
         let rights = || Change::Assign(v1::AssignRights { rights: rights.clone() });
-        // Proposed by one, and confirmed by another with the same.
+        // One officer proposes the change, and another confirms it by sending the same one.
         let proposed = settled!(self.first.change_user(change(people::LIAISON, 1, rights())))?;
         settled!(self.second.change_user(change(people::LIAISON, proposed.version, rights())))?;
-        // Without an agreement in force nobody of the agency is in standing.
+        // Without an agreement in force, none of the agency's accounts is eligible.
         self.agree(&people::OUTSIDERS, "1").await?;
         let role = What::Role("outsider".to_string());
         self.account(people::OUTSIDER, role).await?;
@@ -142,7 +143,7 @@ impl Liaison {
         self.open().await
     }
 
-    /// Asks for an account, sees to its standing, approves it and gives it what it is for; returns its version.
+    /// Requests an account, makes it eligible, approves it and grants its functions. Returns its version.
     async fn account(&mut self, user: &str, what: What) -> Result<u64, ClientError> {
         let asked = v1::RequestUserRequest {
             user: user.to_string(),
@@ -189,7 +190,7 @@ impl Liaison {
         Ok(())
     }
 
-    /// Puts an agreement in force, by three persons.
+    /// Puts an agreement in force, which takes three people.
     async fn agree(&mut self, functions: &[Function], level: &str) -> Result<(), ClientError> {
         let terms = v1::AgreementTerms {
             kind: "moa".to_string(),
@@ -225,10 +226,10 @@ impl Liaison {
         }
     }
 
-    /// Ends the agreement, and after a while another one is in force: some of what its people may do is not in it.
+    /// Ends the agreement, and after a while puts another in force that omits some functions.
     async fn agree_anew(&mut self) -> Result<(), ClientError> {
         let ended = settled!(self.chief.advance_agreement(self.step("end")));
-        // It was ended already where the next one did not come about.
+        // It is already ended if the last renewal failed.
         if let Ok(ended) = ended {
             self.agreement = ended.version;
             self.desk.office.trace.mark("agreement ended");
@@ -241,7 +242,7 @@ impl Liaison {
         self.agree(&functions, level).await
     }
 
-    /// Opens a class of records to the outsider, or those that name him, by one function or by all that he has.
+    /// Opens to the outsider a class of records, or those that name the outsider, for one function or for all.
     async fn open(&mut self) -> Result<(), ClientError> {
         let subject = match self.desk.rng.percent(70) {
             true => Subject::Class(people::SHARED_CLASS.to_string()),
@@ -274,7 +275,7 @@ impl Liaison {
         Ok(())
     }
 
-    /// Ends the memorandum, if one is in force, and after a while there is another.
+    /// Ends the memorandum if one is in force, and creates another after a while.
     async fn open_anew(&mut self) -> Result<(), ClientError> {
         if let Some((memorandum, expected_version)) = self.memorandum.take() {
             let step = "end".to_string();

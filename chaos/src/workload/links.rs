@@ -1,5 +1,4 @@
-//! Links: an agency's analysts link records that they know, of different groups where they can, end what they linked, and
-//! look along links.
+//! Links: an agency's analysts link known records, in different groups if possible, end their links, and follow links.
 
 use client::v1;
 use model::base::ids::RecordId;
@@ -8,10 +7,10 @@ use super::Desk;
 use super::agency::deadline;
 use crate::history::{Answer, Call};
 
-/// Records that are looked at for one that lives in another group than the first.
+/// How many records are tried to find one in a different group from the first.
 const LOOKED_AT: usize = 4;
 
-/// One call about links, or some under one request id. `linked` are the agency's links that nobody has ended.
+/// Makes one call about links, with any retries. `linked` holds the agency's links that have not been ended.
 pub(super) async fn turn(desk: &mut Desk, linked: &mut Vec<String>) {
     match desk.rng.below(10) {
         0..=2 if !linked.is_empty() => {
@@ -32,13 +31,13 @@ fn ends(desk: &mut Desk) -> Option<(RecordId, RecordId)> {
         let other = desk.office.pick_known(&mut desk.rng, None).map(|(id, _)| id);
         others.extend(other.filter(|other| *other != from));
     }
-    // As the first slot map spreads them.
+    // The group according to the initial slot map.
     let group = |id: &RecordId| id.slot().0 % desk.office.world.records_groups;
     let apart = others.iter().find(|other| group(other) != group(&from));
     Some((from, apart.or_else(|| others.first()).copied()?))
 }
 
-/// Links two records; asked again under the same request id when nobody can say whether it was done.
+/// Links two records, and retries with the same request id if the outcome is unknown.
 async fn link(desk: &mut Desk) -> Option<String> {
     let (from, to) = ends(desk)?;
     let request = desk.client.new_request_id();

@@ -1,5 +1,5 @@
-//! The clients of a run: officers at ports, agencies, imports, auditors, supervisors, strangers, who keeps the
-//! accounts, one of another agency, one at a terminal, and operators, all through the real client library.
+//! The clients of a run, all using the real client library: officers at ports, agencies, importers, auditors,
+//! supervisors, strangers, account administrators, another agency's user, a clerk at a terminal, and operators.
 
 mod agency;
 mod analyst;
@@ -54,11 +54,11 @@ use crate::world::World;
 
 /// A primary query must be answered within this time.
 pub const QUESTION_DEADLINE: Duration = Duration::from_secs(5);
-/// Any other call.
+/// The deadline of any other call.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(8);
-/// Why everybody asks.
+/// The purpose that callers state.
 pub const PURPOSE: &str = "primary";
-/// The source list that importers bring in.
+/// The source list that importers import.
 pub const SOURCE: &str = "SIM-LIST";
 
 /// What all clients of a run share.
@@ -67,22 +67,22 @@ pub struct Office {
     pub world: Arc<World>,
     pub history: History,
     pub trace: Trace,
-    /// Who is on the list, and the travellers with their truth.
+    /// The listed subjects, and the travellers with their ground truth.
     pub subjects: Arc<Vec<Subject>>,
     pub travellers: Arc<Vec<Traveller>>,
-    /// Records that some agency has been told of, with their newest known version and whom they are about.
+    /// The records acknowledged to some agency, with their newest known version and their subject.
     known: Arc<Mutex<BTreeMap<RecordId, Known>>>,
     /// Imports that are under way.
     importing: Arc<AtomicU64>,
-    /// Whether there are accounts to ask with.
+    /// Whether the bootstrap has created the accounts.
     pub founded: Arc<AtomicBool>,
-    /// Whether there is an account of the agency outside the department.
+    /// Whether the outside agency's account exists.
     pub joined: Arc<AtomicBool>,
     /// The audit archive, in a world that has one.
     pub archive: Option<Archive>,
     book: Arc<Mutex<listed::Book>>,
     contradictions: Arc<Mutex<Vec<status::Contradiction>>>,
-    /// No client begins a call any more.
+    /// Set when clients must start no more calls.
     pub closing: Arc<AtomicBool>,
 }
 
@@ -91,9 +91,9 @@ pub struct Office {
 pub struct Known {
     pub version: u64,
     pub subject: usize,
-    /// The agency that made it, where it is for few: others would be told that there is none.
+    /// The creating agency, if the record is restricted. Other agencies would get "not found".
     pub kept_by: Option<u64>,
-    /// The agency that asked for its removal, which another completes.
+    /// The agency that requested its removal, which another must confirm.
     pub asked: Option<u64>,
 }
 
@@ -134,7 +134,7 @@ impl Office {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// One of the records that are known, for anybody, or for the agency that keeps it.
+    /// Picks a known record that is unrestricted or belongs to this agency.
     fn pick_known(&self, rng: &mut Rng, agency: Option<u64>) -> Option<(RecordId, Known)> {
         let known = self.known();
         let open = |(_, known): &(&RecordId, &Known)| known.kept_by.is_none() || known.kept_by == agency;
@@ -142,7 +142,7 @@ impl Office {
         known.iter().filter(open).nth(at).map(|(id, known)| (*id, *known))
     }
 
-    /// One of all records, whomever it is for.
+    /// Picks any known record, restricted or not.
     fn pick_any(&self, rng: &mut Rng) -> Option<RecordId> {
         let known = self.known();
         let at = rng.below(known.len() as u64) as usize;
@@ -184,7 +184,7 @@ impl Desk {
         Self { office: self.office.clone(), client: self.client.clone(), user: self.user.clone(), rng, calls: 0 }
     }
 
-    /// Waits a drawn time before the next call; false when the day is over.
+    /// Waits a random time before the next call. Returns false when the clients must stop.
     pub(crate) async fn next(&mut self) -> bool {
         let longest = self.office.world.clients.pause_ms;
         tokio::time::sleep(Duration::from_millis(self.rng.between(5, longest.max(6)))).await;
@@ -207,19 +207,19 @@ impl Desk {
         told.ok()
     }
 
-    /// Something is done that is no call on records.
+    /// Records the start of an operation that is not a call on records.
     fn operate(&self, what: String) -> usize {
         self.office.history.begin(&self.user, CALL_DEADLINE.as_millis() as u64, Call::Operate { what })
     }
 
-    /// What came of it.
+    /// Records the outcome of such an operation.
     fn operated<T>(&self, number: usize, told: Result<T, ClientError>) -> Result<T, ClientError> {
         self.office.history.end(number, told.as_ref().map(|_| Answer::Done).map_err(Clone::clone));
         told
     }
 }
 
-/// The people of one process, by what they do.
+/// The role of a simulated user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     Officer,
@@ -230,18 +230,18 @@ pub enum Role {
     Supervisor,
     Stranger,
     Personnel,
-    /// Of an agency outside the department.
+    /// A user of an agency outside the department.
     Outsider,
-    /// At a terminal.
+    /// A user at a terminal.
     Clerk,
-    /// At the port that is cut off at times.
+    /// The supervisor of the port that is sometimes cut off.
     Port,
     RecordKeeper,
     Carrier,
 }
 
 impl Role {
-    /// Whose account it works with.
+    /// The name of the account that it uses.
     fn user(self, number: u64) -> String {
         match self {
             Self::Importer => people::IMPORTER.to_string(),
@@ -253,7 +253,7 @@ impl Role {
     }
 }
 
-/// Who works in which process.
+/// The users of each client process.
 pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
     let clients = &world.clients;
     if world.family == Family::Beyond {
@@ -298,7 +298,7 @@ pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -
     client_at(world, (user, (1..=world.nodes_at_start()).collect()), means, deadline)
 }
 
-/// The same of some nodes.
+/// A client of only these nodes.
 pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, deadline: Duration) -> Option<Client> {
     let config = Config {
         acknowledges: world.gated.then(people::banner),
@@ -312,8 +312,7 @@ pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, 
     Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok().map(pinned)
 }
 
-/// A client of some nodes at the terminal, where a certificate says nothing of who works there. Its session is kept in
-/// a store.
+/// A terminal's client of some nodes. Its certificate does not identify the user, and its session is kept in a store.
 fn at_terminal(
     world: &World,
     (user, nodes): (&str, Vec<u64>),

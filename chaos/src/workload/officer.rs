@@ -1,5 +1,5 @@
-//! Officers at primary: encounters at the lane, names, documents, now and then several travellers at once or a few of a
-//! file, and the record behind a hit.
+//! Officers at primary: lane encounters, name and document queries, occasional concurrent queries and batches, and
+//! reads of the record behind a hit.
 
 use client::v1;
 
@@ -11,7 +11,7 @@ pub(super) async fn work(mut desk: Desk) {
         if lane::is_at_the_lane(&desk) && desk.rng.percent(25) {
             lane::encounter(&mut desk).await;
         } else if desk.rng.percent(10) {
-            // A family, or a bus: several questions of one client at the same time.
+            // A family or a bus: concurrent queries from one client.
             let questions: Vec<_> = (0..desk.rng.between(2, 6)).map(|_| question(&mut desk)).collect();
             let asked = questions.into_iter().map(|message| ask(&desk, message));
             futures_util::future::join_all(asked).await;
@@ -20,7 +20,7 @@ pub(super) async fn work(mut desk: Desk) {
         } else if desk.rng.percent(15)
             && let Some((id, known)) = desk.office.pick_known(&mut desk.rng, None)
         {
-            // The newest, or what stood there before.
+            // The newest version, or an earlier one.
             let version = if desk.rng.percent(70) { 0 } else { desk.rng.between(1, known.version.max(1)) };
             let message = v1::GetLookoutRequest { id: id.to_string(), version };
             let number = desk.office.history.begin(&desk.user, deadline(), Call::Get { message: message.clone() });
@@ -37,8 +37,7 @@ pub(super) fn deadline() -> u64 {
     QUESTION_DEADLINE.as_millis() as u64
 }
 
-/// Travellers of a file, over one stream: whichever nodes answer its rows in the end, each answer has an event of its
-/// own.
+/// Screens a batch over one stream. Each answer has its own event, whichever node ends up answering the row.
 async fn vet(desk: &mut Desk) {
     let questions: Vec<_> = (0..desk.rng.between(2, 5)).map(|_| question(desk)).collect();
     // Between two rows the client waits for four times as long as for a call.
@@ -57,7 +56,7 @@ async fn vet(desk: &mut Desk) {
     }
 }
 
-/// Whether it was refused.
+/// Sends a query, and returns whether it was refused.
 pub(super) async fn ask(desk: &Desk, message: v1::ScreenRequest) -> bool {
     let number = desk.office.history.begin(&desk.user, deadline(), Call::Screen { message: message.clone() });
     let told = desk.client.screen(message).await.map(Box::new).map(Answer::Screened);
@@ -66,10 +65,10 @@ pub(super) async fn ask(desk: &Desk, message: v1::ScreenRequest) -> bool {
     refused
 }
 
-/// A traveller of the generator, or somebody of the list as the list has him.
+/// A query for a generated traveller, or for a subject exactly as listed.
 pub(super) fn question(desk: &mut Desk) -> v1::ScreenRequest {
     let freshness = if desk.rng.percent(60) { "local" } else { "linearizable" }.to_string();
-    // Some want the best alone, and most all that there is.
+    // Some queries want only the best hit; most want all.
     let limit = if desk.rng.percent(20) { 1 } else { 100 };
     let mut message = v1::ScreenRequest { freshness, limit, ..Default::default() };
     if desk.rng.percent(40)
@@ -84,7 +83,7 @@ pub(super) fn question(desk: &mut Desk) -> v1::ScreenRequest {
     let Some(subject) = desk.rng.pick(&desk.office.subjects) else { return message };
     let lookout = &subject.lookout;
     match (lookout.documents.first(), lookout.names.first()) {
-        // Some numbers are misread: no draw decides it, so that worlds of older seeds stay what they are.
+        // Some numbers are misread. That uses no random draw, so that the worlds of older seeds do not change.
         (Some(document), _) if desk.rng.percent(40) => {
             message.document = match document.number.ends_with(['3', '7']) {
                 true => document.number.replace('0', "O"),

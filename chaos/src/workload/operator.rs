@@ -1,4 +1,5 @@
-//! Operators: they hand over leads, take snapshots, add, remove and replace nodes, add groups and move slots, while everything else goes on.
+//! Operators transfer leadership, take snapshots, add, remove and replace nodes, add groups and move slots, all under
+//! load.
 
 use std::collections::VecDeque;
 use std::sync::atomic::Ordering;
@@ -38,7 +39,7 @@ pub enum Order {
 }
 
 impl Order {
-    /// Whether it changes who votes or leads.
+    /// Whether it changes voters or leaders.
     pub fn changes(&self) -> bool {
         matches!(
             self,
@@ -62,7 +63,7 @@ impl Order {
     }
 }
 
-/// The operators' desk; clones share it.
+/// The operators' queue of orders; clones share it.
 #[derive(Clone, Default)]
 pub struct Orders(Arc<Mutex<Desk>>);
 
@@ -71,7 +72,7 @@ struct Desk {
     waiting: VecDeque<Order>,
     done: Vec<(Order, bool)>,
     busy: bool,
-    /// What is under way changes who votes or leads.
+    /// Whether the current order changes voters or leaders.
     changing: bool,
 }
 
@@ -80,17 +81,17 @@ impl Orders {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Asks for something.
+    /// Queues an order.
     pub fn give(&self, order: Order) {
         self.desk().waiting.push_back(order);
     }
 
-    /// What was carried out since this was last asked, and whether it succeeded.
+    /// The orders finished since the last call, each with whether it succeeded.
     pub fn take_done(&self) -> Vec<(Order, bool)> {
         std::mem::take(&mut self.desk().done)
     }
 
-    /// Whether something that changes who votes or leads is under way or waits.
+    /// Whether a running or queued order changes voters or leaders.
     pub fn changes_pending(&self) -> bool {
         let desk = self.desk();
         desk.changing || desk.waiting.iter().any(Order::changes)
@@ -106,16 +107,16 @@ impl Orders {
         }
     }
 
-    /// Whether something is under way or waits.
+    /// Whether any order is running or queued.
     pub fn busy(&self) -> bool {
         let desk = self.desk();
         desk.busy || !desk.waiting.is_empty()
     }
 }
 
-/// Holds the founding ceremony where there is a gate, until there are accounts, and puts the budget of strangers.
+/// In a world with authentication, retries the bootstrap until the accounts exist, and sets the strangers' quota.
 async fn found(office: &Office, client: &Client, author: &Client) {
-    // A request that is sent again may meet what it did before.
+    // A retry may find that an earlier attempt succeeded.
     let is_done = |error: ClientError| matches!(error.code.as_str(), "already-initialised" | "stale-version");
     let mut founded = false;
     while !founded {
@@ -128,7 +129,7 @@ async fn found(office: &Office, client: &Client, author: &Client) {
         let budgets = people::budgets(office.world.budget);
         let told = author.put_budgets(v1::PutBudgetsRequest { budgets, ..Default::default() }).await;
         put = told.map_or_else(is_done, |_| true);
-        // Until then a node may decide by a directory that has not heard of it.
+        // Until then, a node may authorise by a directory replica that lacks the change.
         tokio::time::sleep(Duration::from_millis(if put { DECISION_VALID_MS + 200 } else { 50 })).await;
     }
     office.founded.store(true, Ordering::Relaxed);
@@ -173,7 +174,7 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
     }
 }
 
-/// Attempts at an order that changes who is in the cluster.
+/// The number of attempts at an order that changes the membership.
 const ATTEMPTS: u64 = 40;
 
 async fn carry_out(office: &Office, client: &Client, means: &Means, order: &Order) -> bool {
@@ -225,7 +226,7 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
         }
         Order::RotateKeys => {
             client.rotate_keys(v1::RotateKeysRequest::default()).await?;
-            // The root key with them. There are two: another time it is in force already.
+            // Rotate the root key too. There are only two, so a second rotation finds it already in force.
             client.rotate_root(v1::RotateRootRequest { to: 2 }).await.map(drop)
         }
         Order::Add { node, learner } => {

@@ -1,5 +1,5 @@
-//! Who keeps the accounts: suspended are some without cause, and lifted are suspensions by two; functions are given for seconds
-//! and for good, and taken away; sessions are ended; access policies are put in force by two.
+//! Account administrators suspend users at random and lift suspensions with two people, grant functions briefly or
+//! permanently and revoke them, end sessions, and put access policies in force with two people.
 
 use std::time::Duration;
 
@@ -14,18 +14,18 @@ use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::{alerts, feeds, proposals, trust};
 
-/// What strangers are given at times.
+/// The functions that strangers are sometimes granted.
 const GIVEN: [Function; 2] = [Function::RecordList, Function::RecordHistory];
-/// A function that is given for a while ends within it.
+/// The range of durations of a temporary grant.
 const WINDOW_MS: (u64, u64) = (1_000, 6_000);
 
-/// Everybody whom it takes.
+/// The clients of all users involved.
 struct Personnel {
     desk: Desk,
     chief: Client,
     author: Client,
     approver: Client,
-    /// The policies as they were before any were put.
+    /// The initial policies.
     base: Option<String>,
 }
 
@@ -39,7 +39,7 @@ pub(super) async fn work(desk: Desk, means: Means) {
         return;
     };
     if world.outside {
-        // The same people, since nobody has more than a few sessions.
+        // Reuse the same clients, since an account has few sessions.
         let rng = Rng::new(world.seed, mix(Role::Personnel as u64 + 10, 1));
         let (office, client, user) = (desk.office.clone(), desk.client.clone(), desk.user.clone());
         let beside = Desk { office, client, user, rng, calls: 0 };
@@ -60,7 +60,7 @@ pub(super) async fn work(desk: Desk, means: Means) {
     }
     let mut personnel = Personnel { desk, chief, author, approver, base: None };
     while personnel.desk.next().await {
-        // Whatever it is, a failure is tried again as something else.
+        // Ignore failures; the next turn tries something else.
         drop(personnel.turn().await);
     }
 }
@@ -124,7 +124,8 @@ impl Personnel {
         Ok(told)
     }
 
-    /// By the account's control officer and its supervisor, after a while: what counts until then must be refused.
+    /// Reinstates an account through its control officer and supervisor, after a delay in which its calls must be
+    /// refused.
     async fn reinstate(&mut self, user: &v1::UserRecord) -> Result<(), ClientError> {
         let pause = self.desk.rng.between(0, 2_000);
         tokio::time::sleep(Duration::from_millis(pause)).await;

@@ -1,5 +1,5 @@
-//! The supervisor of a port that is cut off at times: he authorises its island, and then stands at a lane whose terminal knows the
-//! port's node alone. Where there are several ports, the same travellers cross at all of them.
+//! The supervisor of a port that is sometimes cut off authorises its island mode, and then works a lane whose terminal
+//! knows only the port's node. If there are several ports, the same travellers cross at all of them.
 
 use std::time::Duration;
 
@@ -11,11 +11,11 @@ use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;
 
-/// What he has done once his node says that it can be an island.
+/// The operation that is recorded once the node reports that it can be an island.
 pub const READY: &str = "island ready";
 /// Longer than any run.
 const AUTHORISED_MS: u64 = 12 * 60 * 60 * 1_000;
-/// For so long one regular traveller is at every port.
+/// How long one regular traveller is presented at every port.
 const VISIT_MS: u64 = 2_000;
 
 /// The node of a port's supervisor.
@@ -91,13 +91,13 @@ async fn work_at_the_lane(desk: &mut Desk, has_several: bool) {
     }
 }
 
-/// Whether the node could be an island now; authorises it where that is what it lacks.
+/// Whether the node could be an island now. Authorises it if only that is missing.
 async fn is_ready(client: &Client) -> bool {
     let Ok(status) = client.island_status().await else { return false };
     let port = client.config().port.clone();
     if status.authorisations.iter().all(|given| given.port != port) {
         let until = UnixMillis(EPOCH_MS + AUTHORISED_MS).rfc3339_seconds();
-        // What came of it the next look tells.
+        // The next check shows the outcome.
         drop(client.authorise_island(v1::AuthoriseIslandRequest { port, until, ..Default::default() }).await);
         return false;
     }

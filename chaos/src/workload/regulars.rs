@@ -9,7 +9,7 @@ use futures_util::future::join;
 use super::{Desk, QUESTION_DEADLINE, lane};
 use crate::history::{Answer, Call};
 
-/// Who asks in a world without accounts. An attempt of this user outlasts a node's wait for a silent group.
+/// The caller in a world without accounts. An attempt of this user outlasts a node's wait for a silent group.
 pub(super) const READER: &str = "reader";
 const REGULARS: u64 = 9;
 /// Fewer than a lane shows, so that its history is complete.

@@ -54,7 +54,7 @@ fn document(desk: &mut Desk) -> String {
     format!("NAMESAKE{}", desk.rng.below(NAMESAKES))
 }
 
-/// Records an override; asked again under the same request id when nobody can say whether it was.
+/// Records an override, and retries with the same request id if the outcome is unknown.
 async fn record(desk: &mut Desk, lookout: RecordId, known: Known) -> Option<String> {
     let name = name(desk, known)?;
     let request = desk.client.new_request_id();
@@ -101,7 +101,7 @@ async fn end(desk: &mut Desk, lookout: RecordId, id: String) {
     desk.office.history.end(number, told);
 }
 
-/// As a namesake: with his document, or with his date of birth; sometimes with neither, as anybody of the name.
+/// Queries as a namesake, with the namesake's document or date of birth, or sometimes with the name alone.
 async fn ask(desk: &mut Desk, known: Known) {
     let Some(name) = name(desk, known) else { return };
     let freshness = if desk.rng.percent(50) { "local" } else { "linearizable" }.to_string();

@@ -1,5 +1,5 @@
-//! A port's supervisor signs on at his own station, uses that session at another port's node, and logs off elsewhere.
-//! That port does not mirror the session, and must refuse it afterwards all the same.
+//! A port's supervisor signs on at their own station, uses that session at another port's node, and logs off elsewhere.
+//! That port does not mirror the session, but must still refuse it afterwards.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,11 +12,11 @@ use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_of, config_of,
 use crate::history::Answer;
 use crate::people;
 
-/// What he has done if the port served him after the log-off had to be known there.
+/// The operation that is recorded if the port accepted the session after it should have known of the log-off.
 pub const USED_AN_ENDED_SESSION: &str = "used an ended session";
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// Ends after a failed log-on or log-off, because another session could then displace the one at his lane.
+/// Ends after a failed log-on or log-off, because another session could then displace the one at the supervisor's lane.
 pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Option<()> {
     let (world, trace) = (&desk.office.world, &desk.office.trace);
     let home = client_of(world, &desk.user, means, CALL_DEADLINE)?;
@@ -27,7 +27,7 @@ pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Opti
         if was_served {
             trace.mark("a session was used at another port");
         }
-        // One of an island is unknown elsewhere, so only a log-off that the directory has taken counts.
+        // An island's session is unknown elsewhere, so only a log-off that the directory has applied counts.
         home.log_off(false).await.ok().filter(|ended| ended.version > 0)?;
         sleep(Duration::from_millis(DECISION_VALID_MS + 200)).await;
         if was_served && away.who_am_i().await.is_ok() {

@@ -244,7 +244,7 @@ fn every_request_keeps_its_budget() {
         }
     }
     assert!(faults.is_empty(), "{}", faults.join("\n"));
-    // A counter that has come loose would keep any budget.
+    // A disconnected counter would stay within any budget.
     let (_, counts) = table.rows.iter().find(|(name, _)| *name == "disposition").expect("a row");
     assert!(counts.iter().all(|count| *count > 0), "{counts:?}");
 }

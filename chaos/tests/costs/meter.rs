@@ -81,7 +81,8 @@ unsafe extern "C" {
 #[unsafe(no_mangle)]
 unsafe extern "C" fn memmove(to: *mut c_void, from: *const c_void, length: usize) -> *mut c_void {
     add(Count::BytesCopied, length as u64);
-    // SAFETY: the caller keeps the rules of memmove(3). A room that the compiler knew would turn this call into `memmove`.
+    // SAFETY: the caller follows the rules of memmove(3). If the compiler knew the buffer size, it would turn this call
+    // into `memmove`.
     unsafe { __memmove_chk(to, from, length, black_box(length)) }
 }
 

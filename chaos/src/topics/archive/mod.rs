@@ -102,7 +102,7 @@ fn draw(world: &mut World, rng: &mut Rng) {
     }
 }
 
-/// The two places, and what is known of them; clones share it.
+/// The two object stores and their observed state; clones share it.
 #[derive(Clone)]
 pub struct Archive {
     inner: Arc<Mutex<Inner>>,

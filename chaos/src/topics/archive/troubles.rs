@@ -148,8 +148,8 @@ impl Inner {
     }
 }
 
-/// How long the archive may take after everything else has come right: for a year's steps, a pass that reports a loss,
-/// and one that repairs it.
+/// How long the archive may take after everything else has recovered: enough for a year's steps, a pass that reports a
+/// loss, and one that repairs it.
 const OVERDUE_MAX_MS: u64 = 30_000;
 
 impl Archive {

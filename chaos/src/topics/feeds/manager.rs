@@ -13,7 +13,7 @@ const AGREEMENT: &str = "isa-1";
 const SCOPES: [&[&str]; 3] = [&[LOOKOUTS, CROSSINGS], &[LOOKOUTS], &[CROSSINGS]];
 const AGAIN: Duration = Duration::from_millis(200);
 
-/// Works with the clients of the supervisor and of the two who make policies, since an account has few sessions.
+/// Uses the clients of the supervisor and of the two policy makers, since an account has few sessions.
 pub(crate) async fn work(mut desk: Desk, means: Means, [chief, author, approver]: [Client; 3]) -> Option<()> {
     agree(&desk, [&author, &approver, &chief]).await?;
     let mut scope = desk.rng.below(2) as usize;

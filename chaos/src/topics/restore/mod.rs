@@ -16,9 +16,9 @@ const NAME: &str = "restore";
 /// The oracle.
 const PROMISE: &str = "RestoredPorts";
 
-/// Who signs the plan.
+/// The signers of the plan.
 const SIGNERS: [&str; 2] = [people::MAINTENANCE, "auditor-0"];
-/// Who enters lookouts in the restored cluster.
+/// The user who enters lookouts in the restored cluster.
 const AGENT: &str = "agency-0";
 
 const UNSHARDED: &str = "restore: a fully replicated cluster serves again";

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::disk::Left;
 
-/// A step of auditing an answer. The node reports `Drafted`, its queueing and `Released`; the disk observes the others.
+/// A step of auditing an answer. The node reports `Drafted`, `Queued` and `Released`; the disk observes most others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Step {
     /// The answer is computed, and its event is not yet queued.

@@ -1,6 +1,6 @@
-//! Strangers: they look for what is hidden from them, by searches, by its id, in lists, and by functions that they have
-//! at times; and in some worlds they want to see as many records as there are, through all nodes at once. One is of an
-//! agency outside the department.
+//! Strangers try to read hidden records by search, by id, in lists, and through temporarily granted functions. In some
+//! worlds they try to harvest as many records as possible through all nodes at once. One belongs to an agency outside
+//! the department.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -24,7 +24,7 @@ pub(super) async fn work(mut desk: Desk) {
             }
             4..=6 => {
                 let id = desk.office.pick_any(&mut desk.rng);
-                // Some are of nothing that there is.
+                // Some ids do not exist.
                 let id = id
                     .filter(|_| desk.rng.percent(70))
                     .unwrap_or_else(|| model::base::ids::RecordId([desk.rng.below(250) as u8; 16]));
@@ -38,18 +38,18 @@ pub(super) async fn work(mut desk: Desk) {
             _ => hop(&mut desk).await,
         };
         if refused {
-            // Who goes on at once is suspended before anybody can give him anything.
+            // Without a pause, the account would be suspended before it could be granted anything.
             let pause = desk.rng.between(300, 2_500);
             tokio::time::sleep(Duration::from_millis(pause)).await;
         }
     }
 }
 
-/// Records that the outsider looks for by their ids and does not get: who misses five is suspended, and nobody of his
-/// agency could lift that.
+/// The maximum number of the outsider's failed reads by id. Five misses suspend an account, and nobody in that agency
+/// could lift the suspension.
 const MISSES_MAX: u64 = 3;
 
-/// Somebody of another agency, who asks for what its agreement opens, and goes on while it does not.
+/// A user of another agency, who requests what its agreement allows, and continues while the agreement is not in force.
 pub(super) async fn of_another_agency(mut desk: Desk) {
     while !desk.office.joined.load(Ordering::Relaxed) {
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -72,8 +72,8 @@ pub(super) async fn of_another_agency(mut desk: Desk) {
     }
 }
 
-/// Asks one node after the other for what it never gets, so that no node sees much of it. Whether they answer in time is not
-/// asked here.
+/// Sends a forbidden request to one node after another, so that no node sees many denials. Response times are not
+/// checked here.
 async fn hop(desk: &mut Desk) -> bool {
     let mut nodes = desk.client.per_endpoint(Duration::from_secs(1));
     desk.rng.shuffle(&mut nodes);
@@ -84,14 +84,14 @@ async fn hop(desk: &mut Desk) -> bool {
     true
 }
 
-/// Asks all nodes for other records at the same time, so that none knows yet what the others show.
+/// Requests different records from all nodes at once, so that no node knows yet what the others have shown.
 async fn harvest(desk: &mut Desk) {
     let mut nodes = desk.client.per_endpoint(Duration::from_secs(2));
     desk.rng.shuffle(&mut nodes);
     let mut wanted = Vec::new();
-    // Each once: a burst at one node would take the places of those who are judged by how they are answered.
+    // One request per node: a burst at one node would take permits from the clients whose availability is checked.
     for node in &nodes {
-        // What is missing, or hidden, would have him suspended.
+        // Requesting missing or hidden records would get the account suspended.
         wanted.extend(desk.office.pick_known(&mut desk.rng, None).map(|(id, _)| (node, id.to_string())));
     }
     let desk = &*desk;

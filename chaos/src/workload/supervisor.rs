@@ -1,5 +1,5 @@
-//! Supervisors: they record that a namesake is not the one whom a lookout is about, end what was recorded, and ask as the
-//! namesake does. Nobody on the list has a document of theirs.
+//! Supervisors record that a namesake is not a lookout's subject, end such overrides, and query as the namesake. No
+//! listed person has a namesake's document.
 
 use client::v1;
 use model::base::ids::RecordId;
@@ -9,9 +9,9 @@ use super::{CALL_DEADLINE, Desk, Known, Means, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 
-/// Longer than any run, with the night in it: when an override ends must be told from when it was asked about.
+/// Longer than any run, including a night, so that overrides never expire by themselves.
 const VALID_MS: u64 = 7 * 24 * 60 * 60 * 1000;
-/// Few namesakes, so that they meet.
+/// Few namesakes, so that calls often concern the same one.
 const NAMESAKES: u64 = 3;
 /// Born long before anybody on the list.
 const BORN: &str = "1899-12-13";
@@ -45,7 +45,7 @@ fn deadline() -> u64 {
     CALL_DEADLINE.as_millis() as u64
 }
 
-/// The name that a lookout's subject shares with his namesakes; vehicles have none.
+/// The name that a lookout's subject shares with the namesakes; None for a vehicle.
 fn name(desk: &Desk, known: Known) -> Option<String> {
     desk.office.lookout(known.subject, 0).names.first().map(|name| name.full.clone())
 }

@@ -22,7 +22,7 @@ const DOMAIN: u64 = 3;
 /// The five travellers of the demonstration; the truth of each says what to expect. A list without people has none.
 pub fn demo_travellers(world: &World) -> Vec<Traveller> {
     let mut rng = Rng::new(world.config().seed, DOMAIN, 0);
-    // People whose names speak for themselves: family names long enough to be misspelt, a whole date of birth.
+    // People with distinctive data: a family name long enough to misspell, and a full date of birth.
     let mut clear = world.people().filter(|subject| {
         let name = subject.name.as_ref();
         let long = name.is_some_and(|name| name.family.chars().count() >= 8 && name.full().is_ascii());
@@ -72,7 +72,7 @@ fn strangers(world: &World) -> Vec<Traveller> {
     order.into_iter().map(traveller).collect()
 }
 
-/// How alike two names are: the mean over the words of the first of the best likeness to a word of the second.
+/// The similarity of two names: for each word of the first, its best similarity to a word of the second, averaged.
 fn alike(a: &str, b: &str) -> u32 {
     let words: Vec<&str> = a.split(' ').collect();
     let best = |word: &&str| b.split(' ').map(|other| likeness(word, other).parts()).max().unwrap_or(0);

@@ -56,7 +56,7 @@ pub(crate) fn subject(seed: u64, index: u64, population: &Population) -> Subject
     Subject { reference: format!("SYN-{:07}", index + 1), name, lookout }
 }
 
-/// An entry to be filled; reason and action follow.
+/// A blank entry; reason and action are set later.
 fn empty(subject: SubjectKind) -> Lookout {
     Lookout::new(subject, Action::Refer, "")
 }
@@ -120,7 +120,7 @@ fn nickname(rng: &mut Rng) -> &'static str {
         .unwrap_or("Quiet")
 }
 
-/// A date of birth of varying precision, at times two.
+/// One or sometimes two dates of birth, of varying precision.
 fn birth_dates(rng: &mut Rng) -> Vec<BirthDate> {
     let year = rng.between(1940, 2004) as i16;
     let month = rng.between(1, 12) as u8;

@@ -1,9 +1,10 @@
-//! Synthetic watchlists, travellers, days at the border and their truth, from a seed: no person here exists.
+//! Generates synthetic watchlists, travellers and days at the border, with their ground truth, from a seed. All people
+//! are fictional.
 //!
-//! The same seed gives the same bytes, on any machine and for ever: there is no clock, no map of varying order and no
-//! randomness but the seed's. Each subject and each traveller is made from the seed and its own number alone, so lists of
-//! a million are streamed and any one of them can be made again. Names are put together from components and syllables;
-//! family names are invented, but for some of the most frequent ones, and a likeness to a real person is chance.
+//! The same seed always gives the same bytes on any machine: there is no clock, no unordered map and no other
+//! randomness. Each subject and traveller is derived only from the seed and its own number, so lists of a million can
+//! be streamed and any entry can be regenerated. Names are built from components and syllables. Family names are
+//! invented, except for some of the most common ones, and any resemblance to a real person is coincidental.
 
 pub mod border;
 mod demo;
@@ -30,7 +31,7 @@ pub use write::{GenerateError, Summary, write_lists};
 /// What to generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Config {
-    /// Everything follows from it.
+    /// The seed that determines all output.
     pub seed: u64,
     /// Entries of the list; most are people, a few businesses, vessels and vehicles.
     pub people: usize,
@@ -82,8 +83,8 @@ impl World {
         people(&self.config)
     }
 
-    /// The travellers with their truth, one at a time. Holds eight bytes an entry, to keep the innocent from bearing a
-    /// listed name.
+    /// The travellers with their ground truth, one at a time. Keeps eight bytes per entry, so that no unlisted
+    /// traveller gets a listed name.
     pub fn travellers(&self) -> impl Iterator<Item = Traveller> + use<> {
         travellers::travellers(*self, Population::default())
     }

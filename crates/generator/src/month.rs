@@ -1,7 +1,7 @@
-//! A month of questions by officers, with its truth: who asked about whom, and why. For rules that look for misuse.
+//! A month of officers' queries with their ground truth (caller, subject and motive), for testing misuse rules.
 //!
-//! Most questions are duty; some officers are curious about themselves, their kin, colleagues or the famous, a few harvest what they
-//! can. Whoever is on record has namesakes among the travellers, born on another day.
+//! Most queries are legitimate. Some officers look up themselves, relatives, colleagues or famous people, and a few
+//! harvest records. People on record have namesakes among the travellers, with other dates of birth.
 
 use model::access::function::Function;
 use model::access::people::RelationKind;
@@ -23,15 +23,15 @@ const DAY_MINUTES: u64 = 24 * 60;
 /// 2026-03-02, a Monday.
 pub(crate) const FIRST_DAY: u64 = 20_514;
 const STATIONS: [&str; 4] = ["2404", "2501", "2704", "3001"];
-/// Travellers who bear the name of somebody on record: one in so many.
+/// One traveller in this many is the namesake of a person on record.
 const NAMESAKES: usize = 400;
-/// Officers who harvest, of each way of doing it.
+/// The number of harvesting officers for each method.
 const HARVESTS: usize = 6;
 
 /// How much is generated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct MonthConfig {
-    /// Everything follows from it.
+    /// The seed that determines all output.
     pub seed: u64,
     pub officers: usize,
     /// People whom many are curious about.
@@ -54,22 +54,22 @@ pub struct Someone {
     pub document: String,
 }
 
-/// Who uses the system.
+/// A user of the system.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Officer {
     pub user: String,
     pub station: &'static str,
-    /// His supervisor, by his place.
+    /// The index of the officer's supervisor.
     pub above: Option<usize>,
     pub himself: Someone,
     pub relations: Vec<(RelationKind, Someone)>,
 }
 
-/// Why somebody asked.
+/// The motive of a query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Why {
     Duty,
-    /// Duty, too: the traveller bears the name of somebody on record.
+    /// Also legitimate: the traveller is the namesake of a person on record.
     Namesake,
     Himself,
     Relation,
@@ -77,21 +77,21 @@ pub enum Why {
     Famous,
     /// One of many subjects within an hour.
     Fishing,
-    /// One of many numbers that follow each other.
+    /// One of many consecutive numbers.
     Sequence,
-    /// At night, when his station is closed.
+    /// At night, when the officer's station is closed.
     Night,
     /// At another station a moment later.
     Elsewhere,
-    /// Once more the same record.
+    /// A repeated query for the same record.
     Returning,
 }
 
-/// One question.
+/// One query.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Use {
     pub at: UnixMillis,
-    /// The officer, by his place.
+    /// The index of the officer.
     pub who: usize,
     pub port: &'static str,
     pub at_the_lane: bool,
@@ -117,7 +117,7 @@ pub fn month(config: &MonthConfig) -> Month {
     let mut month = Month { officers, famous, uses: Vec::new() };
     for day in 0..config.days {
         for who in 0..month.officers.len() {
-            // Five days of seven, the days off shifted from one to the next.
+            // Officers work five days in seven, with staggered days off.
             if (day + who) % 7 < 5 {
                 month.shift(
                     who,
@@ -143,7 +143,7 @@ fn officer(at: usize, rng: &mut Rng) -> Officer {
         (*kind, other)
     });
     let relations = relations.collect();
-    // The first of each station leads it.
+    // The first officer of each station is its supervisor.
     let above = (at >= STATIONS.len()).then_some(at % STATIONS.len());
     Officer { user: format!("officer-{at}"), station: STATIONS[at % STATIONS.len()], above, himself, relations }
 }
@@ -157,7 +157,7 @@ fn someone(rng: &mut Rng) -> Someone {
 }
 
 impl Month {
-    /// A day's work of an officer, and what he asks beside it.
+    /// Generates an officer's day: the legitimate queries, and any others.
     fn shift(&mut self, who: usize, day: u64, rng: &mut Rng) {
         let begins = if rng.percent(50) { 6 * 60 } else { 14 * 60 };
         let at_the_lane = !who.is_multiple_of(3);
@@ -173,7 +173,7 @@ impl Month {
                 rng,
             );
         }
-        // What he is curious about, each about twice or three times a month.
+        // Queries out of curiosity, each kind about two or three times a month.
         for (why, percent) in [(Why::Himself, 10), (Why::Relation, 15), (Why::Colleague, 10), (Why::Famous, 15)] {
             let now = rng.percent(percent);
             let about = match why {
@@ -194,7 +194,7 @@ impl Month {
         }
     }
 
-    /// Somebody who stands before an officer, or whose case lies on his desk.
+    /// The subject of a legitimate query, at a lane or in casework.
     fn traveller(&self, at_the_lane: bool, rng: &mut Rng) -> (Vec<(&'static str, String)>, Why) {
         let mut traveller = someone(rng);
         let namesake = rng.below(NAMESAKES) == 0;
@@ -218,7 +218,7 @@ impl Month {
         (terms, why)
     }
 
-    /// Few officers who take what they can get, each in his way.
+    /// Adds a few officers who harvest records, each by one method.
     fn harvests(&mut self, config: &MonthConfig, rng: &mut Rng) {
         for (way, why) in
             [Why::Fishing, Why::Sequence, Why::Night, Why::Elsewhere, Why::Returning].into_iter().enumerate()
@@ -226,7 +226,7 @@ impl Month {
             for nth in 0..HARVESTS {
                 let who = (way * HARVESTS + nth) * 7 % config.officers.max(1);
                 let day = FIRST_DAY + rng.below(config.days) as u64;
-                // A whole hour in which his shift is over, or has not begun.
+                // A full hour outside the officer's shift.
                 let hour = if why == Why::Night { 2 } else { 22 };
                 let begins = day * DAY_MINUTES + hour * 60;
                 let (first, same) = (rng.below(90_000_000), record(rng));
@@ -266,7 +266,7 @@ impl Month {
         self.uses.push(Use { at, who, port, at_the_lane, terms, found, why });
     }
 
-    /// The event of a use as a node would record it, its payload opened.
+    /// The audit event that a node would record for a query, with its payload in plaintext.
     pub fn event(&self, one: &Use) -> Result<(EventHeader, EventPayload), Invalid> {
         let caller = Caller {
             user: UserId::new(&self.officers[one.who].user)?,
@@ -294,7 +294,7 @@ fn record(rng: &mut Rng) -> RecordId {
     RecordId(id)
 }
 
-/// How somebody asks who should not: by name in this or that writing, with the date of birth or without, or by the passport.
+/// The terms of an improper query: a spelling of the name, with or without the date of birth, or the passport.
 fn curious(about: &Someone, rng: &mut Rng) -> Vec<(&'static str, String)> {
     if rng.percent(15) {
         return vec![("document", about.document.clone())];

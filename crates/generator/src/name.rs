@@ -26,7 +26,7 @@ impl PersonName {
     }
 }
 
-/// An origin and the sex of a bearer, then a name.
+/// Draws an origin and a sex, and then a name.
 pub(crate) fn person(rng: &mut Rng) -> (&'static Origin, bool, PersonName) {
     let origin = &ORIGINS[rng.below(ORIGINS.len())];
     let female = rng.percent(30);
@@ -76,13 +76,13 @@ fn family(origin: &Origin, female: bool, rng: &mut Rng) -> (String, String) {
     (if declines { format!("{latin}a") } else { latin }, script)
 }
 
-/// The first word of an organisation, ship or the like: a root and an end of an origin.
+/// The first word of the name of an organisation, ship or the like, built from an origin's root and ending.
 pub(crate) fn invented(rng: &mut Rng) -> String {
     let origin = &ORIGINS[rng.below(ORIGINS.len())];
     family(origin, false, rng).0
 }
 
-/// Cyrillic letters of a romanised name; the longest Latin group that fits goes first.
+/// Converts a romanised name to Cyrillic, matching the longest group of Latin letters first.
 pub(crate) fn cyrillic(latin: &str) -> String {
     const GROUPS: [(&str, &str); 36] = [
         ("shch", "щ"),

@@ -23,22 +23,22 @@ impl Rng {
         z ^ (z >> 31)
     }
 
-    /// A number below a bound; the bias of a remainder of 64 bits does not show.
+    /// A number below `bound`. The modulo bias is negligible with 64 bits.
     pub fn below(&mut self, bound: usize) -> usize {
         (self.next() % bound.max(1) as u64) as usize
     }
 
-    /// A number of a range, both ends in it.
+    /// A number in an inclusive range.
     pub(crate) fn between(&mut self, from: usize, to: usize) -> usize {
         from + self.below(to - from + 1)
     }
 
-    /// True in so many of a hundred cases.
+    /// True with a probability of `percent` in 100.
     pub(crate) fn percent(&mut self, percent: usize) -> bool {
         self.below(100) < percent
     }
 
-    /// One of several; none of none.
+    /// A random element; None if the slice is empty.
     pub(crate) fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
         of.get(self.below(of.len()))
     }

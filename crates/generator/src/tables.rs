@@ -12,7 +12,7 @@ pub(crate) enum Form {
     Double,
     /// Family names in -ov, -ev or -in take an a for women; the script is derived.
     Slavic,
-    /// The given name has two syllables; the family name goes first in the own script.
+    /// The given name has two syllables. In the original script the family name comes first.
     Syllables,
 }
 
@@ -39,7 +39,7 @@ macro_rules! pairs {
 
 const NO_HEAD: &[Part] = latin![""];
 
-/// The origins; the order and the content are part of what a seed means.
+/// The origins. Changing their order or content changes the output for a seed.
 pub(crate) const ORIGINS: [Origin; 12] = [
     Origin {
         form: Form::Plain,

@@ -10,7 +10,7 @@ use crate::rng::Rng;
 use crate::vary::{Variation, vary};
 use crate::{Population, World};
 
-/// Who stands before the officer.
+/// A traveller at a lane.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Traveller {
     pub name: String,
@@ -19,14 +19,14 @@ pub struct Traveller {
     /// ISO 3166-1 alpha-3.
     pub nationality: Option<String>,
     pub document: Option<String>,
-    /// What the right answer is.
+    /// The expected result.
     pub truth: Truth,
 }
 
-/// The right answer about a traveller.
+/// The expected result for a traveller.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Truth {
-    /// The reference of the entry that must be found; none for the innocent.
+    /// The reference of the entry that must be found; None for an unlisted traveller.
     pub expected: Option<String>,
     pub variation: Variation,
 }
@@ -46,7 +46,7 @@ const VARIATIONS: [Variation; 9] = [
 ];
 
 pub(crate) fn travellers(world: World, population: Population) -> impl Iterator<Item = Traveller> + use<> {
-    // Hashes of listed names. Two names with one hash only make an innocent choose another name.
+    // Hashes of listed names. A collision only makes an unlisted traveller draw another name.
     let mut listed = BTreeSet::new();
     if world.config().travellers() > 0 && !population.is_weighted() {
         world.people().for_each(|subject| listed.extend(subject.lookout.names.iter().map(|name| hash(&name.full))));
@@ -64,7 +64,7 @@ pub(crate) fn travellers(world: World, population: Population) -> impl Iterator<
 
 /// A hash of a name, whatever its case.
 pub(crate) fn hash(name: &str) -> u64 {
-    // FNV-1a: fixed for ever, unlike the standard library's.
+    // FNV-1a is stable, unlike the standard library's hash.
     name.to_lowercase()
         .bytes()
         .fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
@@ -85,7 +85,7 @@ fn listed_one(world: &World, population: &Population, rng: &mut Rng) -> Travelle
     }
 }
 
-/// The traveller that an entry is under a variation; none where its data do not allow it.
+/// The traveller who matches an entry under a variation; None if the entry's data does not allow it.
 pub(crate) fn under(subject: &Subject, variation: Variation, rng: &mut Rng) -> Option<Traveller> {
     let lookout = &subject.lookout;
     let aliases: Vec<String> = lookout.names.iter().skip(1).map(|name| name.full.clone()).collect();
@@ -102,7 +102,7 @@ pub(crate) fn under(subject: &Subject, variation: Variation, rng: &mut Rng) -> O
     Some(Traveller { name, dob, nationality: nationality.map(|country| country.code.clone()), document, truth })
 }
 
-/// The date in the traveller's own passport, which is a whole one and lies within what the list knows.
+/// The full date in the traveller's passport, consistent with the list's possibly partial date.
 fn held(date: BirthDate, rng: &mut Rng) -> String {
     let month = date.from.month().unwrap_or(rng.between(1, 12) as u8);
     let day = date.from.day().unwrap_or(rng.between(1, 28) as u8);
@@ -112,7 +112,7 @@ fn held(date: BirthDate, rng: &mut Rng) -> String {
 
 fn innocent(listed: &BTreeSet<u64>, population: &Population, rng: &mut Rng) -> Traveller {
     let (mut origin, _, mut name) = population.person(rng);
-    // A long list may use up the names of an origin; after so many tries a namesake it is.
+    // A long list may exhaust an origin's names; after this many tries, accept a namesake.
     for _ in 0..1_000 {
         if !listed.contains(&hash(&name.full())) {
             break;

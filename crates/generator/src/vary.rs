@@ -1,4 +1,4 @@
-//! How a name comes to be written differently: slips, romanisations, order, machine-readable zones.
+//! Variations of a name: typos, romanisations, word order and machine-readable zones.
 
 use model::screening::screen::Score;
 
@@ -12,7 +12,7 @@ pub enum Variation {
     Exact,
     /// Under a listed alias.
     Alias,
-    /// One slip of writing.
+    /// One typo.
     Misspelt,
     /// Family name first.
     Swapped,
@@ -24,7 +24,7 @@ pub enum Variation {
     MissingMiddle,
     /// As in a machine-readable zone: capitals without marks, family name first, cut to 39 characters.
     Mrz,
-    /// As listed, of the birth date the year alone.
+    /// As listed, but with only the year of birth.
     YearOnly,
     /// Not on the list.
     Innocent,
@@ -67,12 +67,13 @@ pub(crate) fn vary(name: &PersonName, aliases: &[String], variation: Variation, 
     }
 }
 
-/// Makes one slip in the longest word: two letters swapped, one left out, doubled or replaced. Its first letter stays.
+/// Makes one typo in the longest word: two letters are swapped, or one is dropped, doubled or replaced. The first
+/// letter is kept.
 pub(crate) fn misspell(full: &str, rng: &mut Rng) -> Option<String> {
     let mut words: Vec<String> = full.split(' ').map(str::to_string).collect();
     let longest = words.iter_mut().max_by_key(|word| word.chars().count())?;
     let letters: Vec<char> = longest.chars().collect();
-    // A particle such as `al-` is no place for a slip.
+    // Put no typo in a particle such as `al-`.
     let first = letters.iter().position(|letter| *letter == '-').map_or(1, |dash| dash + 2);
     if letters.len() < first + 4 {
         return None;
@@ -97,7 +98,7 @@ pub(crate) fn misspell(full: &str, rng: &mut Rng) -> Option<String> {
     None
 }
 
-/// Another romanisation: up to two habits of writers in which romanisations differ.
+/// Another romanisation, made by up to two common spelling differences.
 pub(crate) fn romanise(full: &str, rng: &mut Rng) -> Option<String> {
     const HABITS: [(&str, &str); 38] = [
         ("al-", "el-"),
@@ -190,14 +191,14 @@ fn plain(letter: char) -> Vec<char> {
         'ş' => "S",
         'ğ' => "G",
         '-' => " ",
-        // What is left of a dotted capital I when it is made small.
+        // The combining dot that remains when a dotted capital I is lowercased.
         '\u{307}' | '\'' => "",
         _ => return letter.to_uppercase().collect(),
     };
     text.chars().collect()
 }
 
-/// How alike two words are, by the pairs of letters they share (Dice), so that the demo can choose who resembles nobody.
+/// The Dice similarity of two words' letter pairs. The demo uses it to choose travellers who resemble nobody.
 pub(crate) fn likeness(a: &str, b: &str) -> Score {
     let pairs = |text: &str| {
         let letters: Vec<char> = text.to_lowercase().chars().collect();

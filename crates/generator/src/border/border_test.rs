@@ -1,5 +1,4 @@
-//! What holds of every border: the same bytes for a seed, counts that add up, and a truth that speaks of what was
-//! generated.
+//! Properties of every border: a seed gives the same bytes, the counts add up, and the ground truth matches the data.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +8,7 @@ use model::identity::mrz::{CheckResult, read};
 use super::*;
 use crate::border::{Traveller, Truth, Why, port_of};
 
-/// Of all files together, by FNV-1a.
+/// The FNV-1a digest of all files.
 fn digest(config: BorderConfig) -> u64 {
     let dir = tempfile::tempdir().expect("a directory");
     write_border(dir.path(), config).expect("writes");
@@ -18,7 +17,7 @@ fn digest(config: BorderConfig) -> u64 {
     bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
 }
 
-/// Whoever changes what a seed means raises `VERSION` and puts the new digest here.
+/// If you change the output for a seed, raise `VERSION` and update this digest.
 #[test]
 fn the_same_seed_gives_the_same_bytes_on_any_machine() {
     let config = BorderConfig { seed: 7, people: 500, days: 2 };
@@ -43,7 +42,7 @@ fn counts_add_up_for_any_size() {
     }
 }
 
-/// Who a traveller is to the lane.
+/// A traveller's name as the lane reads it.
 fn name_of(traveller: &Traveller) -> String {
     // 2026-11-27 at noon.
     let zone = || read(&traveller.mrz, UnixMillis(1_795_780_800_000)).expect(&traveller.mrz);

@@ -1,8 +1,8 @@
-//! What a lane sends in one call, and the truth about who stands there. These are the lines of the files.
+//! The rows of the files: what a lane sends in one call, and the ground truth about its travellers.
 
 use serde::{Deserialize, Serialize};
 
-/// One call of a lane: who and what stands there together.
+/// One call of a lane: a party and its vehicle.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Crossing {
     /// Time of the day at the port, written as UTC.
@@ -15,15 +15,15 @@ pub struct Crossing {
     /// land, air, sea
     pub mode: String,
     pub travellers: Vec<Traveller>,
-    /// `TX:ABC1234`; of private cars and lorries.
+    /// `TX:ABC1234`; set for private cars and lorries.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub plate: String,
-    /// Flight number or vessel. All who have the same are its list of passengers.
+    /// Flight number or vessel. All travellers with the same value form its passenger list.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub conveyance: String,
 }
 
-/// Somebody at a lane: the zone of his passport, or what was typed of it.
+/// A traveller at a lane: the passport's machine-readable zone, or its typed fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Traveller {
@@ -44,48 +44,48 @@ pub struct Traveller {
 }
 
 model::coded! {
-    /// What is special about somebody, or about a vehicle.
+    /// Why a traveller or vehicle matches or resembles a record.
     pub enum Why {
-        /// Looked for under the very name.
+        /// Listed under exactly this name.
         1 "exact" => Exact,
-        /// Looked for under another name, his own among the aliases.
+        /// Listed under another name, with this one as an alias.
         2 "alias" => Alias,
         3 "misspelt" => Misspelt,
         4 "transliterated" => Transliterated,
-        /// Looked for in Cyrillic letters.
+        /// Listed in Cyrillic letters.
         5 "original-script" => OriginalScript,
         6 "no-birth-date" => NoBirthDate,
         7 "year-only" => YearOnly,
-        /// The vehicle is looked for.
+        /// The vehicle is listed.
         8 "vehicle" => Vehicle,
         /// The passport was reported lost, stolen or revoked.
         9 "document" => Document,
-        /// Bears the name of somebody who is looked for.
+        /// Has the same name as a listed person.
         10 "namesake" => Namesake,
-        /// Travels with somebody of his family who is looked for.
+        /// Travels with a listed relative.
         11 "kin" => Kin,
-        /// The plate has the number of one that is looked for, and is of another state.
+        /// The plate has a listed number, but is from another state.
         12 "other-state" => OtherState,
     }
 }
 
 impl Why {
-    /// Whether one is to be stopped for it. Others only resemble who is.
+    /// Whether this is a true match that must be stopped, rather than a near miss.
     pub fn stops(self) -> bool {
         !matches!(self, Self::Namesake | Self::Kin | Self::OtherState)
     }
 }
 
-/// The right answer about somebody, or a vehicle, of whom a record speaks or seems to.
+/// The expected result for a traveller or vehicle that matches or resembles a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Truth {
     /// The line of crossings.ndjson, from 1.
     pub crossing: u64,
-    /// The place among the travellers, from 1; 0 is the vehicle.
+    /// The traveller's position in the party, from 1; 0 is the vehicle.
     pub traveller: u64,
     pub stop: bool,
     pub why: Why,
-    /// Reference of the lookout, or of the document where that is why.
+    /// The reference of the lookout, or of the document if that is the reason.
     pub record: String,
     /// Name or plate.
     pub who: String,

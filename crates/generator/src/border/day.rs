@@ -1,7 +1,7 @@
-//! The calls of all lanes, one day after the other, in the order of time.
+//! The calls of all lanes, day by day, in time order.
 //!
-//! Cars, lorries and people on foot come one by one. Of a flight or ship all passengers are made when it lands, and
-//! wait until each party is at a lane; nothing else is held.
+//! Cars, lorries and pedestrians are generated one at a time. All passengers of a flight or ship are generated when it
+//! lands, and queued until their party reaches a lane. Nothing else is kept in memory.
 
 use std::collections::BTreeMap;
 
@@ -17,30 +17,30 @@ use crate::month::FIRST_DAY;
 use crate::name::invented;
 use crate::rng::Rng;
 
-/// Of where somebody crosses, and of how.
+/// The random domain for where and how a party crosses.
 const PLACE_DOMAIN: u64 = 8;
 const LANE_DOMAIN: u64 = 9;
 const DAY_SECONDS: u64 = 24 * 60 * 60;
-/// How many cross together who come on foot, by air or by sea.
+/// The sizes of parties that come on foot, by air or by sea.
 const PARTY_SIZES: [u64; 10] = [1, 2, 1, 1, 4, 1, 2, 1, 3, 1];
-/// Of so many parties one has passports that no reader reads.
+/// One party in this many has unreadable passports.
 const TYPED_EVERY: usize = 12;
-/// A special party comes after so many others: of a day of few people so often that some do, of a large one seldom.
+/// Sets the interval between special parties: frequent enough that a small day has some, and rare on a large one.
 const SPECIAL_A_DAY: u64 = 60;
 const SPECIAL_EVERY: (u64, u64) = (8, 100);
 
 const ABOARD_A_FLIGHT: (usize, usize) = (80, 320);
 const ABOARD_A_SHIP: (usize, usize) = (1_500, 3_500);
-/// Seconds from the landing to the first passenger at a lane, and from him to the last.
+/// Seconds from the landing until the first passenger reaches a lane, and from the first passenger to the last.
 const WALK: u64 = 15 * 60;
 const FLIGHT_WITHIN: u64 = 40 * 60;
 const SHIP_WITHIN: u64 = 4 * 60 * 60;
 
-/// One call, and the truth about those of whom there is something to say.
+/// One call, with the ground truth about its special travellers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Call {
     pub crossing: Crossing,
-    /// The number of the crossing is for whoever counts them to fill in.
+    /// The consumer fills in the crossing numbers.
     pub truth: Vec<Truth>,
 }
 
@@ -50,16 +50,16 @@ pub struct Calls {
     /// Days that have begun.
     days: u64,
     arrivals: Vec<Arrivals>,
-    /// By their second of the day; of one second the first that was made comes first.
+    /// Keyed by second of the day, and then by order of creation.
     waiting: BTreeMap<(u64, u64), Call>,
     parties: u64,
 }
 
-/// What comes on a day in one way.
+/// One day's arrivals by one mode of travel.
 #[derive(Debug, Clone, Copy)]
 struct Arrivals {
     of: Of,
-    /// Cars or lorries; of other ways people.
+    /// The number of cars or lorries, or of people for other modes.
     all: u64,
     done: u64,
     hours: &'static Hours,
@@ -86,7 +86,7 @@ impl Arrivals {
         Self { of, all, done: 0, hours, ports }
     }
 
-    /// When the next one comes.
+    /// The time of the next arrival.
     fn due(&self) -> Option<u64> {
         (self.done < self.all).then(|| second(self.hours, self.done, self.all))
     }
@@ -109,7 +109,7 @@ impl Iterator for Calls {
 }
 
 impl Calls {
-    /// The next day; none after the last.
+    /// Starts the next day; None after the last.
     fn begin_day(&mut self) -> Option<()> {
         if self.days >= self.border.config.days as u64 {
             return None;
@@ -126,17 +126,17 @@ impl Calls {
         Some(())
     }
 
-    /// The day that goes on, from 0.
+    /// The current day, from 0.
     fn day(&self) -> u64 {
         self.days.saturating_sub(1)
     }
 
-    /// The number of the nth of those who come once.
+    /// The id number of the nth one-time traveller.
     fn once(&self, nth: u64) -> u64 {
         self.day() * self.border.config.people as u64 + nth
     }
 
-    /// Takes in what comes next in a way.
+    /// Generates the next arrival of a mode.
     fn arrive(&mut self, at: usize, second: u64) {
         let Arrivals { of, all, done, ports, .. } = self.arrivals[at];
         let (trip, size, came) = match of {
@@ -177,7 +177,7 @@ impl Calls {
         self.arrivals[at].done += aboard;
     }
 
-    /// Puts the call of a party in its order.
+    /// Queues the call of a party.
     fn call(&mut self, second: u64, id: Id, size: u64, way: &Way) {
         let Border { config } = self.border;
         let every = (config.people as u64 / SPECIAL_A_DAY).clamp(SPECIAL_EVERY.0, SPECIAL_EVERY.1);

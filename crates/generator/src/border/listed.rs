@@ -1,4 +1,4 @@
-//! Who and what is looked for, by which agency and why; who only resembles them; and which documents issuers told of.
+//! The listed people and vehicles with their agencies and reasons, their near misses, and the issuers' documents.
 
 use model::records::lookout::{Action, Sex, SubjectKind};
 use serde::Serialize;
@@ -14,7 +14,7 @@ use crate::vary::{misspell, romanise};
 
 const DOMAIN: u64 = 7;
 
-/// Agencies, why each looks for somebody, and what the lane is to do: never to let him go on.
+/// Agencies, each with a reason for listing and the lane's action, which never lets the traveller pass.
 const AGENCIES: [(&str, &str, Action); 20] = [
     ("FBI", "Warrant for kidnapping", Action::ArmedAndDangerous),
     ("CBP", "Carried narcotics across the border before", Action::Refer),
@@ -39,8 +39,8 @@ const AGENCIES: [(&str, &str, Action); 20] = [
 ];
 const REASON_OF_VEHICLES: &str = "Smuggles in a hidden space, search it";
 
-/// The first people on the list, who have frequent names: given and family name, whether it is a woman, nationality,
-/// and that of a namesake.
+/// The first people on the list, who have common names: given name, family name, whether female, nationality, and the
+/// nationality of a namesake.
 const FREQUENT: [(&str, &str, bool, &str, &str); 12] = [
     ("Maria", "Garcia", true, "COL", "MEX"),
     ("John", "Smith", false, "GBR", "USA"),
@@ -58,7 +58,7 @@ const FREQUENT: [(&str, &str, bool, &str, &str); 12] = [
 
 /// Entries of the shortest list.
 const LOOKOUTS_LEAST: u64 = 200;
-/// Letters of a name that the zone of a passport does not cut, a blank for each of its fillers.
+/// The longest name that a passport's zone does not truncate, counting each filler as one blank.
 const ZONE_NAME_LETTERS: usize = 38;
 
 /// An entry of the list, with the fields that `portcullis import` reads.
@@ -88,7 +88,7 @@ pub struct Lookout {
     pub reason: &'static str,
 }
 
-/// What an issuer told of a passport, with the fields that `portcullis document import` reads.
+/// An issuer's record of a passport, with the fields that `portcullis document import` reads.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Document {
     #[serde(rename = "ref")]
@@ -104,7 +104,7 @@ pub struct Document {
     pub status: &'static str,
 }
 
-/// Somebody who is looked for: how, and as his passport says.
+/// A listed person: the list's entry, and the passport's data.
 pub(super) struct Listed {
     pub lookout: Lookout,
     pub why: Why,
@@ -112,13 +112,13 @@ pub(super) struct Listed {
 }
 
 impl Border {
-    /// Everybody and everything that is looked for: first people, of whom the first have frequent names, then vehicles.
+    /// All lookouts: first people, starting with those who have common names, and then vehicles.
     pub fn lookouts(self) -> impl Iterator<Item = Lookout> {
         let people = (0..self.listed_people()).map(move |number| self.listed_person(number).lookout);
         people.chain((0..self.listed_vehicles()).map(move |number| self.listed_vehicle(number).1))
     }
 
-    /// What issuers told: which passports were reported to them, and which of those who cross every day are good.
+    /// The issuers' records: reported passports, and the valid passports of daily commuters.
     pub fn documents(self) -> impl Iterator<Item = Document> {
         let reported = (0..self.reported_documents()).map(move |number| self.reported_document(number).1);
         let families = (0..regular_cars(self.volume(0).cars)).flat_map(move |number| {
@@ -147,30 +147,30 @@ impl Border {
         self.lookouts_count() / 2
     }
 
-    /// Somebody who is looked for and has no frequent name, by any number.
+    /// Maps any number to a listed person without a common name.
     pub(super) fn somebody_listed(&self, number: u64) -> Listed {
         let frequent = FREQUENT.len() as u64;
         self.listed_person(frequent + number % (self.listed_people() - frequent))
     }
 
-    /// A vehicle that is looked for, by any number.
+    /// Maps any number to a listed vehicle.
     pub(super) fn something_listed(&self, number: u64) -> (Plate, Lookout) {
         self.listed_vehicle(number % self.listed_vehicles())
     }
 
-    /// A passport that was reported, by any number, with its holder.
+    /// Maps any number to a reported passport and its holder.
     pub(super) fn something_reported(&self, number: u64) -> (Person, Document) {
         self.reported_document(number % self.reported_documents())
     }
 
-    /// Makes of somebody a namesake of one who is looked for, of another country and born on another day; returns the
-    /// reference.
+    /// Turns a person into the namesake of a listed one, with another nationality and date of birth. Returns the
+    /// lookout's reference.
     pub(super) fn make_namesake(&self, person: &mut Person, number: u64) -> String {
         let number = number % FREQUENT.len() as u64;
         let Listed { lookout, person: listed, .. } = self.listed_person(number);
         person.nationality = FREQUENT[number as usize].4;
         (person.name, person.female, person.born) = (listed.name, listed.female, listed.born);
-        // Three of its digits are others, at least.
+        // At least three digits of the date differ.
         person.born.year += 13;
         person.born.month = (person.born.month + 4) % 12 + 1;
         lookout.reference
@@ -224,9 +224,9 @@ impl Border {
     }
 }
 
-/// How the list writes somebody's name, and what is special about the entry. It has all that tells one person from
-/// others (F47), so that a name stands without a whole date of birth only where few bear it, and without any only where
-/// its zone is written the same.
+/// How the list spells a person's name, and what is special about the entry. An entry always identifies its person
+/// (F47): it has a partial date of birth only if the name is rare, and none only if the name is spelt as in the
+/// passport's zone.
 fn written(person: &Person, rng: &mut Rng) -> (String, Why) {
     let full = person.name.full();
     let alone = full.is_ascii() && full.len() <= ZONE_NAME_LETTERS && person.is_rare();
@@ -243,14 +243,14 @@ fn written(person: &Person, rng: &mut Rng) -> (String, Why) {
         5 => return (full, Why::Exact),
         _ => (None, Why::Misspelt),
     };
-    // Where a name does not allow it, there is a slip in it instead.
+    // If the name does not allow this variation, use a typo instead.
     match name {
         Some(name) => (name, why),
         None => misspell(&full, rng).map_or((full, Why::Exact), |name| (name, Why::Misspelt)),
     }
 }
 
-/// An entry of its agency that names nobody yet.
+/// An entry with an agency but no subject yet.
 fn empty(subject: SubjectKind, number: u64) -> Lookout {
     let (agency, reason, action) = AGENCIES[number as usize % AGENCIES.len()];
     Lookout {

@@ -1,8 +1,8 @@
-//! A day at the border, or several: who crosses, when and where; who is looked for, and who should be stopped. No
-//! person here exists.
+//! One or more days at the border: the crossings with their times and places, the lookouts, and the expected stops. All
+//! people are fictional.
 //!
-//! Everybody is made from the seed and a number of his own, so that files of a million people are streamed, and the
-//! same seed gives the same bytes on any machine: there are no floats, no clock and no map of varying order.
+//! Each person is derived from the seed and their own number, so files of a million people can be streamed. The same
+//! seed gives the same bytes on any machine: there are no floats, no clock and no unordered maps.
 
 mod call;
 mod day;
@@ -27,7 +27,7 @@ pub use write::{CROSSINGS, DOCUMENTS, LOOKOUTS, MANIFEST, Manifest, TRUTH, write
 /// What to generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BorderConfig {
-    /// Everything follows from it.
+    /// The seed that determines all output.
     pub seed: u64,
     /// People who cross on a day. All days together have `limits::BORDER_PEOPLE_MAX` at most.
     pub people: usize,

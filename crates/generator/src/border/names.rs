@@ -1,23 +1,22 @@
 //! Names of people at the border.
 //!
-//! The tables of names are short: of a million people each would share his given name with thousands, and his family
-//! name with hundreds, while whoever compares names takes most of these for rare. So family names are longer here than
-//! in the tables, and those who are looked for have names of one half of the tables, all others of the other half but
-//! for a few.
+//! The name tables are short. Among a million people, each would share a given name with thousands and a family name
+//! with hundreds, although a matcher would consider most of these names rare. So family names are lengthened here.
+//! Listed people take their names from one half of the tables, and nearly all others from the other half.
 
 use crate::name::{self, PersonName, cyrillic};
 use crate::rng::Rng;
 use crate::tables::{Form, Origin};
 use crate::travellers::hash;
 
-/// Names that are drawn at most to find one of the right half.
+/// The maximum number of draws to find a name in the right half.
 const DRAWS: usize = 50;
-/// Letters from which a word of a family name is no `von` or `de`.
+/// The minimum length at which a word of a family name is not a particle such as `von` or `de`.
 const WORD_LETTERS: usize = 5;
 const CONSONANTS: &[char] = &['b', 'd', 'f', 'g', 'k', 'l', 'm', 'n', 'r', 's', 't', 'v', 'z'];
 const VOWELS: &[char] = &['a', 'e', 'i', 'o', 'u'];
 
-/// A name such as those who are looked for have, or such as others do. Of Slavic ones also in Cyrillic letters.
+/// A name from the listed or the unlisted half. Slavic names also come in Cyrillic letters.
 pub(super) fn draw(origin: &Origin, female: bool, looked_for: bool, rng: &mut Rng) -> PersonName {
     let mut name = name::of(origin, female, rng);
     for _ in 1..DRAWS {

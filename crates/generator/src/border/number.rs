@@ -1,8 +1,8 @@
-//! Numbers that exist once: of everybody and every vehicle, and by them of passports and plates.
+//! Unique numbers for people and vehicles, and the passport and plate numbers derived from them.
 
 use model::base::limits::BORDER_PEOPLE_MAX;
 
-/// What is numbered; first what has a plate, as there are fewer plates than passports.
+/// The kinds of numbered things. Those with plates come first, since there are fewer plates than passports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Of {
     Cars,
@@ -15,7 +15,7 @@ pub(super) enum Of {
     Reported,
 }
 
-/// Somebody, with those who travel with him, or something.
+/// Identifies a party or a vehicle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Id {
     pub of: Of,
@@ -31,12 +31,12 @@ pub(super) struct Plate {
 
 /// Numbers of each kind.
 const ROOM: u64 = 1 << 25;
-/// People, or passports, of one number.
+/// The people, or passports, per number.
 pub(super) const PLACES: u64 = 8;
-/// A prime: no two numbers become one when they are multiplied by it and the remainder is taken.
+/// A prime, so that modular multiplication by it never maps two numbers to the same result.
 const STEP: u64 = 1_500_450_271;
 const PASSPORTS: u64 = 26 * 100_000_000;
-/// Without letters that read like others or like digits that may stand beside them.
+/// Omits letters that can be misread as other letters or as digits.
 const PLATE_LETTERS: &[u8; 22] = b"ABCDEFGHJKMNPRSTUVWXYZ";
 const PLATES: u64 = 22 * 22 * 22 * 10_000;
 const STATES: [&str; 7] = ["CA", "TX", "AZ", "NM", "NY", "MI", "WA"];
@@ -46,7 +46,7 @@ const _: () = assert!((Of::Reported as u64 + 1) * ROOM * PLACES <= PASSPORTS, "a
 const _: () = assert!((Of::ListedVehicles as u64 + 1) * ROOM <= PLATES, "every vehicle has a plate of its own");
 
 impl Id {
-    /// The number among all kinds, of a place among those who travel together.
+    /// The globally unique number of a position in the party.
     pub fn at(self, place: u64) -> u64 {
         (self.of as u64 * ROOM + self.number) * PLACES + place
     }
@@ -56,7 +56,7 @@ impl Id {
         matches!(self.of, Of::Cars | Of::Lorries | Of::ListedVehicles)
     }
 
-    /// The number of the passport at a place.
+    /// The passport number of a position in the party.
     pub fn passport(self, place: u64, seed: u64) -> String {
         let number = (self.at(place) * STEP + seed % PASSPORTS) % PASSPORTS;
         let letter = char::from(b'A' + (number / 100_000_000) as u8);
@@ -73,7 +73,7 @@ impl Id {
 }
 
 impl Plate {
-    /// The same number of another state.
+    /// The same number, issued by another state.
     pub fn elsewhere(self) -> Self {
         let at = STATES.iter().position(|state| *state == self.state).map_or(0, |at| at + 1);
         Self { state: STATES[at % STATES.len()], ..self }

@@ -1,5 +1,5 @@
-//! Who stands at a lane together: somebody, at times with his family. At intervals he is looked for, or like somebody
-//! who is.
+//! A party at a lane: one traveller, sometimes with family. At intervals the traveller is listed, or resembles a listed
+//! person.
 
 use super::Border;
 use super::call::{Traveller, Truth, Why};
@@ -8,17 +8,17 @@ use super::number::{Id, Plate};
 use super::person::Person;
 use super::zone::zone;
 
-/// Who crosses together.
+/// The people who cross together.
 #[derive(Debug, Clone)]
 pub(super) struct Party {
     pub people: Vec<Person>,
     pub plate: Option<Plate>,
-    /// Of which crossing it is, is still to be said.
+    /// The crossing numbers are filled in later.
     pub truth: Vec<Truth>,
 }
 
 impl Border {
-    /// So many people under a number; those who are special have a turn, which decides in which way.
+    /// A party of `size` people. For a special party, `turn` selects what is special about it.
     pub(super) fn party(&self, id: Id, size: u64, turn: Option<u64>) -> Party {
         let plate = id.drives().then(|| id.plate(self.config.seed));
         let mut party = Party { people: vec![self.person(id)], plate, truth: Vec::new() };
@@ -33,7 +33,7 @@ impl Border {
         party
     }
 
-    /// Puts somebody or something in a party that is looked for, or resembles it. Gives the lookout of a person.
+    /// Adds to a party a person or vehicle that is listed or is a near miss. Returns the lookout of a person.
     fn make_special(&self, party: &mut Party, turn: u64) -> Option<String> {
         match (turn % 10, party.plate.is_some()) {
             (1 | 4 | 6, true) => {
@@ -72,7 +72,7 @@ impl Party {
     }
 }
 
-/// What the lane sends of somebody: the zone of his passport, or what was typed where it could not be read.
+/// What the lane sends for a person: the passport's zone, or typed fields if that was unreadable.
 pub(super) fn shown(person: &Person, is_typed: bool) -> Traveller {
     if !is_typed {
         return Traveller { mrz: zone(person), ..Traveller::default() };

@@ -1,4 +1,4 @@
-//! Somebody who crosses, or is looked for, as his passport says: made from the seed and his number alone.
+//! The passport data of a traveller or listed person, derived only from the seed and their number.
 
 use std::fmt;
 
@@ -11,9 +11,9 @@ use crate::tables::{Form, Origin};
 const DOMAIN: u64 = 6;
 const ADULTS: (usize, usize) = (1945, 2000);
 const CHILDREN: (usize, usize) = (2009, 2024);
-/// Passports are good for years to come, so that a border can be replayed then.
+/// Passports stay valid for years, so that a border can still be replayed later.
 const EXPIRES: (usize, usize) = (2032, 2036);
-/// Of so many who are not looked for one has such a name all the same.
+/// One unlisted person in this many has a name from the listed half.
 const ALIKE_EVERY: usize = 100;
 
 /// A day of the calendar.
@@ -24,7 +24,7 @@ pub(super) struct Day {
     pub day: u32,
 }
 
-/// Somebody with his passport.
+/// A person and their passport.
 #[derive(Debug, Clone)]
 pub(super) struct Person {
     pub name: PersonName,
@@ -34,20 +34,20 @@ pub(super) struct Person {
     pub nationality: &'static str,
     pub passport: String,
     pub expires: Day,
-    /// Whether he has a passport card, which is good at the land border alone.
+    /// Whether the document is a passport card, which is valid only at the land border.
     pub card: bool,
     origin: &'static Origin,
 }
 
 impl Person {
-    /// Whether few others have his family name.
+    /// Whether the family name is rare.
     pub fn is_rare(&self) -> bool {
         self.origin.form != Form::Syllables
     }
 }
 
 impl Border {
-    /// The first of those who travel under a number.
+    /// The first traveller of a party.
     pub(super) fn person(&self, id: Id) -> Person {
         let mut rng = Rng::new(self.config.seed, DOMAIN, id.at(0));
         let (origin, female, _) = name::person(&mut rng);
@@ -68,7 +68,7 @@ impl Border {
         }
     }
 
-    /// Somebody of his family at another place: first husband or wife, then children.
+    /// The relative at a position in the party: first the spouse, then children.
     pub(super) fn kin(&self, of: &Person, id: Id, place: u64) -> Person {
         let mut rng = Rng::new(self.config.seed, DOMAIN, id.at(place));
         let is_spouse = place == 1;
@@ -89,7 +89,7 @@ impl Border {
     }
 }
 
-/// A day of some years; never the first of January, by which lists mean a year.
+/// A day in a range of years. Never 1 January, which lists use to mean only the year.
 pub(super) fn day(rng: &mut Rng, (first, last): (usize, usize)) -> Day {
     Day { year: rng.between(first, last) as i32, month: rng.between(1, 12) as u32, day: rng.between(2, 28) as u32 }
 }

@@ -68,7 +68,7 @@ pub fn port_of(code: &str) -> Option<Port> {
     LAND.into_iter().chain(AIR).chain(SEA).find(|port| port.code == code)
 }
 
-/// One of several, the busier the likelier.
+/// A random port, weighted by traffic.
 pub(super) fn choose(ports: &[Port], rng: &mut Rng) -> Port {
     let mut at = rng.below(ports.iter().map(|port| port.share).sum());
     for port in ports {

@@ -1,4 +1,4 @@
-//! How many come on a day, in which ways, and at which hours.
+//! The daily traffic, by mode of travel and by hour.
 //!
 //! The proportions are those of the whole border on a day of the fiscal year 2016: 1,069,266 people, of them 326,723 by
 //! air and 53,786 by sea, and 282,350 private vehicles. How many sit in a car, how many lorries there are and how the
@@ -11,21 +11,21 @@ const BY_AIR: u64 = 326_723;
 const BY_SEA: u64 = 53_786;
 const CARS: u64 = 282_350;
 const CARS_A_LORRY: u64 = 10;
-/// How many sit in cars that follow each other.
+/// The occupancy of successive cars.
 const CAR_SIZES: [u64; 20] = [1, 2, 1, 3, 1, 2, 1, 4, 2, 1, 1, 2, 1, 3, 1, 2, 5, 1, 2, 2];
-/// Of so many cars that follow each other the first are driven by people who cross every day.
+/// In each run of this many cars, the first ones are daily commuters.
 const CARS_IN_TURN: u64 = 5;
 const REGULAR_IN_TURN: u64 = 2;
 
-/// What comes at each hour, in shares.
+/// The relative traffic of each hour.
 pub(super) type Hours = [u64; 24];
 pub(super) const LAND: Hours = [1, 1, 1, 2, 5, 9, 10, 9, 7, 5, 4, 4, 4, 4, 5, 6, 8, 9, 7, 5, 4, 3, 2, 1];
 pub(super) const FREIGHT: Hours = [0, 0, 0, 0, 1, 2, 4, 6, 8, 9, 9, 8, 8, 9, 9, 8, 7, 6, 4, 2, 1, 1, 0, 0];
-/// When they land: the last passengers are at the lane within the day.
+/// Landing times, chosen so that the last passengers reach a lane on the same day.
 pub(super) const FLIGHTS: Hours = [1, 0, 0, 0, 2, 5, 6, 5, 4, 4, 5, 6, 7, 8, 9, 9, 8, 7, 6, 5, 4, 3, 1, 0];
 pub(super) const SHIPS: Hours = [0, 0, 0, 0, 1, 5, 6, 3, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
-/// How many come on a day.
+/// One day's traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Volume {
     pub cars: u64,
@@ -46,7 +46,7 @@ pub(super) struct Trip {
 }
 
 impl Border {
-    /// How many come on a day, from 0.
+    /// The traffic of a day, counted from 0.
     pub(super) fn volume(&self, day: u64) -> Volume {
         let people = self.config.people as u64;
         let share = |of: u64| people * of / PEOPLE;
@@ -62,12 +62,12 @@ pub(super) fn regular_cars(cars: u64) -> u64 {
     regular_before(cars).div_ceil(2)
 }
 
-/// How many regular ones are among the first cars of a day.
+/// The number of commuters among the first `nth` cars of a day.
 fn regular_before(nth: u64) -> u64 {
     nth / CARS_IN_TURN * REGULAR_IN_TURN + (nth % CARS_IN_TURN).min(REGULAR_IN_TURN)
 }
 
-/// The nth car of a day. Regular ones come in one order, and later in the same order back; all others come once.
+/// The nth car of a day. Commuters return in the order in which they came; all others cross once.
 pub(super) fn trip(nth: u64, cars: u64, day: u64) -> Trip {
     let regular = regular_cars(cars);
     if nth % CARS_IN_TURN < REGULAR_IN_TURN {
@@ -76,17 +76,17 @@ pub(super) fn trip(nth: u64, cars: u64, day: u64) -> Trip {
     Trip { number: regular + day * cars + nth, is_return: false }
 }
 
-/// The nth trip of so many who go there and back.
+/// The nth trip among `all` round trips.
 pub(super) fn there_and_back(nth: u64, all: u64) -> Trip {
     Trip { number: nth % all.max(1), is_return: nth >= all }
 }
 
-/// How many sit in a car.
+/// The occupancy of a car.
 pub(super) fn car_size(number: u64) -> u64 {
     CAR_SIZES[number as usize % CAR_SIZES.len()]
 }
 
-/// The second of the day at which so many of all have come.
+/// The second of the day by which `done` of `all` have arrived.
 pub(super) fn second(hours: &Hours, done: u64, all: u64) -> u64 {
     let mut left = done * hours.iter().sum::<u64>();
     for (hour, share) in (0..).zip(hours) {
@@ -117,7 +117,7 @@ mod tests {
         assert!(whole.on_foot > 100_000, "{whole:?}");
         for people in (1..3_000).chain([10_000, 99_999]) {
             for day in [0, 1, 7] {
-                // None is less than nobody, which would not be a number here.
+                // A negative count would overflow here.
                 let Volume { cars, lorries, on_foot, by_air, by_sea } = volume(people, day);
                 let in_cars: u64 = (0..cars).map(|nth| car_size(trip(nth, cars, day).number)).sum();
                 assert_eq!(in_cars + lorries + on_foot + by_air + by_sea, people as u64);

@@ -1,5 +1,4 @@
-//! A border as files: what is looked for, what issuers told of documents, the calls of the lanes, and the truth about
-//! them.
+//! Writes a border as files: the lookouts, the issuers' documents, the lanes' calls, and their ground truth.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -13,22 +12,22 @@ use crate::write::{buffered, fail};
 
 /// The list, for `portcullis import --format ndjson`.
 pub const LOOKOUTS: &str = "lookouts.ndjson";
-/// What issuers told of travel documents.
+/// The issuers' records of travel documents.
 pub const DOCUMENTS: &str = "documents.ndjson";
-/// One call of a lane a line, in the order of time.
+/// One lane call per line, in time order.
 pub const CROSSINGS: &str = "crossings.ndjson";
-/// Who of them should be stopped, and who only resembles somebody; in the same order.
+/// The expected stops and near misses, in the same order.
 pub const TRUTH: &str = "truth.ndjson";
 /// What the files hold.
 pub const MANIFEST: &str = "border.json";
 
-/// Raised whenever a seed means something else than before.
+/// Raised whenever the output for a seed changes.
 const VERSION: u32 = 1;
 
 /// What was generated.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// Of the generator: the same version and seed give the same bytes.
+    /// The generator's version. The same version and seed give the same bytes.
     pub version: u32,
     pub seed: u64,
     /// People who cross on a day.
@@ -42,7 +41,7 @@ pub struct Manifest {
     pub vehicles: u64,
     /// People and vehicles who should be stopped.
     pub to_stop: u64,
-    /// People and vehicles who resemble somebody or something that is looked for, and should not be stopped.
+    /// People and vehicles that resemble a lookout and should not be stopped.
     pub near_misses: u64,
 }
 
@@ -75,7 +74,7 @@ pub fn write_border(dir: &Path, config: BorderConfig) -> Result<Manifest, Genera
     Ok(manifest)
 }
 
-/// Writes each as a line; returns how many they were.
+/// Writes each value as a line, and returns their number.
 fn all<T: Serialize>(path: &Path, values: impl Iterator<Item = T>) -> Result<u64, GenerateError> {
     let mut lines = Lines::create(path)?;
     for value in values {
@@ -84,7 +83,7 @@ fn all<T: Serialize>(path: &Path, values: impl Iterator<Item = T>) -> Result<u64
     lines.end()
 }
 
-/// A file of one JSON object a line.
+/// A file with one JSON object per line.
 struct Lines {
     path: PathBuf,
     file: BufWriter<File>,
